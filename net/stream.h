@@ -91,6 +91,7 @@ struct stream {
     bool finishing; // only sends what is left
     bool shut;      // and has said so
     bool over;      // the other side has ended
+    bool is_probed;
     bool closing;
     bool is_touched;
     bool is_again;
@@ -171,6 +172,10 @@ void stream_connect_tls(struct stream *stream, const struct sockaddr *address, c
 // Breaks the connection when the other side's kernel has confirmed nothing for so long, and asks it
 // when all is silent.
 void stream_keep_alive(struct stream *stream, uint64_t timeout_ms);
+
+// Closes a paused connection if the other side has closed or reset it, but not if that side has
+// only stopped sending. It takes two calls, a round trip apart, to tell these cases apart.
+void stream_probe(struct stream *stream);
 
 // The buffer to append to; what is in it leaves at the end of the turn.
 struct buffer *stream_output(struct stream *stream);

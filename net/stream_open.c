@@ -4,6 +4,7 @@
 #include "net/stream_private.h"
 
 #include <netinet/in.h>
+#include <poll.h>
 
 enum { KEEP_ALIVE_PROBES = 3 };
 
@@ -78,6 +79,22 @@ void stream_keep_alive(struct stream *stream, uint64_t timeout_ms)
     setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &user, sizeof user);
     uv_tcp_keepalive(&stream->handle, 1, seconds ? seconds : 1);
     setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &probes, sizeof probes);
+}
+
+// Both cases send the same FIN, but only a closed socket answers data with a reset. One urgent byte
+// serves as that data, because the receiver's kernel leaves it out of the stream. A second one
+// would put the first back in.
+void stream_probe(struct stream *stream)
+{
+    struct pollfd state = {.events = POLLRDHUP};
+
+    if (stream->closing || uv_fileno((uv_handle_t *)&stream->handle, &state.fd) ||
+        poll(&state, 1, 0) <= 0)
+        return;
+    if (state.revents & (POLLERR | POLLHUP))
+        stream_close(stream, UV_ECONNRESET);
+    else if (!stream->is_probed && !stream_unsent(stream))
+        stream->is_probed = send(state.fd, "\n", 1, MSG_OOB | MSG_NOSIGNAL) == 1;
 }
 
 struct sockaddr_storage stream_peer(const struct stream *stream)

@@ -15,6 +15,8 @@ static void sized_add(struct slice bytes, struct buffer *out)
 void program_encode(const struct program *program, struct buffer *out)
 {
     buffer_add_u8(out, (uint8_t)program->need);
+    buffer_add_u32(out, (uint32_t)program->r);
+    buffer_add_u32(out, (uint32_t)program->pr);
     buffer_add_u8(out, program->is_over_quota);
     sized_add(program->groups, out);
     sized_add(program->user, out);
@@ -26,6 +28,8 @@ int program_decode(struct slice bytes, struct program *out)
     struct reader reader = reader_of(bytes);
     struct program program = {.need = (enum program_need)reader_u8(&reader)};
 
+    program.r = (int)reader_u32(&reader);
+    program.pr = (int)reader_u32(&reader);
     program.is_over_quota = reader_u8(&reader);
     program.groups = reader_slice(&reader, reader_varint(&reader));
     program.user = reader_slice(&reader, reader_varint(&reader));
@@ -69,7 +73,8 @@ bool program_effect_next(struct reader *effects, struct program_effect *out)
 
 void program_result_encode(const struct program_result *result, struct buffer *out)
 {
-    buffer_add_u8(out, result->has_written);
+    buffer_add_u8(out, (uint8_t)result->outcome);
+    buffer_add_u8(out, result->acks);
     sized_add(result->effects, out);
     buffer_add_slice(out, result->output);
 }
@@ -78,11 +83,13 @@ bool program_result_of(const struct reply *reply, struct program_result *out)
 {
     struct reader reader;
 
+    *out = (struct program_result){.outcome = PROGRAM_OTHER_LEVEL};
     if (!reply->kv.version_count)
         return false;
     reader = reader_of(reply->kv.versions->value);
-    out->has_written = reader_u8(&reader);
+    out->outcome = (enum program_outcome)reader_u8(&reader);
+    out->acks = reader_u8(&reader);
     out->effects = reader_slice(&reader, reader_varint(&reader));
     out->output = reader_slice(&reader, reader_left(&reader));
-    return true;
+    return out->outcome == PROGRAM_RAN;
 }

@@ -7,8 +7,8 @@
 //      resp/script/submit ─program─▶ core/conditional/execute ─▶ resp/script/executor
 //                         ◀─result──         core/overlay ◀──requests──┘
 //
-// A reply without a version declines the program. Nothing has happened then, and the front end runs
-// the commands itself under the keys' locks.
+// If the program is declined, nothing has happened, and the front end runs the commands itself
+// under the keys' locks (resp/locked).
 #ifndef NODE_DATA_PROGRAM_H
 #define NODE_DATA_PROGRAM_H
 
@@ -25,7 +25,8 @@ enum program_need {
 struct program {
     struct slice groups; // the low halves of its keys' hashes as u64, in the order of their names
     enum program_need need;
-    bool is_over_quota; // the database is full, so the leader declines to store values
+    int r, pr;          // the client's levels, for which a put has no place
+    bool is_over_quota; // the database is full, so the program must not add data
     struct slice user;  // whose permissions apply
     struct slice code;  // for the executor
 };
@@ -61,15 +62,27 @@ struct program_effect {
 void program_effect_encode(const struct program_effect *effect, struct buffer *out);
 bool program_effect_next(struct reader *effects, struct program_effect *out);
 
+enum program_outcome {
+    PROGRAM_RAN,
+    PROGRAM_OVER_QUOTA,
+    PROGRAM_POSTPONED, // it must be sent again after a pause
+    PROGRAM_CORRUPT,   // the same, while the leader tries to rebuild one of its records
+    // It is declined.
+    PROGRAM_TOO_LARGE,
+    PROGRAM_DISKS_FULL, // they accept its deletes, but no proposal
+    PROGRAM_OTHER_LEVEL // the owners alone cannot provide its levels; also a reply without a result
+};
+
 struct program_result {
-    bool has_written;
+    enum program_outcome outcome;
+    uint8_t acks; // owners that have its writes, at least; 0: it has written nothing
     struct slice effects;
-    struct slice output; // of the executor; empty: the program must be sent again after a pause
+    struct slice output; // of the executor
 };
 
 void program_result_encode(const struct program_result *result, struct buffer *out);
 
-// For a reply without an error. Returns false if the program was declined.
+// For a reply without an error. Sets `out` in any case, and returns whether the program ran.
 bool program_result_of(const struct reply *reply, struct program_result *out);
 
 // ---- execution ----------------------------------------------------------------------------------
@@ -78,8 +91,11 @@ enum execution_end {
     EXECUTION_COMMITS,
     EXECUTION_ABORTS, // its output stands, but its writes are discarded
     EXECUTION_DECLINED,
-    EXECUTION_POSTPONED // it needs a long run
+    EXECUTION_POSTPONED, // it needs a long run
+    EXECUTION_DEFERRED   // it must run after the earlier programs of its batch are committed
 };
+
+#define DOT_UNCOMMITTED ((struct dot){1, 1}) // of the versions that only an overlay has
 
 enum serving {
     SERVING_DONE,
@@ -90,11 +106,10 @@ enum serving {
 // One run of a program. The core fills in the first part and calls node_settings.execute.
 struct execution {
     struct slice bucket, code;
-    const struct topology *topology;
-    uint64_t now_ms, expiry_ms; // as in struct sessions
+    const struct topology *topology; // without keys it is NULL, as are end_part and refusal
+    uint64_t now_ms, expiry_ms;      // as in struct sessions
     uint64_t seed;
     size_t value_max;
-    size_t memory_max; // bytes that the run may allocate
     bool may_run_long;
 
     // Answers a request at once. The reply is valid until the run ends.
@@ -105,6 +120,8 @@ struct execution {
     // Returns 0 if the program's user has the permission for a request.
     int (*refusal)(struct execution *execution, const struct request *request,
                    const char **out_why);
+    // Whether the run may allocate so many bytes in all.
+    bool (*has_memory)(struct execution *execution, size_t size);
     uint64_t steps; // of work that the last call of `serve` took
 
     enum execution_end end;

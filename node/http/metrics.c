@@ -235,7 +235,7 @@ void metrics_write(const struct status *status, const struct latencies *latencie
 }
 
 void metrics_write_redis(uint32_t clients, uint64_t commands, uint64_t unisolated,
-                         struct buffer *out)
+                         uint64_t nonatomic, struct buffer *out)
 {
     add_head(out, "quorate_redis_clients", "gauge", "open Redis client connections");
     buffer_add_format(out, "quorate_redis_clients %" PRIu32 "\n", clients);
@@ -244,6 +244,9 @@ void metrics_write_redis(uint32_t clients, uint64_t commands, uint64_t unisolate
     add_head(out, "quorate_redis_unisolated_total", "counter",
              "Redis blocks that ran without isolation");
     buffer_add_format(out, "quorate_redis_unisolated_total %" PRIu64 "\n", unisolated);
+    add_head(out, "quorate_redis_nonatomic_total", "counter",
+             "Redis requests that ran under locks instead of as one commit");
+    buffer_add_format(out, "quorate_redis_nonatomic_total %" PRIu64 "\n", nonatomic);
     add_head(out, "quorate_redis_refused_total", "counter",
              "Redis commands refused as unsupported or disabled");
 }

@@ -208,7 +208,7 @@ order mark, and with any line ending. PEM files cannot be UTF-16.
 	Act as a Redis Cluster node: SCAN, KEYS and DBSIZE cover only this node's slots; never also refuses CLUSTER. Default: no.
 
 *redis-isolated-only* _yes|no_
-	Refuse MULTI blocks that cannot run in isolation. Default: no.
+	Refuse blocks, scripts and pops that are not atomic. Default: no.
 
 *value-max* _SIZE_
 	Maximum size of a value [1..512M]. Default: 8M.

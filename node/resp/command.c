@@ -24,6 +24,8 @@ enum {
     WRITES = COMMAND_WRITES,
     CHANGES = WRITES | KEEPS,
     DERIVES = CHANGES | COMMAND_DERIVES,
+    COMPARES = DERIVES | COMMAND_COMPARES,
+    IF_OPTIONS = COMMAND_IF_OPTIONS,
     ADDS = WRITES | COMMAND_ADDS,
     EVALS = COMMAND_COUNTS_KEYS,
     ERASES = WRITES | ALL
@@ -31,14 +33,14 @@ enum {
 
 // Arity, first and last key and the step between keys are those of Redis.
 const struct command commands[] = {
-    {"append", 3, 1, 1, 1, CHANGES, winner_append},
+    {"append", 3, 1, 1, 1, COMPARES, winner_append},
     {"asking", 1, 0, 0, 0, 0, connection_ok},
     {"auth", -2, 0, 0, 0, LOGIN, connection_auth},
     {"client", -2, 0, 0, 0, 0, connection_client},
     {"cluster", -2, 0, 0, 0, 0, cluster_command},
     {"command", -1, 0, 0, 0, 0, connection_command},
     {"config", -2, 0, 0, 0, 0, connection_config},
-    {"copy", -3, 1, 2, 1, CHANGES, rename_copy},
+    {"copy", -3, 1, 2, 1, DERIVES, rename_copy},
     {"dbsize", 1, 0, 0, 0, ALL, scan_dbsize},
     {"decr", 2, 1, 1, 1, ADDS, text_decr},
     {"decrby", 3, 1, 1, 1, ADDS, text_decrby},
@@ -51,23 +53,23 @@ const struct command commands[] = {
     {"evalsha_ro", -3, 0, 0, 0, EVALS, script_evalsha},
     {"exec", 1, 0, 0, 0, NOW, connection_exec},
     {"exists", -2, 1, -1, 1, KEEPS, key_exists},
-    {"expire", -3, 1, 1, 1, CHANGES, expiry_expire},
-    {"expireat", -3, 1, 1, 1, CHANGES, expiry_expireat},
+    {"expire", -3, 1, 1, 1, DERIVES | IF_OPTIONS, expiry_expire},
+    {"expireat", -3, 1, 1, 1, DERIVES | IF_OPTIONS, expiry_expireat},
     {"expiretime", 2, 1, 1, 1, KEEPS, expiry_expiretime},
     {"flushall", -1, 0, 0, 0, ERASES, scan_flushall},
     {"flushdb", -1, 0, 0, 0, ERASES, scan_flushdb},
     {"get", 2, 1, 1, 1, 0, text_get},
-    {"getdel", 2, 1, 1, 1, CHANGES, winner_getdel},
+    {"getdel", 2, 1, 1, 1, COMPARES, winner_getdel},
     {"getex", -2, 1, 1, 1, CHANGES, expiry_getex},
     {"getrange", 4, 1, 1, 1, 0, text_getrange},
-    {"getset", 3, 1, 1, 1, CHANGES, winner_getset},
+    {"getset", 3, 1, 1, 1, COMPARES, winner_getset},
     {"hdel", -3, 1, 1, 1, WRITES, hash_hdel},
     {"hello", -1, 0, 0, 0, LOGIN, connection_hello},
     {"hexists", 3, 1, 1, 1, 0, hash_hexists},
     {"hget", 3, 1, 1, 1, 0, hash_hget},
     {"hgetall", 2, 1, 1, 1, KEEPS, hash_hgetall},
     {"hincrby", 4, 1, 1, 1, ADDS, hash_hincrby},
-    {"hincrbyfloat", 4, 1, 1, 1, CHANGES, winner_hincrbyfloat},
+    {"hincrbyfloat", 4, 1, 1, 1, COMPARES, winner_hincrbyfloat},
     {"hkeys", 2, 1, 1, 1, KEEPS, hash_hkeys},
     {"hlen", 2, 1, 1, 1, KEEPS, hash_hlen},
     {"hmget", -3, 1, 1, 1, 0, hash_hmget},
@@ -76,12 +78,12 @@ const struct command commands[] = {
     {"hrandfield", -2, 1, 1, 1, KEEPS, pick_hrandfield},
     {"hscan", -3, 1, 1, 1, KEEPS, scan_hscan},
     {"hset", -4, 1, 1, 1, WRITES, hash_hset},
-    {"hsetnx", 4, 1, 1, 1, CHANGES, winner_hsetnx},
+    {"hsetnx", 4, 1, 1, 1, COMPARES, winner_hsetnx},
     {"hstrlen", 3, 1, 1, 1, 0, hash_hstrlen},
     {"hvals", 2, 1, 1, 1, KEEPS, hash_hvals},
     {"incr", 2, 1, 1, 1, ADDS, text_incr},
     {"incrby", 3, 1, 1, 1, ADDS, text_incrby},
-    {"incrbyfloat", 3, 1, 1, 1, CHANGES, winner_incrbyfloat},
+    {"incrbyfloat", 3, 1, 1, 1, COMPARES, winner_incrbyfloat},
     {"info", -1, 0, 0, 0, 0, info_info},
     {"keys", 2, 0, 0, 0, ALL, scan_keys},
     {"memory", -2, 2, 2, 1, KEEPS, key_memory},
@@ -89,8 +91,8 @@ const struct command commands[] = {
     {"mset", -3, 1, -1, 2, CHANGES, text_mset},
     {"multi", 1, 0, 0, 0, NOW, connection_multi},
     {"persist", 2, 1, 1, 1, CHANGES, expiry_persist},
-    {"pexpire", -3, 1, 1, 1, CHANGES, expiry_pexpire},
-    {"pexpireat", -3, 1, 1, 1, CHANGES, expiry_pexpireat},
+    {"pexpire", -3, 1, 1, 1, DERIVES | IF_OPTIONS, expiry_pexpire},
+    {"pexpireat", -3, 1, 1, 1, DERIVES | IF_OPTIONS, expiry_pexpireat},
     {"pexpiretime", 2, 1, 1, 1, KEEPS, expiry_pexpiretime},
     {"ping", -1, 0, 0, 0, 0, connection_ping},
     {"post", -1, 0, 0, 0, NOW | OPEN, connection_stranger},
@@ -100,8 +102,8 @@ const struct command commands[] = {
     {"quorate", -2, 2, 2, 1, WRITES, own_command},
     {"readonly", 1, 0, 0, 0, 0, connection_ok},
     {"readwrite", 1, 0, 0, 0, 0, connection_ok},
-    {"rename", 3, 1, 2, 1, CHANGES, rename_start},
-    {"renamenx", 3, 1, 2, 1, CHANGES, rename_start},
+    {"rename", 3, 1, 2, 1, DERIVES, rename_start},
+    {"renamenx", 3, 1, 2, 1, DERIVES, rename_start},
     {"reset", 1, 0, 0, 0, NOW | LOGIN, connection_reset},
     {"role", 1, 0, 0, 0, 0, info_role},
     {"sadd", -3, 1, 1, 1, WRITES, set_sadd},
@@ -110,10 +112,10 @@ const struct command commands[] = {
     {"script", -2, 0, 0, 0, COMMAND_ALONE | WRITES, script_command},
     {"sdiff", -2, 1, -1, 1, KEEPS, set_sdiff},
     {"select", 2, 0, 0, 0, 0, connection_select},
-    {"set", -3, 1, 1, 1, CHANGES, text_set},
+    {"set", -3, 1, 1, 1, COMPARES | IF_OPTIONS, text_set},
     {"setex", 4, 1, 1, 1, CHANGES, text_setex},
-    {"setnx", 3, 1, 1, 1, CHANGES, winner_setnx},
-    {"setrange", 4, 1, 1, 1, CHANGES, winner_setrange},
+    {"setnx", 3, 1, 1, 1, COMPARES, winner_setnx},
+    {"setrange", 4, 1, 1, 1, COMPARES, winner_setrange},
     {"sinter", -2, 1, -1, 1, KEEPS, set_sinter},
     {"sintercard", -3, 2, -1, 1, KEEPS, set_sintercard},
     {"sismember", 3, 1, 1, 1, 0, set_sismember},
@@ -138,7 +140,7 @@ const struct command commands[] = {
     {"zadd", -4, 1, 1, 1, DERIVES, sorted_zadd},
     {"zcard", 2, 1, 1, 1, KEEPS, sorted_zcard},
     {"zcount", 4, 1, 1, 1, KEEPS, sorted_range},
-    {"zincrby", 4, 1, 1, 1, DERIVES, sorted_zincrby},
+    {"zincrby", 4, 1, 1, 1, COMPARES, sorted_zincrby},
     {"zlexcount", 4, 1, 1, 1, KEEPS, sorted_range},
     {"zmscore", -3, 1, 1, 1, 0, sorted_zmscore},
     {"zpopmax", -2, 1, 1, 1, DERIVES, sorted_pop},
@@ -278,4 +280,16 @@ struct key_positions command_key_positions(const struct command *command,
         return (struct key_positions){0, 0, 1};
     return (struct key_positions){(uint32_t)first, end < args->count ? (uint32_t)end : args->count,
                                   command->step ? (uint32_t)command->step : 1};
+}
+
+bool command_is_scriptable(const struct command *command)
+{
+    static const char *const keyless[] = {"echo", "ping", "time"};
+
+    for (size_t i = 0; i < sizeof keyless / sizeof *keyless; i++) {
+        if (strcmp(command->name, keyless[i]) == 0)
+            return true;
+    }
+    return command->first && !(command->flags & COMMAND_AT_ONCE) &&
+           strcmp(command->name, "quorate") != 0;
 }

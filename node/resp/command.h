@@ -16,7 +16,9 @@ enum {
     COMMAND_OPEN = 32,        // also for who has not logged in
     COMMAND_COUNTS_KEYS = 64, // the second argument says how many keys follow it
     COMMAND_ADDS = 128,       // an increment, which runs at the leader in a strict database
-    COMMAND_DERIVES = 256     // what it writes depends on what it reads, so it runs at the leader
+    COMMAND_DERIVES = 256,    // what it writes depends on what it reads, so it runs at the leader
+    COMMAND_COMPARES = 512,   // it does so at any level, because it is a compare-and-set
+    COMMAND_IF_OPTIONS = 1024 // it does so only with an option such as NX
 };
 
 struct command {
@@ -40,6 +42,9 @@ const struct command *command_find(struct slice name);
 // where there is none or their number is wrong.
 struct resp_args;
 const struct command *command_for(const struct resp_args *args);
+
+// Whether scripts can call it. Such a command needs nothing of its client's connection.
+bool command_is_scriptable(const struct command *command);
 
 // Which of its arguments are keys.
 struct key_positions {

@@ -245,6 +245,14 @@ struct key_list key_list_make(struct task *task, struct buffer *keys)
     return list;
 }
 
+struct key_list key_list_of_task(struct task *task)
+{
+    struct buffer keys = {0};
+
+    keys_collect(task, &(struct resp_args){.items = task->args, .count = task->count}, &keys);
+    return key_list_make(task, &keys);
+}
+
 uint32_t key_list_find(struct key_list list, struct slice key)
 {
     const struct slice *found =
@@ -338,6 +346,25 @@ bool task_forgo_isolation(struct task *task, const char *why)
     return true;
 }
 
+bool task_forgo_atomicity(struct task *task, const char *why)
+{
+    struct sessions *all = task->session->all;
+
+    if (task->session->block) // which has been counted
+        return true;
+    if (all->requires_isolation) {
+        say_refused(task, "NOTSUPPORTED",
+                    arena_text(&task->arena,
+                               "redis-isolated-only is on, and '%s' cannot be atomic because %s",
+                               task->command->name, why));
+        return false;
+    }
+    all->nonatomic += 1;
+    if (all->calls->note_nonatomic)
+        all->calls->note_nonatomic(task->session->client, task->command->name, why);
+    return true;
+}
+
 static void set_note(struct session *session, const struct lock_set *set, bool releases)
 {
     struct lock_note note = {.lock = set->lock};
@@ -418,7 +445,6 @@ bool lock_set_start(struct task *task)
 {
     const struct command *command = task->command;
     const struct resp_args args = {.items = task->args, .count = task->count};
-    struct buffer keys = {0};
     struct key_list list;
     const char *why;
 
@@ -426,8 +452,7 @@ bool lock_set_start(struct task *task)
         !task->session->all->calls->has_lock_sets ||
         !have_one_tag(task->args, command_key_positions(command, &args)))
         return false;
-    keys_collect(task, &args, &keys);
-    list = key_list_make(task, &keys);
+    list = key_list_of_task(task);
     key_list_authorize(task, &list);
     if (!list.count || (list.count == 1 && group_tag(*list.keys).size == list.keys->size))
         return false;

@@ -39,6 +39,7 @@ void keys_collect(struct task *task, const struct resp_args *args, struct buffer
 
 // Turns such a buffer into a list in the task's arena, and frees the buffer.
 struct key_list key_list_make(struct task *task, struct buffer *keys);
+struct key_list key_list_of_task(struct task *task);
 
 // Returns the key's index, or list.count if the list lacks it.
 uint32_t key_list_find(struct key_list list, struct slice key);
@@ -74,6 +75,9 @@ void lock_set_release(struct session *session, const struct lock_set *set);
 // Counts a block or command that is about to run without isolation. Returns false if the node's
 // settings forbid that, and the task has answered.
 bool task_forgo_isolation(struct task *task, const char *why);
+
+// The same for a request that is about to run under locks, because it cannot be one commit.
+bool task_forgo_atomicity(struct task *task, const char *why);
 
 // ---- for task.c and the session -----------------------------------------------------------------
 

@@ -8,6 +8,7 @@
 #include "node/data/hash.h"
 #include "node/resp/ahead.h"
 #include "node/resp/lock.h"
+#include "node/resp/locked/api.h"
 #include "node/resp/script/api.h"
 #include "node/resp/task.h"
 #include "node/resp/text.h"
@@ -351,9 +352,10 @@ static void queue(struct session *session, struct slice bytes)
 static const struct command *instead(struct session *session, const struct command *command,
                                      struct slice bytes)
 {
-    if (session->multi == MULTI_NONE || session->multi == MULTI_RUNS ||
-        command->flags & COMMAND_AT_ONCE)
+    if (session->multi == MULTI_NONE || command->flags & COMMAND_AT_ONCE)
         return command;
+    if (session->multi == MULTI_RUNS)
+        return block_command(session, command);
     if (!command->name) { // unknown, or with a wrong number of arguments
         session->multi = MULTI_REFUSES;
         return command;
@@ -472,6 +474,14 @@ void session_abandon(struct session *session)
     session->is_abandoned = session->is_over = true;
 }
 
+bool session_may_end(const struct session *session)
+{
+    const struct task *task = session->count == 1 ? task_nth(session, 0) : NULL;
+
+    return session_is_idle(session) || (task && task->command == &command_block &&
+                                        submit_is_pending(task) && !session->lock_notes.size);
+}
+
 void session_done(struct session *session)
 {
     for (uint32_t i = 0; i < session->count; i++)
@@ -486,10 +496,11 @@ void session_done(struct session *session)
 
 void session_end_multi(struct session *session)
 {
-    session->all->held -= session->queued.size;
+    session->all->held -= session->queued.size + session->results.size;
+    buffer_done(&session->results);
     buffer_done(&session->queued);
     session->queued_count = 0;
-    session->queued_at = 0;
+    session->queued_at = session->results_at = 0;
     session->multi = MULTI_NONE;
     watched_key_forget(session);
     block_free(session);

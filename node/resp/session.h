@@ -64,6 +64,8 @@ struct session_calls {
     bool (*has_lock_sets)(void *client);
     // A block or command runs without isolation, and has been counted. May be NULL.
     void (*note_unisolated)(void *client, const char *name, const char *why);
+    // The same for a request that runs under locks instead of as one commit. May be NULL.
+    void (*note_nonatomic)(void *client, const char *name, const char *why);
     // See node_may_be_strict. NULL: no database is.
     bool (*may_be_strict)(void *client, struct slice bucket);
 };
@@ -92,7 +94,7 @@ struct sessions {
     bool has_ranks;       // an overlay answers, so requests can count a span and skip within it
     uint64_t started_ms;
     uint32_t clients;
-    bool requires_isolation; // what would run without it is refused
+    bool requires_isolation; // refuses what `unisolated` or `nonatomic` would count
 
     struct resp_args args; // of the command that is being begun
     struct buffer key;     // of the request that is being made
@@ -108,6 +110,7 @@ struct sessions {
     uint64_t hits, misses; // of the keys of GET and MGET
     struct refusals refusals;
     uint64_t unisolated; // blocks and commands that have run without isolation
+    uint64_t nonatomic;  // requests that have run under locks instead of as one commit
 };
 void sessions_done(struct sessions *all);
 
@@ -155,8 +158,10 @@ struct session {
     uint32_t queued_count;
     struct locked_block *block; // while the queued commands run under a lock set; otherwise NULL
     size_t queued_at;           // EXEC: up to where they are done
-    struct buffer lock_notes;   // releases and renewals that are due (lock.c)
-    uint64_t script_us;         // that scripts have run since the last session_work
+    struct buffer results;      // of those that the leader has run, each sized (script/block.c)
+    size_t results_at;
+    struct buffer lock_notes; // releases and renewals that are due (lock.c)
+    uint64_t script_us;       // that scripts have run since the last session_work
     bool is_block_due; // EXEC waits for the earlier commands, to run the queued ones as a block
     bool is_paused;    // the node is overloaded: the driver calls session_resume after a pause
     bool is_abandoned; // the client is gone
@@ -171,8 +176,12 @@ struct session {
 void session_init(struct session *session, struct sessions *all, void *client);
 
 // The client is gone. The writes that have begun run to their end, and their answers are dropped:
-// the driver goes on with session_reply and session_work until the session is idle.
+// the driver goes on with session_reply and session_work until session_may_end.
 void session_abandon(struct session *session);
+
+// Whether the session is idle, or waits only for a block that the leader runs in full or not at
+// all. The driver then cancels that request, so that the block ends unless it has begun.
+bool session_may_end(const struct session *session);
 
 // The driver has dropped what was asked for.
 void session_done(struct session *session);

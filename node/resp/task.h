@@ -171,6 +171,7 @@ void say_ok(struct task *task);
 void say_number(struct task *task, int64_t number);
 void say_count(struct task *task); // task->number
 void say_text(struct task *task, struct slice text);
+void say_raw(struct task *task, struct slice answer); // in RESP
 void say_null(struct task *task);
 void say_error(struct task *task, const char *format, ...) __attribute__((format(printf, 2, 3)));
 

@@ -37,6 +37,12 @@ void task_done(struct task *task)
     task->session->is_blocked = false;
 }
 
+void say_raw(struct task *task, struct slice answer)
+{
+    buffer_add_slice(task_out(task).to, answer);
+    task_done(task);
+}
+
 void say_ok(struct task *task)
 {
     resp_simple(task_out(task), "OK");

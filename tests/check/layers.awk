@@ -30,7 +30,7 @@ BEGIN {
     rule("sim/cluster", "base gossip node/data node/wire node/core node/store node/turn node/dynamo " \
          "node/resp client sim/common sim/study")
     rule("sim/scenario", "base gossip node/data node/wire node/core node/store node/http " \
-         "sim/common sim/study sim/cluster")
+         "node/resp sim/common sim/study sim/cluster")
     rule("sim/faults", "base node/data node/core node/store node/resp node/dynamo sim/cluster " \
          "sim/faults/checker")
     rule("sim/faults/checker", "base node/data") # independent of the code that it checks
@@ -43,7 +43,7 @@ BEGIN {
                "observe kv feed admin fetch .", "node event store")
     subsystems("node/store", "common tree wal memory read index feed write checkpoint .", "")
     subsystems("node/io", "config loop auth peer membership frontend .", "")
-    subsystems("node/resp", ". sorted script", "script/api sorted/api")
+    subsystems("node/resp", ". sorted script locked", "locked/api script/api sorted/api")
     subsystems("node/dynamo", "values expressions schema operations transactions .", "dynamo store")
     subsystems("sim/common", "number workload output", "")
     subsystems("sim/study", "scheme question placement forecast reproduce", "")

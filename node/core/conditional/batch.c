@@ -248,11 +248,16 @@ bool batch_is_barred(const struct leading *leading, const struct batch *batch)
 // Tasks are evaluated in order, so those with a held reply come first.
 void batch_commit(struct node *node, struct batch *batch)
 {
+    uint32_t acks = batch->state == BATCH_APPLIES ? quorum_count(&batch->poll.quorum) : 0;
     struct task *task;
 
     check(batch->dot.counter || batch->is_recovered || batch->runs_programs);
-    while ((task = batch_first(batch)) && task->held.size)
-        task_reply_held(node, task);
+    while ((task = batch_first(batch)) && task->held.size) {
+        if (task->dot.counter && task->owners_needed > acks)
+            task_reply_short(node, task);
+        else
+            task_reply_held(node, task);
+    }
     batch->dot = (struct dot){0};
 }
 

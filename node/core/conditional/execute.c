@@ -78,15 +78,24 @@ static bool has_space(struct node *node, const struct batch *batch)
     return count >= batch->poll.quorum.needed;
 }
 
-bool execute_awaits_space(struct node *node, const struct batch *batch)
+// A silent owner must not make the other programs of the slot time out.
+bool execute_awaits_owners(struct node *node, const struct batch *batch)
 {
+    bool is_pending = false, is_read = batch->state == BATCH_READS;
+
+    check(batch->runs_programs && (is_read || batch->state == BATCH_APPLIES));
     for (uint32_t rank = 0; rank < batch->poll.answer_count; rank++) {
         enum answer_state state = batch->poll.answers[rank].state;
 
-        if (state == ANSWER_UNASKED || state == ANSWER_WAITING)
-            return !batch_only_reads(batch) && !has_space(node, batch);
+        is_pending |= state == ANSWER_UNASKED || state == ANSWER_WAITING;
     }
-    return false;
+    for (const struct task *task = batch_first(batch); task && is_pending; task = task_next(task)) {
+        if ((is_read || task->dot.counter) &&
+            task->owners_needed > quorum_count(&batch->poll.quorum) &&
+            op_age_us(node, &task->poll.op) < op_left_us(node, &task->poll.op))
+            return true;
+    }
+    return is_pending && is_read && !batch_only_reads(batch) && !has_space(node, batch);
 }
 
 // Without the change feed, a read repair can delete a record and leave the clock as it is.
@@ -127,13 +136,19 @@ static int refusal(struct execution *execution, const struct request *request, c
     return rights_refusal(self->node, &self->who, request, out_why);
 }
 
+static bool has_memory(struct execution *execution, size_t size)
+{
+    const struct node *node = ((struct executing *)execution)->node;
+
+    return node->memory + size <= node->settings.memory_max;
+}
+
 // After a long run, the next one waits for as long as that one took.
 static void program_run(struct executing *self, const struct task *task,
                         const struct program *program)
 {
     struct node *node = self->node;
     struct execution *execution = &self->execution;
-    size_t memory_max = node->settings.memory_max;
 
     *execution =
         (struct execution){.bucket = task->poll.key.bucket,
@@ -143,11 +158,11 @@ static void program_run(struct executing *self, const struct task *task,
                            .expiry_ms = node->expiry_ms,
                            .seed = rng_mix(task->poll.op.id),
                            .value_max = node->settings.value_size_max,
-                           .memory_max = memory_max > node->memory ? memory_max - node->memory : 0,
                            .may_run_long = node->now_us >= node->conditional->rest_until_us,
                            .serve = serve,
                            .end_part = end_part,
                            .refusal = refusal,
+                           .has_memory = has_memory,
                            .end = EXECUTION_DECLINED,
                            .output = execution->output};
     execution->output.size = 0;
@@ -162,12 +177,22 @@ static void program_run(struct executing *self, const struct task *task,
     self->us += execution->elapsed_us;
 }
 
-// A full disk accepts plain deletes, but no proposal.
-static bool lacks_space(const struct executing *self, const struct program *program)
+static enum program_outcome outcome_of(const struct executing *self, const struct program *program)
 {
     const struct overlay_run *run = overlay_run(self->overlay);
+    enum execution_end end = self->execution.end;
 
-    return run->has_stored ? program->is_over_quota : run->has_written && !self->has_space;
+    if (run->err == ERR_DAMAGED)
+        return PROGRAM_CORRUPT;
+    if (run->err ? run->err == ERR_TOO_LARGE : end == EXECUTION_DECLINED)
+        return PROGRAM_TOO_LARGE;
+    if (run->err || end >= EXECUTION_POSTPONED)
+        return PROGRAM_POSTPONED;
+    if (end == EXECUTION_ABORTS || !run->has_written)
+        return PROGRAM_RAN;
+    if (!self->has_space)
+        return PROGRAM_DISKS_FULL;
+    return program->is_over_quota && run->growth > 0 ? PROGRAM_OVER_QUOTA : PROGRAM_RAN;
 }
 
 static struct reply *result_reply(struct node *node, enum method method,
@@ -188,7 +213,9 @@ static struct reply *result_reply(struct node *node, enum method method,
 static void result_hold(struct executing *self, struct task *task)
 {
     const struct overlay_run *run = overlay_run(self->overlay);
-    const struct program_result result = {run->has_written, buffer_slice(&run->effects),
+    uint8_t acks = task->owners_needed ? task->owners_needed : (uint8_t)task->rounds->quorum.needed;
+    const struct program_result result = {PROGRAM_RAN, run->has_written ? acks : 0,
+                                          buffer_slice(&run->effects),
                                           buffer_slice(&self->execution.output)};
     struct reply *reply = result_reply(self->node, task->poll.op.method, &result);
 
@@ -196,44 +223,46 @@ static void result_hold(struct executing *self, struct task *task)
     reply->kv.expires_ms = run->deadline_ms; // for deadline_is_suspect
     task_hold(self->node, task, reply);
     self->result_bytes += task->held.size;
-    if (run->has_written)
+    if (run->has_written) {
         task->dot = store_mint(self->node->store, self->batch->poll.key.shard);
+        task_keep_claim(task);
+    }
+}
+
+static void outcome_send(struct node *node, struct task *task, enum program_outcome outcome)
+{
+    task_reply(
+        node, task,
+        result_reply(node, task->poll.op.method, &(struct program_result){.outcome = outcome}));
 }
 
 static enum evaluation_stop task_execute(struct executing *self, struct task *task)
 {
     const struct program program = program_of(task_request(task));
     const struct overlay_run *run = overlay_run(self->overlay);
-    enum method method = task->poll.op.method;
-    enum execution_end end;
+    enum program_outcome outcome;
+    bool stores;
 
     program_run(self, task, &program);
-    end = self->execution.end;
-    if (run->err == ERR_DAMAGED)
+    outcome = outcome_of(self, &program);
+    stores = run->has_stored;
+    if (outcome == PROGRAM_CORRUPT)
         buffer_add_slice(&self->node->conditional->corrupt, program.groups);
-    if (run->err)
-        end = run->err == ERR_TOO_LARGE ? EXECUTION_DECLINED : EXECUTION_POSTPONED;
-    if (end == EXECUTION_COMMITS && run->has_stored && !self->has_space) {
-        overlay_roll_back(self->overlay);
-        task_reply_error(self->node, task, ERR_DISK_FULL,
-                         "too many owners of the key have a full disk: nothing was written");
-        return STOP_NONE;
-    }
-    if (end == EXECUTION_COMMITS && lacks_space(self, &program))
-        end = EXECUTION_DECLINED;
-    if (end != EXECUTION_COMMITS || method == METHOD_GET)
+    if (outcome != PROGRAM_RAN || self->execution.end == EXECUTION_ABORTS ||
+        task->poll.op.method == METHOD_GET)
         overlay_roll_back(self->overlay);
     else if (self->has_space)
         overlay_purge(self->overlay, &self->execution);
 
-    if (run->err == ERR_TOO_LARGE && self->runs > 1) // it may fit into an overlay of its own
-        return STOP_FULL;
-    if (end == EXECUTION_DECLINED)
-        task_reply(self->node, task, reply_new(self->node, method));
-    else if (end == EXECUTION_POSTPONED)
-        task_reply(self->node, task, result_reply(self->node, method, &(struct program_result){0}));
-    else
+    if (self->runs > 1 && (run->err == ERR_TOO_LARGE || self->execution.end == EXECUTION_DEFERRED))
+        return STOP_FULL; // it gets an overlay of its own
+    if (outcome == PROGRAM_RAN)
         result_hold(self, task);
+    else if (outcome == PROGRAM_DISKS_FULL && stores)
+        task_reply_error(self->node, task, ERR_DISK_FULL,
+                         "too many owners of the key have a full disk: nothing was written");
+    else
+        outcome_send(self->node, task, outcome);
     return run->err ? STOP_FULL : STOP_NONE;
 }
 
@@ -249,7 +278,13 @@ static enum evaluation_stop task_take(struct executing *self, struct task *task)
         return STOP_NONE;
     if (!forwarder_confirms(self->node, batch_term(self->node, self->batch), task))
         return STOP_FORWARDER;
-    return task_execute(self, task);
+    if (key_shard(&task->poll.key, self->node->topology->shards) != self->batch->poll.key.shard)
+        task_restart(self->node, task); // a doubling has divided the slot
+    else if (task->owners_needed > quorum_count(&self->batch->poll.quorum))
+        outcome_send(self->node, task, PROGRAM_OTHER_LEVEL);
+    else
+        return task_execute(self, task);
+    return STOP_NONE;
 }
 
 // The commit takes effect as a whole, so its first dot stands for all.

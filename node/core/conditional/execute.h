@@ -19,8 +19,9 @@ bool execute_was_decided(struct node *node, const struct batch *batch);
 // proposal must wait until a majority has confirmed the term again.
 bool execute_is_confirmed(struct node *node, const struct batch *batch);
 
-// Whether full disks leave the answering owners short of a majority, and others have yet to answer.
-bool execute_awaits_space(struct node *node, const struct batch *batch);
+// Whether the read or apply round should wait for more than a majority, because of full disks or a
+// program's consistency level.
+bool execute_awaits_owners(struct node *node, const struct batch *batch);
 
 // As `evaluate`, but holds every result. If it holds none, it returns why the first task must wait.
 enum evaluation_stop execute(struct node *node, struct batch *batch);

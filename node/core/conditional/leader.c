@@ -17,6 +17,7 @@
 
 #include "node/core/conditional/api.h"
 #include "node/core/conditional/complete.h"
+#include "node/core/conditional/divided.h"
 #include "node/core/conditional/evaluate.h"
 #include "node/core/conditional/execute.h"
 #include "node/core/conditional/moved.h"
@@ -133,6 +134,8 @@ static void apply_end(struct node *node, struct batch *batch)
     struct leading *leading = batch_term(node, batch);
     struct poll *poll = &batch->poll;
 
+    if (batch->runs_programs && execute_awaits_owners(node, batch))
+        return;
     if (leading) {
         complete_note_applied(node, batch);
         term_applied(node, leading, batch->number, batch->proposal.size);
@@ -282,7 +285,7 @@ static void diff_end(struct node *node, struct batch *batch)
         return;
     }
     batch_void(batch);
-    if (execute_awaits_space(node, batch)) {
+    if (execute_awaits_owners(node, batch)) {
         read_ask(node, batch, UINT32_MAX);
         return;
     }
@@ -340,7 +343,8 @@ static void batch_start(struct node *node, struct batch *batch)
     }
     leading->used_us = node->now_us;
     leading->wanted = true;
-    if (leading->phase != TERM_LEADS || batch_is_barred(leading, batch))
+    if (leading->phase != TERM_LEADS || batch_is_barred(leading, batch) ||
+        divided_slot_bars(node, batch))
         return;
     batch->term = leading->term;
     batch_run(node, batch);
@@ -367,7 +371,7 @@ void leader_start(struct node *node, const struct origin *origin, const struct r
         return;
     }
     task = task_new(node, &task_form, origin, request, key);
-    task->poll.properties = *properties;
+    task_set_properties(node, task, properties);
     if (batch) {
         batch_add(batch, task);
         return;
@@ -496,10 +500,12 @@ static void batch_renewed(struct node *node, struct op *op)
 
     batch->poll.generation = owners_generation(node, batch->poll.key.shard);
     node->conditional->terms_changed = true;
-    if (batch->state == BATCH_MOVED)
-        moved_begin(node, batch);
-    else if (batch->state == BATCH_APPLIES)
+    if (batch->state == BATCH_APPLIES)
         apply_begin(node, batch);
+    else if (divided_proposal(node, batch))
+        batch_fail(node, batch, ERR_UNAVAILABLE, "the shard has doubled: nothing was done; retry");
+    else if (batch->state == BATCH_MOVED)
+        moved_begin(node, batch);
 }
 
 static void task_timed_out(struct node *node, struct op *op)

@@ -43,7 +43,7 @@ int task_check(struct node *node, const struct request *request, uint32_t shard,
 
     *out_text = "conditional writes and latest reads always use a majority of the owners: omit r, "
                 "w, pr and pw";
-    if (wants_more(node, request, shard))
+    if (!request_is_program(request) && wants_more(node, request, shard))
         return ERR_INVALID;
     if (request->write.condition != CONDITION_UNCHANGED &&
         !(request->is_led && request->write.has_token))
@@ -56,33 +56,46 @@ int task_check(struct node *node, const struct request *request, uint32_t shard,
     return token_decode(request->write.token, request->bucket, request->key, &seen);
 }
 
-static bool is_regional(const struct node *node, int level)
+// The owners that a program's levels ask for, and at least a majority. Returns 0 if one of the
+// levels is invalid or counts by region.
+static uint32_t owners_needed(const struct node *node, const struct request *request,
+                              const struct bucket_properties *properties)
 {
-    return level == LEVEL_LOCAL && node->topology->regions.count > 1;
+    const struct program program = program_of(request);
+    const int levels[] = {
+        level_pick(program.r, properties->r, 0), level_pick(program.pr, properties->pr, 0),
+        level_pick(request->w, properties->w, 0), level_pick(request->pw, properties->pw, 0)};
+    int replicas = (int)replicas_count(node), needed = replicas / 2 + 1;
+
+    for (int i = 0; i < 4; i++) {
+        int count = level_resolve(levels[i], (uint32_t)replicas);
+        bool is_regional = levels[i] == LEVEL_LOCAL || levels[i] == LEVEL_EACH;
+
+        if (count < 0 || (is_regional && node->topology->regions.count > 1))
+            return 0;
+        if (count > needed && (i < 2 || request->method == METHOD_PUT))
+            needed = count;
+    }
+    return (uint32_t)needed;
 }
 
 bool leader_suits(const struct node *node, const struct request *request, uint32_t shard,
                   const struct bucket_properties *properties)
 {
-    const struct request levels = {.r = level_pick(request->r, properties->r, LEVEL_QUORUM),
-                                   .w = level_pick(request->w, properties->w, LEVEL_QUORUM),
-                                   .pr = level_pick(request->pr, properties->pr, 0),
-                                   .pw = level_pick(request->pw, properties->pw, 0)};
-    enum program_need need = program_of(request).need;
+    const struct program program = program_of(request);
     uint32_t replicas = replicas_count(node);
     int majority = level_resolve(LEVEL_QUORUM, replicas);
 
-    if (wants_more(node, &levels, shard) || is_regional(node, levels.r) ||
-        is_regional(node, levels.w))
+    if (!owners_needed(node, request, properties))
         return false;
-    if (need == NEED_ALWAYS)
+    if (program.need == NEED_ALWAYS)
         return true;
-    if (level_resolve(levels.r, replicas) < majority ||
-        level_resolve(levels.w, replicas) < majority)
+    if (level_resolve(level_pick(program.r, properties->r, LEVEL_QUORUM), replicas) < majority ||
+        level_resolve(level_pick(request->w, properties->w, LEVEL_QUORUM), replicas) < majority)
         return false;
-    if (need == NEED_IF_STRICT)
+    if (program.need == NEED_IF_STRICT)
         return properties->strict;
-    return need == NEED_AT_QUORUM || !guests_allowed(node, properties->strict) ||
+    return program.need == NEED_AT_QUORUM || !guests_allowed(node, properties->strict) ||
            members_count(node) <= replicas || (int)owners_reachable(node, shard) >= majority;
 }
 
@@ -114,6 +127,18 @@ struct task *task_new(struct node *node, const struct op_form *form, const struc
     task->poll.key.bucket = kept.bucket;
     task->poll.key.key = kept.key;
     return task;
+}
+
+void task_set_properties(const struct node *node, struct task *task,
+                         const struct bucket_properties *properties)
+{
+    uint32_t needed;
+
+    task->poll.properties = *properties;
+    if (!request_is_program(task_request(task)))
+        return;
+    needed = owners_needed(node, task_request(task), properties);
+    task->owners_needed = needed > replicas_count(node) / 2 + 1 ? (uint8_t)needed : 0;
 }
 
 // ---- held replies -------------------------------------------------------------------------------
@@ -153,8 +178,19 @@ void task_reply_held(struct node *node, struct task *task)
         task_reply(node, task, reply);
 }
 
+void task_keep_claim(struct task *task)
+{
+    check(task->dot.counter && !task->claim);
+    task->claim = task->poll.op.origin.claim;
+    task->poll.op.origin.claim = 0;
+}
+
 void task_reset(struct task *task)
 {
+    if (task->claim && task->poll.op.origin.kind != ORIGIN_NONE) {
+        task->poll.op.origin.claim = task->claim;
+        task->claim = 0;
+    }
     task->held.size = 0;
     task->dot = (struct dot){0};
 }
@@ -163,6 +199,10 @@ void task_reset(struct task *task)
 
 void task_end(struct node *node, struct task *task)
 {
+    const struct claim_event event = {task->claim, !task->poll.op.origin.is_applied, true, false};
+
+    if (event.claim)
+        buffer_add(&node->claim_events, &event, sizeof event);
     queue_remove(&task->member);
     poll_end(node, &task->poll);
 }
@@ -253,6 +293,12 @@ void task_reply_error(struct node *node, struct task *task, int err, const char 
                      "a majority of the owners stopped answering: " UNKNOWN_OUTCOME);
     else
         failure_send(node, task, err, text);
+}
+
+void task_reply_short(struct node *node, struct task *task)
+{
+    failure_send(node, task, ERR_TIMEOUT,
+                 "it has taken effect, but fewer owners have acknowledged it than its level needs");
 }
 
 void task_time_out(struct node *node, struct task *task)

@@ -14,6 +14,8 @@ struct task {
     struct buffer request; // struct request
     struct buffer held;    // the reply that is true if the batch's proposal is decided, or empty
     struct dot dot;        // of its write in that proposal; counter 0: it has none
+    uint64_t claim;        // see task_keep_claim
+    uint8_t owners_needed; // by a program's consistency levels; 0: a majority
 };
 
 // Returns 0, or why the request is invalid.
@@ -22,6 +24,9 @@ int task_check(struct node *node, const struct request *request, uint32_t shard,
 
 struct task *task_new(struct node *node, const struct op_form *form, const struct origin *origin,
                       const struct request *request, const struct key *key);
+
+void task_set_properties(const struct node *node, struct task *task,
+                         const struct bucket_properties *properties);
 
 static inline const struct request *task_request(const struct task *task)
 {
@@ -36,6 +41,10 @@ static inline struct task *task_next(const struct task *task)
 // Keeps a copy of the reply until the outcome of the proposal is known.
 void task_hold(struct node *node, struct task *task, const struct reply *reply);
 
+// The task's write has begun, so it holds its keys' locks even if it is cancelled. Otherwise a
+// client that disconnects would let plain writes interleave with its commit.
+void task_keep_claim(struct task *task);
+
 // Discards the held reply and the dot, so that the task can be evaluated again.
 void task_reset(struct task *task);
 
@@ -47,6 +56,7 @@ bool task_drop_abandoned(struct node *node, struct task *task);
 void task_end(struct node *node, struct task *task); // without a reply
 void task_reply(struct node *node, struct task *task, struct reply *reply);
 void task_reply_held(struct node *node, struct task *task);
+void task_reply_short(struct node *node, struct task *task); // of owners_needed
 void task_restart(struct node *node,
                   struct task *task); // as a new request, perhaps at another node
 

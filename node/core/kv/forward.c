@@ -408,7 +408,10 @@ static void forward_look(struct node *node, struct op *op)
     op_look_at(node, op, due_us);
     coordinator_probe(node, answer->node);
     is_stuck = peer_is_stuck(node, answer->node) && others_can_serve(node, forward);
-    if (method_writes(op->method)) {
+    if (op->origin.kind == ORIGIN_NONE && request_write(&forward->request)->is_program) {
+        forward_cancel(node, forward); // its client is gone
+        poll_end(node, &forward->poll);
+    } else if (method_writes(op->method)) {
         if ((forward->is_cut || is_stuck) && forward->lease_end_us &&
             lease_is_over(node, forward, answer->node))
             forward_abandon(node, forward, forward->is_cut ? ERR_CLOSED : ERR_TIMEOUT);

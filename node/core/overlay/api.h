@@ -51,6 +51,7 @@ struct overlay_run {
     int err;
     bool has_written;
     bool has_stored;       // a value
+    int64_t growth;        // bytes of keys and values
     uint64_t deadline_ms;  // the earliest one that it has given to a value; 0: none
     uint64_t steps;        // of work
     struct buffer effects; // struct program_effect, encoded

@@ -40,7 +40,7 @@ struct scan_item record_item(struct overlay *overlay, const struct record *recor
         return item;
     item.versions = arena_alloc(&overlay->node->arena, sizeof *item.versions);
     item.version_count = 1;
-    *item.versions = (struct version){.dot = {1, 1},
+    *item.versions = (struct version){.dot = DOT_UNCOMMITTED,
                                       .stamp = record->is.stamp,
                                       .expires_ms = record_deadline(record),
                                       .value = record->is.bytes};

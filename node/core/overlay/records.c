@@ -32,6 +32,14 @@ struct undo {
     struct key_renewal renewal;
 };
 
+// A forged causal context can name dots that this node has yet to issue.
+static void dots_skip(const struct overlay *overlay, const struct clock *seen)
+{
+    struct store *store = overlay->node->store;
+
+    store_skip(store, overlay->shard, clock_last(seen, store_mint(store, overlay->shard).actor));
+}
+
 struct overlay *overlay_new(struct node *node, const struct key *key, const struct diff *diffs,
                             uint32_t count)
 {
@@ -58,6 +66,7 @@ struct overlay *overlay_new(struct node *node, const struct key *key, const stru
             table_set(&overlay->remotes, group.low, remote);
         }
     }
+    dots_skip(overlay, &overlay->context);
     return overlay;
 }
 
@@ -67,6 +76,7 @@ void overlay_free(struct overlay *overlay)
     table_done(&overlay->by_name);
     table_done(&overlay->records);
     table_done(&overlay->declared);
+    clock_done(&overlay->scratch);
     buffer_done(&overlay->undo);
     buffer_done(&overlay->run.effects);
 }
@@ -85,6 +95,13 @@ uint64_t overlay_stamp(struct overlay *overlay)
 
     node->stamp = stamp + stamp % 2;
     return node->stamp;
+}
+
+struct clock *overlay_context(struct overlay *overlay, const struct object *stored)
+{
+    clock_copy(&overlay->scratch, &overlay->context);
+    clock_join(&overlay->scratch, &stored->rest);
+    return &overlay->scratch;
 }
 
 struct slice number_bytes(struct arena *arena, int64_t number)
@@ -116,6 +133,18 @@ static void value_set(struct overlay *overlay, struct record *record, struct val
         record->group->sample = record;
 }
 
+static int64_t stored_bytes(const struct record *record)
+{
+    return record->is.bytes.size ? (int64_t)(record->key.key.size + record->is.bytes.size) : 0;
+}
+
+static void value_change(struct overlay *overlay, struct record *record, struct value value)
+{
+    overlay->run.growth -= stored_bytes(record);
+    value_set(overlay, record, value);
+    overlay->run.growth += stored_bytes(record);
+}
+
 static void undo_note(struct overlay *overlay, struct record *record)
 {
     const struct undo undo = {record, record->is, record->group->renewal};
@@ -130,7 +159,7 @@ void record_change(struct overlay *overlay, struct record *record, struct value 
     undo_note(overlay, record);
     value.stamp = overlay_stamp(overlay);
     value.renewals = record->group->renewal.count;
-    value_set(overlay, record, value);
+    value_change(overlay, record, value);
 }
 
 void group_renew(struct overlay *overlay, struct record *member, const struct key_renewal *renewal)
@@ -164,7 +193,7 @@ static void roll_back_to(struct overlay *overlay, struct savepoint point)
 
         overlay->undo.size -= sizeof undo;
         memcpy(&undo, overlay->undo.data + overlay->undo.size, sizeof undo);
-        value_set(overlay, undo.record, undo.value);
+        value_change(overlay, undo.record, undo.value);
         undo.record->group->renewal = undo.renewal;
     }
     overlay->run.has_written = point.undo_size > 0;
@@ -210,26 +239,31 @@ static struct object replicas_merge(struct overlay *overlay, const struct key *k
                                     const struct object *local, bool *out_is_stored)
 {
     struct node *node = overlay->node;
-    struct object merged = object_seen(node, key->shard, local);
+    const struct remote *at = table_find(&overlay->remotes, key->low);
+    struct clock rest = clock_in(&node->arena), *seen = &overlay->scratch;
+    struct object merged = *local;
 
     *out_is_stored = has_value(local);
-    for (const struct remote *at = table_find(&overlay->remotes, key->low); at; at = at->next) {
+    clock_copy(&rest, &local->rest);
+    if (at)
+        clock_copy(seen, store_clock(node->store, key->shard));
+    for (; at; at = at->next) {
         const struct diff_record *found = diff_find(&at->group, key->high);
-        struct object other =
-            found ? found->object : (struct object){.rest = clock_in(&node->arena)};
+        const struct object other = found ? found->object : (struct object){0};
 
         if (!found && at->group.scope != DIFF_WHOLE)
             continue;
         *out_is_stored |= has_value(&other);
-        clock_join(&other.rest, at->clock);
-        answer_merge_into(node, &merged, &other);
+        object_merge(&node->arena, &(struct merge_side){merged.versions, merged.count, seen, &rest},
+                     &(struct merge_side){other.versions, other.count, at->clock, &other.rest},
+                     &merged);
+        clock_join(&rest, &other.rest);
+        clock_join(seen, at->clock);
     }
     for (uint32_t i = 0; i < merged.count; i++)
         node_see_stamp(node, merged.versions[i].stamp);
-    clock_join(&merged.rest, &overlay->context);
-    // A forged causal context can name dots that this node has yet to issue.
-    store_skip(node->store, key->shard,
-               clock_last(&merged.rest, store_mint(node->store, key->shard).actor));
+    dots_skip(overlay, &rest);
+    merged.rest = rest;
     return merged;
 }
 

@@ -30,7 +30,7 @@ struct record {
     uint8_t tree_key[TREE_KEY_SIZE];
     enum group_kind kind;
     struct group *group;
-    struct object stored; // merged from all replicas, with its full causal context
+    struct object stored; // merged from all replicas; see overlay_context
     struct object shown;  // as a read returns it
     bool is_counted;      // the local replica has a value, so store_tally includes it
     struct value was, is;
@@ -85,6 +85,7 @@ struct overlay {
     uint32_t shard;
     uint64_t stamp;       // below those of all its values
     struct clock context; // the shard clocks of all replicas
+    struct clock scratch; // on the heap
     bool is_lagging;      // the local replica may lack writes of this slot
     struct table remotes; // low half of a hash -> the diffs of that group
     struct table by_name; // hash of a key's string -> struct group
@@ -105,6 +106,10 @@ struct overlay {
 // Keeps the first error. The functions below then return what is loaded already.
 void overlay_fail(struct overlay *overlay, int err);
 uint64_t overlay_stamp(struct overlay *overlay);
+
+// The full causal context of a loaded object, until the next call or load. The objects share the
+// shard clocks, which faults can fragment into thousands of runs.
+struct clock *overlay_context(struct overlay *overlay, const struct object *stored);
 
 struct group *overlay_group(struct overlay *overlay, const struct key *record);
 void group_load_lifetime(struct overlay *overlay, struct group *group);

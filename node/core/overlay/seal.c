@@ -18,14 +18,15 @@ static struct typed_adder adder_of(const struct overlay *overlay)
     return adder;
 }
 
-// Gives the version its dot. The delta replaces all that is stored.
+// Gives the version its dot. The delta replaces all that is stored. It has overlay->scratch
+// until delta_end.
 static struct delta delta_begin(struct overlay *overlay, const struct object *stored,
                                 struct version *version)
 {
     struct node *node = overlay->node;
     struct delta delta = {.versions = version,
                           .count = version->value.size > 0,
-                          .context = stored->rest,
+                          .context = *overlay_context(overlay, stored),
                           .dots = clock_in(&node->arena)};
 
     version->dot = store_mint(node->store, overlay->shard);
@@ -44,6 +45,7 @@ static void delta_end(struct overlay *overlay, const struct key *key, const stru
     if (node->settings.watch)
         node->settings.watch(node->settings.watch_data, key, delta);
     written_encode(&(struct written){key->bucket, key->key, *delta}, out);
+    overlay->scratch = delta->context;
 }
 
 static struct version version_of(const struct record *record)

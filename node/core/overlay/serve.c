@@ -7,7 +7,10 @@
 #include "node/core/types/api.h"
 #include "node/data/typed.h"
 
-enum { PURGED_MAX = 1024 }; // by one program
+enum {
+    PURGED_MAX = 1024,         // by one program
+    CONTEXT_RUNS_MAX = 1 << 23 // in all deltas of a commit, each of which has the shard clock
+};
 
 static void refuse(struct reply *reply, int err, const char *text)
 {
@@ -142,9 +145,10 @@ static void members_expire(struct overlay *overlay, struct record *member, uint6
     struct key_renewal renewal = {group->renewal.count + 1,
                                   deadline_ms,
                                   {.stamp = overlay->stamp, .expires_ms = deadline_ms}};
+    struct object stored = group->lifetime_stored;
 
-    if (prolong_version(overlay->node, &group->lifetime_key, &group->lifetime_stored,
-                        &renewal.version))
+    stored.rest = *overlay_context(overlay, &stored);
+    if (prolong_version(overlay->node, &group->lifetime_key, &stored, &renewal.version))
         group_renew(overlay, member, &renewal);
     else
         overlay_fail(overlay, ERR_TOO_LARGE);
@@ -205,18 +209,22 @@ static void record_serve(struct overlay *overlay, struct record *record,
     }
 }
 
-// A RENAME outside a program keeps a journal in another bucket (resp/rename.c). A commit needs
-// none, but only that RENAME can finish its own work. The diffs do not cover the journal.
-static void journal_serve(struct overlay *overlay, const struct key *key)
+// A RENAME outside a program keeps a journal in another bucket (resp/rename.c). A commit writes
+// none, but reads one in order to finish that RENAME. The diffs do not cover the journal.
+static void journal_serve(struct overlay *overlay, const struct key *key, struct reply *reply)
 {
     struct node *node = overlay->node;
     struct store_view view;
 
-    if (key->shard != overlay->shard || store_read(node->store, key, &node->arena, &view) ||
-        view.object.count)
+    if (key->shard != overlay->shard || store_read(node->store, key, &node->arena, &view)) {
         overlay_fail(overlay, ERR_TOO_LARGE);
-    else if (overlay->is_lagging)
+    } else if (overlay->is_lagging) {
         overlay_fail(overlay, ERR_AGAIN);
+    } else if (reply->method == METHOD_GET) {
+        reply->kv.found = view.object.count;
+        reply->kv.versions = view.object.versions;
+        reply->kv.version_count = view.object.count;
+    }
 }
 
 static void key_serve(struct overlay *overlay, const struct key *key, const struct request *request,
@@ -242,6 +250,7 @@ static void key_serve(struct overlay *overlay, const struct key *key, const stru
 static bool is_overfull(const struct overlay *overlay)
 {
     return overlay->changed > COMMIT_RECORDS_MAX ||
+           overlay->changed * overlay->context.count > CONTEXT_RUNS_MAX ||
            (overlay->changed > 1 && overlay->changed_bytes > COMMIT_BYTES_MAX) ||
            overlay->node->arena.total > overlay->arena_bytes_max;
 }
@@ -260,7 +269,7 @@ enum serving overlay_serve(struct overlay *overlay, const struct request *reques
                key_locate(node, request->bucket, request->key, &key)) {
         refuse(out, ERR_TOO_LARGE, "a key and a field may have at most 2040 bytes together");
     } else if (!slice_equal(request->bucket, overlay->bucket)) {
-        journal_serve(overlay, &key);
+        journal_serve(overlay, &key, out);
     } else if (!table_find(&overlay->declared, key.low)) {
         return SERVING_UNDECLARED;
     } else if (key.shard != overlay->shard) { // there are more shards than slots by now

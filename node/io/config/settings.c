@@ -375,7 +375,7 @@ const struct option_row settings_table[] = {
      "refuses CLUSTER",
      option_word, AT(redis_cluster), "no", .words = cluster_words, .rare = true, .later = true,
      .repeat = OPTION_LAST},
-    {"redis-isolated-only", "yes|no", "Refuse MULTI blocks that cannot run in isolation",
+    {"redis-isolated-only", "yes|no", "Refuse blocks, scripts and pops that are not atomic",
      option_word, AT(redis_isolated_only), "no", .words = switch_words, .rare = true, .later = true,
      .repeat = OPTION_LAST},
     {"value-max", "SIZE", "Maximum size of a value", option_size, AT(value_max), "8M", 1, 512 * MIB,

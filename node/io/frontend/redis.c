@@ -14,13 +14,17 @@
 
 enum { KEEP = 4 << 10 }; // bytes of an empty buffer that are kept
 
+// A block that is sent just before a close gets some time to begin, because Redis would run it.
+enum { PROBE_AFTER_MS = 250, PROBE_EVERY_MS = 50 };
+
 struct redis_conn {
     struct port_conn base;
     struct redis *redis;
     struct session session;
     struct loop_due due;
-    bool is_closed;    // the stream is; the writes that have begun still run
-    uint32_t login_id; // of the request that waits for a password check
+    bool is_closed;          // the stream is; the writes that have begun still run
+    uint64_t block_since_ms; // when the running block was sent; 0: there is none
+    uint32_t login_id;       // of the request that waits for a password check
 };
 
 static bool may_read(const struct port_conn *base)
@@ -237,6 +241,17 @@ static void log_unisolated(void *client, const char *name, const char *why)
                 name, peer_text(&((struct port_conn *)client)->stream, text), why);
 }
 
+static void log_nonatomic(void *client, const char *name, const char *why)
+{
+    struct redis_conn *conn = client;
+    char text[ADDRESS_TEXT];
+
+    if (log_limit_pass(&conn->redis->nonatomic_log, loop_now_us()))
+        log_warning("the Redis command '%s' from %s is not atomic under faults, because %s. INFO "
+                    "stats counts such cases, and redis-isolated-only refuses them",
+                    name, peer_text(&conn->base.stream, text), why);
+}
+
 static uint64_t cpu_us(void)
 {
     struct timespec time = {0};
@@ -266,9 +281,43 @@ static const struct session_calls session_calls = {.ask = ask,
                                                    .log_refusal = log_refusal,
                                                    .has_lock_sets = has_lock_sets,
                                                    .note_unisolated = log_unisolated,
+                                                   .note_nonatomic = log_nonatomic,
                                                    .cpu_us = cpu_us};
 
 // ---- going on -----------------------------------------------------------------------------------
+
+// A connection is not read from while its block waits, so only a probe shows that its client has
+// given up. That client may send the block again, and must not get it applied twice.
+static void on_probe_timer(uv_timer_t *timer)
+{
+    struct redis *redis = timer->data;
+    uint64_t now_ms = loop_now_us() / 1000;
+    struct port_conn *base;
+    bool any = false;
+
+    TAILQ_FOREACH(base, &redis->port.all, entry) {
+        uint64_t since_ms = ((struct redis_conn *)base)->block_since_ms;
+
+        any |= since_ms > 0;
+        if (since_ms && since_ms + PROBE_AFTER_MS <= now_ms)
+            stream_probe(&base->stream);
+    }
+    if (!any)
+        uv_timer_stop(timer);
+}
+
+static void block_follow(struct redis_conn *conn)
+{
+    uv_timer_t *timer = &conn->redis->probe_timer;
+
+    if (conn->session.multi != MULTI_RUNS) {
+        conn->block_since_ms = 0;
+    } else if (!conn->block_since_ms) {
+        conn->block_since_ms = loop_now_us() / 1000;
+        if (!uv_is_active((uv_handle_t *)timer))
+            uv_timer_start(timer, on_probe_timer, PROBE_AFTER_MS, PROBE_EVERY_MS);
+    }
+}
 
 // After whatever the session did.
 static void go_on(struct redis_conn *conn)
@@ -276,11 +325,12 @@ static void go_on(struct redis_conn *conn)
     const struct session *session = &conn->session;
 
     commands_charge(conn->redis);
+    block_follow(conn);
     if (conn->base.stream.output.size > LEDGER_SMALL)
         stream_account(&conn->base.stream);
     if (session->is_paused)
         port_conn_cool(&conn->base);
-    if (session->is_due || (conn->is_closed && session_is_idle(session)))
+    if (session->is_due || (conn->is_closed && session_may_end(session)))
         loop_soon(conn->base.port->loop, &conn->due);
     else if (conn->base.stream.closing)
         return;
@@ -316,7 +366,7 @@ static void work(struct loop_due *due)
     follow_stream(conn);
     time_update(conn);
     session_work(&conn->session);
-    if (conn->is_closed && session_is_idle(&conn->session))
+    if (conn->is_closed && session_may_end(&conn->session))
         port_conn_free(&conn->base);
     else
         go_on(conn);
@@ -403,7 +453,7 @@ static void on_closed(struct stream *stream)
     if (conn->base.login)
         session_reply(&conn->session, conn->login_id, &gone);
     conn->base.login = NULL;
-    if (conn->base.port->is_closed || session_is_idle(&conn->session))
+    if (conn->base.port->is_closed || session_may_end(&conn->session))
         port_conn_free(&conn->base);
     else
         go_on(conn);
@@ -463,6 +513,9 @@ int redis_open(struct redis *redis, const struct sockaddr *address, struct buffe
                           .started_ms = loop_wall_ms()};
     if (redis->sessions.commands_max > SESSION_COMMANDS_MAX)
         redis->sessions.commands_max = SESSION_COMMANDS_MAX;
+    redis->nonatomic_log.seconds = 3600;
+    uv_timer_init(&redis->port.loop->uv, &redis->probe_timer);
+    redis->probe_timer.data = redis;
     return port_open(&redis->port, &resp, address, why);
 }
 

@@ -16,8 +16,10 @@ struct links;
 struct redis {
     struct port port; // counts closed connections too, until their commands have ended
     const struct links *links;
-    const char *address; // of this node's own, as others get it
-    size_t charged;      // for sessions.held
+    const char *address;    // of this node's own, as others get it
+    size_t charged;         // for sessions.held
+    uv_timer_t probe_timer; // runs while a block does
+    struct log_limit nonatomic_log;
     struct sessions sessions;
 };
 

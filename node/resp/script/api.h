@@ -12,14 +12,10 @@ void script_command(struct task *task); // SCRIPT
 // Frees the node's script cache.
 void scripts_done(struct sessions *all);
 
-// Answers for EXEC. It either runs the queued commands on drafts, or only begins the answer and
-// leaves them to the session, which runs them one by one.
+// Answers for EXEC. It may only begin the answer and leave the queued commands to the session,
+// which then runs what block_command returns for each.
 extern const struct command command_block;
-
-// While session->block is set, each task passes through these before it starts and after it ends.
-void block_enter(struct task *task);
-void block_collect(struct task *task);
-void block_free(struct session *session);
+const struct command *block_command(const struct session *session, const struct command *queued);
 
 // ---- WATCH --------------------------------------------------------------------------------------
 
@@ -41,6 +37,9 @@ struct execution;
 
 // Starts a command with COMMAND_ADDS or COMMAND_DERIVES as a program, or returns false.
 bool submit_command(struct task *task);
+
+// Whether the task waits for the result of a program.
+bool submit_is_pending(const struct task *task);
 
 // For node_settings.execute. Without `cpu_us`, only their steps limit scripts.
 void executor_run(struct execution *execution, uint64_t (*cpu_us)(void));

@@ -210,7 +210,7 @@ static const char *call_refusal(const struct bridge *bridge, const struct resp_a
         return call_unsupported(
             bridge->host, args->items[0],
             "ERR This Redis command is not allowed from script, which can use only its KEYS");
-    if (!draft_accepts(command))
+    if (!command_is_scriptable(command))
         return call_unsupported(bridge->host, args->items[0],
                                 "ERR This Redis command is not allowed from script");
     if (command->flags & COMMAND_WRITES && bridge->script->is_read_only)

@@ -4,7 +4,17 @@
 #ifndef NODE_RESP_SCRIPT_BRIDGE_H
 #define NODE_RESP_SCRIPT_BRIDGE_H
 
-#include "node/resp/script/draft.h"
+#include "node/resp/script/budget.h"
+#include "node/resp/task.h"
+
+#define SCRIPT_KEYS_RULE                                                                           \
+    "a script can use only one key, or up to 1024 with one hash tag, and KEYS must list them"
+
+#define SCRIPT_TIME_RULE "a script can run for at most 5000000 steps and 100 ms"
+
+#define SCRIPT_UNKNOWN "NOSCRIPT No matching script. Please use EVAL."
+
+enum { SCRIPT_KEYS_MAX = 1024 };
 
 enum { FIRST_KEY = 3 }; // among the arguments of EVAL
 

@@ -2,8 +2,9 @@
 // What submit.c and executor.c exchange inside a program and its result (node/data/program.h).
 //
 //      code        u8 kind, u8 is_3, u8 database,
-//                  varint count, and for each watched key: varint size, name, u64 fingerprint,
-//                  for a block a varint count, then the commands in RESP; EVALSHA has the text
+//                  varint count, and for each watched key its sized name,
+//                  for a block a u64 fingerprint after each name, and a varint count of commands,
+//                  the commands in RESP; a known script has its text, as in EVAL
 //      output      u8 verdict, u8 method and sized key of a request that was denied,
 //                  sized name of a command that scripts cannot call, the answer
 #ifndef NODE_RESP_SCRIPT_CODE_H
@@ -12,7 +13,14 @@
 #include "node/data/program.h"
 #include "node/resp/resp.h"
 
-enum code_kind { CODE_COMMAND, CODE_SCRIPT, CODE_BLOCK };
+enum code_kind {
+    CODE_COMMAND,
+    CODE_SCRIPT,
+    CODE_COMPILE, // SCRIPT LOAD; the answer is empty or an error
+    CODE_WATCH,   // WATCH or a read; the answer begins with the fingerprints of the watched keys
+    CODE_PARTS,   // some commands of a block; each of their replies is sized
+    CODE_BLOCK
+};
 
 enum verdict { VERDICT_ANSWERED, VERDICT_UNDECLARED_KEY, VERDICT_TOO_LONG, VERDICT_NO_MEMORY };
 

@@ -2,21 +2,16 @@
 // EVAL, EVALSHA, their read-only forms, and SCRIPT.
 #include "node/resp/script/api.h"
 
-#include "base/check.h"
-#include "node/resp/script/atomic.h"
+#include "node/resp/locked/api.h"
 #include "node/resp/script/bridge.h"
+#include "node/resp/script/local.h"
 #include "node/resp/script/shared.h"
 #include "node/resp/script/submit.h"
-
-static void give_up(struct task *task, const char *why)
-{
-    say_refused(task, "ERR", why);
-}
 
 static bool text_fits(struct task *task, struct slice text)
 {
     if (text.size > SCRIPT_SIZE_MAX)
-        give_up(task, "the text of a script can have at most 32 KiB");
+        say_refused(task, "ERR", "the text of a script can have at most 32 KiB");
     return !task->is_done;
 }
 
@@ -36,36 +31,6 @@ static bool keys_read(struct task *task)
     return !task->is_done;
 }
 
-static bool is_declared(struct task *task, struct slice key)
-{
-    for (int64_t i = 0; i < task->number; i++) {
-        if (slice_equal(task->args[FIRST_KEY + i], key))
-            return true;
-    }
-    give_up(task, ATOMIC_KEYS_RULE);
-    return false;
-}
-
-static bool draft_call(void *data, const struct slice *args, uint32_t count,
-                       struct slice *out_reply)
-{
-    struct draft *draft = data;
-
-    *out_reply = draft_run(draft, args, count);
-    return !draft->has_other_key && !draft->is_void;
-}
-
-static bool evaluate(struct task *task, struct draft *draft, struct resp_out out)
-{
-    const struct script_host host = {draft_call,   draft,           draft->budget,
-                                     &task->pages, &draft->refused, draft->seed};
-    struct script script;
-
-    check(bridge_script(task->command,
-                        &(struct resp_args){.items = task->args, .count = task->count}, &script));
-    return bridge_run(&script, &host, out);
-}
-
 // Empty if the keys cannot be locked together. The script may then still use any one of them.
 static struct key_list list_of(struct task *task)
 {
@@ -76,44 +41,41 @@ static struct key_list list_of(struct task *task)
     list = key_list_make(task, &keys);
     if (list.count > 1)
         key_list_authorize(task, &list);
-    if (list.count > ATOMIC_KEYS_MAX || (list.count > 1 && lock_set_obstacle(task->session, list)))
+    if (list.count > SCRIPT_KEYS_MAX || !key_list_fits_program(task->session, list))
         list.count = 0;
     return list;
 }
 
-static void start_here(struct task *task)
+static void submit_on(struct task *task, struct key_list list)
 {
-    atomic_start(task, &(struct atomic_job){.run = evaluate,
-                                            .give_up = give_up,
-                                            .approve = is_declared,
-                                            .list = list_of(task)});
+    submit(task, &(struct submission){.kind = CODE_SCRIPT,
+                                      .need = NEED_ALWAYS,
+                                      .writes = task->command->flags & COMMAND_WRITES,
+                                      .list = list,
+                                      .declined = locked_script});
 }
 
-static bool submit_on(struct task *task, struct key_list list)
+static void key_found(struct task *task, struct key_list list)
 {
-    return submit(task, &(struct submission){.kind = CODE_SCRIPT,
-                                             .need = NEED_ALWAYS,
-                                             .writes = task->command->flags & COMMAND_WRITES,
-                                             .list = list,
-                                             .declined = start_here});
-}
-
-// A run on an empty draft has shown which key the script uses.
-static bool key_found(struct task *task, struct slice key)
-{
-    return is_declared(task, key) && !submit_on(task, (struct key_list){&key, 1});
+    for (int64_t i = 0; i < task->number; i++) {
+        if (slice_equal(task->args[FIRST_KEY + i], *list.keys)) {
+            submit_on(task, list);
+            return;
+        }
+    }
+    say_refused(task, "ERR", SCRIPT_KEYS_RULE);
 }
 
 // The first argument is the script's text.
 static void start(struct task *task)
 {
+    static const struct submission keyless = {.kind = CODE_SCRIPT, .declined = key_found};
     struct key_list list = list_of(task);
 
-    if (!submit_on(task, list))
-        atomic_start(task, &(struct atomic_job){.run = evaluate,
-                                                .give_up = give_up,
-                                                .approve = list.count ? NULL : key_found,
-                                                .list = list});
+    if (list.count)
+        submit_on(task, list);
+    else
+        local_start(task, &keyless);
 }
 
 void script_eval(struct task *task)
@@ -137,9 +99,10 @@ static void start_cached(struct task *task)
     struct slice text = text_of(task, 1);
 
     if (!text.data) {
-        say_error(task, "NOSCRIPT No matching script. Please use EVAL.");
+        say_error(task, SCRIPT_UNKNOWN);
         return;
     }
+    task->args[0] = slice_of_text(task->command->flags & COMMAND_WRITES ? "eval" : "eval_ro");
     task->args[1] = arena_copy(&task->arena, text);
     start(task);
 }
@@ -147,32 +110,29 @@ static void start_cached(struct task *task)
 void script_evalsha(struct task *task)
 {
     if (keys_read(task))
-        shared_fetch(task, 1, 1, start_cached);
+        shared_fetch(task, task->args + 1, 1, start_cached);
 }
 
 // ---- SCRIPT -------------------------------------------------------------------------------------
 
-static bool compile(struct task *task, struct draft *draft, struct resp_out out)
+static void load_compiled(struct task *task, struct key_list list, struct reader error)
 {
-    return bridge_compile(task->args[2], draft->budget, out);
-}
-
-static void load_compiled(struct task *task)
-{
-    struct digest digest = digest_of(task->args[2]);
-
-    cache_add(task->session, &digest, task->args[2]);
+    (void)list;
+    if (reader_left(&error)) {
+        say_raw(task, reader_slice(&error, reader_left(&error)));
+        return;
+    }
+    (void)cache_resolve(task->session, false, &task->args[2]);
     shared_store(task);
 }
 
 // Compiling takes its turn on the event loop like any other run.
 static void load(struct task *task)
 {
-    static const struct atomic_job job = {
-        .run = compile, .give_up = give_up, .then = load_compiled};
+    static const struct submission compile = {.kind = CODE_COMPILE, .ran = load_compiled};
 
     if (text_fits(task, task->args[2]))
-        atomic_start(task, &job);
+        local_start(task, &compile);
 }
 
 static void exists_answer(struct task *task)
@@ -187,7 +147,7 @@ static void exists_answer(struct task *task)
 
 static void exists(struct task *task)
 {
-    shared_fetch(task, 2, task->count - 2, exists_answer);
+    shared_fetch(task, task->args + 2, task->count - 2, exists_answer);
 }
 
 static void flush(struct task *task)

@@ -6,7 +6,7 @@
 #include "node/resp/script/api.h"
 #include "node/resp/script/bridge.h"
 #include "node/resp/script/code.h"
-#include "node/resp/script/draft.h"
+#include "node/resp/script/watched.h"
 
 enum { COMMAND_STEPS = 50, REQUEST_STEPS = 20 };
 enum { SMALL_RUN_BYTES = 1 << 20, ANSWER_SIZE_MAX = 64 << 20 };
@@ -21,9 +21,10 @@ struct executor {
     struct resp_args args;
     struct arena arena;
     struct buffer reply;  // of the last command
-    struct buffer result; // of the present script
+    struct buffer result; // of the present command or script
     struct buffer answer; // for the client
     size_t written_bytes;
+    bool saw_uncommitted; // in a fingerprint
     struct slice refused;
     enum method denied_method;
     struct slice denied_key;
@@ -39,7 +40,8 @@ static bool may_continue(const struct executor *self)
 static int refusal(void *client, const struct request *request, const char **out_why)
 {
     struct executor *self = client;
-    int err = self->execution->refusal(self->execution, request, out_why);
+    struct execution *execution = self->execution;
+    int err = execution->refusal ? execution->refusal(execution, request, out_why) : 0;
 
     if (err && !self->denied_key.size) {
         self->denied_method = request->method;
@@ -114,7 +116,7 @@ static bool has_memory(const struct budget *budget)
     const struct executor *self = (const struct executor *)budget;
     size_t size = budget->lua_bytes + self->written_bytes + self->result.size + self->answer.size;
 
-    return size <= SMALL_RUN_BYTES || size <= self->execution->memory_max;
+    return size <= SMALL_RUN_BYTES || self->execution->has_memory(self->execution, size);
 }
 
 static void session_open(struct executor *self, uint8_t database, bool is_3)
@@ -129,7 +131,8 @@ static void session_open(struct executor *self, uint8_t database, bool is_3)
                                   .held_max = ANSWER_SIZE_MAX,
                                   .now_ms = execution->now_ms,
                                   .expiry_ms = execution->expiry_ms};
-    sessions_learn(&self->all, execution->topology, execution->seed); // SPOP draws from that id
+    if (execution->topology)
+        sessions_learn(&self->all, execution->topology, execution->seed); // SPOP draws from it
     // The program proves that the cluster is finalized, even if this node has yet to learn it.
     self->all.has_renewals = self->all.has_sorted_sets = true;
     self->all.has_programs = false;
@@ -165,8 +168,11 @@ static uint64_t fingerprint_read(struct executor *self, struct slice key)
     request.key = buffer_slice(&self->all.key);
     do {
         serve(self, &request, &reply);
-        for (uint32_t i = 0; i < reply.scan.item_count; i++)
-            sum += draft_fingerprint(&reply.scan.items[i]);
+        for (uint32_t i = 0; i < reply.scan.item_count; i++) {
+            sum += watched_fingerprint(&reply.scan.items[i]);
+            self->saw_uncommitted |=
+                !dot_compare(reply.scan.items[i].versions->dot, DOT_UNCOMMITTED);
+        }
         request.list.after = reply.after;
     } while (reply.more);
     return sum;
@@ -177,7 +183,9 @@ static bool watched_keys_match(struct executor *self, struct reader *code)
     for (uint64_t left = reader_varint(code); left && !code->failed; left--) {
         uint64_t found = fingerprint_read(self, code_read_sized(code));
 
-        if (found != reader_u64(code))
+        if (self->kind == CODE_WATCH)
+            buffer_add_u64(&self->answer, found);
+        else if (found != reader_u64(code))
             return false;
     }
     return true;
@@ -199,36 +207,59 @@ static const struct command *command_next(struct executor *self, struct reader *
     return code->failed ? NULL : command;
 }
 
-// Only scripts have a time limit, so that a slow machine does not make a block decline.
+// Only Lua has a time limit, so that a slow machine does not make a block decline.
+static struct budget *timed_budget(struct executor *self)
+{
+    self->budget.us_max = self->execution->may_run_long ? RUN_LONG_US : RUN_SHORT_US;
+    return &self->budget;
+}
+
+static void part_end(struct executor *self, bool keeps)
+{
+    if (self->execution->end_part)
+        self->execution->end_part(self->execution, keeps);
+}
+
 static void script_run(struct executor *self, const struct script *script, struct resp_out out)
 {
-    struct execution *execution = self->execution;
-    const struct script_host host = {call,           self,
-                                     &self->budget,  &self->arena,
-                                     &self->refused, execution->seed + self->budget.steps};
+    const struct script_host host = {
+        call,         self,           timed_budget(self),
+        &self->arena, &self->refused, self->execution->seed + self->budget.steps};
 
-    self->budget.us_max = execution->may_run_long ? RUN_LONG_US : RUN_SHORT_US;
     self->session.is_3 = false;
-    execution->end_part(execution, true);
-    execution->end_part(execution,
-                        bridge_run(script, &host, (struct resp_out){&self->result, out.is_3}));
+    part_end(self, true);
+    part_end(self, bridge_run(script, &host, out) && may_continue(self));
     self->session.is_3 = out.is_3;
-    buffer_add_slice(out.to, buffer_slice(&self->result));
-    buffer_done(&self->result);
+    if (self->serving == SERVING_UNDECLARED && self->kind != CODE_SCRIPT) { // its block continues
+        self->serving = SERVING_DONE;
+        out.to->size = 0;
+        resp_error(out, slice_of_text("ERR " SCRIPT_KEYS_RULE ": nothing was written"));
+    }
 }
 
 // Returns false if the program must stop.
-static bool command_run(struct executor *self, const struct command *command, struct resp_out out)
+static bool command_run(struct executor *self, const struct command *command)
 {
+    const struct resp_out out = {&self->result, self->session.is_3};
+    struct slice reply = {0};
     struct script script;
-    struct slice reply;
 
-    if (bridge_script(command, &self->args, &script))
+    if (self->kind == CODE_COMPILE)
+        (void)bridge_compile(self->args.items[self->args.count - 1], timed_budget(self), out);
+    else if (command->start == script_evalsha)
+        resp_error(out, slice_of_text(SCRIPT_UNKNOWN));
+    else if (command->start == watched_watch || command->start == watched_unwatch)
+        resp_simple(out, "OK");
+    else if (bridge_script(command, &self->args, &script))
         script_run(self, &script, out);
-    else if (!draft_accepts(command) && command->start != watched_unwatch)
+    else if (!command_is_scriptable(command) ||
+             !call(self, self->args.items, self->args.count, &reply))
         return false;
-    else if (call(self, self->args.items, self->args.count, &reply))
-        buffer_add_slice(out.to, reply);
+    reply = reply.size ? reply : buffer_slice(&self->result);
+    if (self->kind == CODE_PARTS)
+        buffer_add_varint(&self->answer, reply.size);
+    buffer_add_slice(&self->answer, reply);
+    buffer_done(&self->result);
     return may_continue(self);
 }
 
@@ -242,10 +273,12 @@ static enum execution_end code_run(struct executor *self, struct reader *code)
         resp_null_array(out);
         return EXECUTION_ABORTS;
     }
+    if (self->kind == CODE_WATCH && self->saw_uncommitted) // the commit changes the fingerprint
+        return EXECUTION_DEFERRED;
     if (self->kind == CODE_BLOCK)
         resp_array(out, reader_varint(code));
     while ((command = command_next(self, code))) {
-        if (!command_run(self, command, out))
+        if (!command_run(self, command))
             return EXECUTION_DECLINED;
     }
     return code->failed ? EXECUTION_DECLINED : EXECUTION_COMMITS;

@@ -12,6 +12,7 @@ enum { SLOTS_MAX = 1024, CHOICES = 2, KEEP_MS = 7 * 24 * 3600 * 1000 };
 struct fetch {
     struct digest *digests;
     void (*then)(struct task *task);
+    void *state; // of the task
 };
 
 static void slot_request(struct task *task, enum method method, const struct digest *digest,
@@ -53,10 +54,13 @@ static void fetch_take(struct task *task, uint32_t part, const struct reply *rep
 
 static void fetch_end(struct task *task)
 {
-    ((struct fetch *)task->state)->then(task);
+    const struct fetch *fetch = task->state;
+
+    task->state = fetch->state;
+    fetch->then(task);
 }
 
-void shared_fetch(struct task *task, uint32_t first, uint32_t count,
+void shared_fetch(struct task *task, const struct slice *digests, uint32_t count,
                   void (*then)(struct task *task))
 {
     static const struct round round = {
@@ -64,9 +68,10 @@ void shared_fetch(struct task *task, uint32_t first, uint32_t count,
     struct fetch *fetch = arena_alloc(&task->arena, sizeof *fetch);
     uint32_t missing = 0;
 
-    *fetch = (struct fetch){arena_alloc(&task->arena, count * sizeof *fetch->digests), then};
-    for (uint32_t at = first; at < first + count && missing < SLOTS_MAX; at++) {
-        missing += digest_read(task->args[at], &fetch->digests[missing]) &&
+    *fetch = (struct fetch){arena_alloc(&task->arena, count * sizeof *fetch->digests), then,
+                            task->state};
+    for (uint32_t at = 0; at < count && missing < SLOTS_MAX; at++) {
+        missing += digest_read(digests[at], &fetch->digests[missing]) &&
                    !cache_find(task->session, &fetch->digests[missing]).data;
     }
     task->state = fetch;

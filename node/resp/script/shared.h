@@ -7,8 +7,8 @@
 #include "node/resp/task.h"
 
 // Adds to this node's cache those of the scripts that it lacks and the cluster has, and calls
-// `then`. Their digests are the `count` arguments from `first` on. A failed read finds nothing.
-void shared_fetch(struct task *task, uint32_t first, uint32_t count,
+// `then`. The task keeps its state. A failed read finds nothing.
+void shared_fetch(struct task *task, const struct slice *digests, uint32_t count,
                   void (*then)(struct task *task));
 
 // Stores the script in the task's last argument, and answers with its digest. A failed write is

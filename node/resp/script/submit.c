@@ -4,26 +4,28 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "node/data/sorted/score.h"
+#include "node/resp/expiry.h"
 #include "node/resp/script/api.h"
-#include "node/resp/script/atomic.h"
+#include "node/resp/script/bridge.h"
 #include "node/resp/sorted/api.h"
+#include "node/resp/text.h"
 
-enum { POSTPONED_MS_MAX = 5000 };
+enum { POSTPONED_MS_MAX = 5000, REBUILD_MS_MAX = 2500 };
 enum { SMALL_BYTES = 64 << 10 }; // of a result that needs no share of the memory budget
-
-enum progress { PROGRESS_SENT, PROGRESS_DECLINED, PROGRESS_POSTPONED };
 
 struct submitted {
     struct submission submission;
     struct slice program;
-    enum progress progress;
+    struct slice key;             // by which it is routed
+    const char *quota_refusal;    // NULL unless the database is full
+    enum program_outcome outcome; // of the last attempt
     uint64_t since_ms;
 };
 
 // ---- the program --------------------------------------------------------------------------------
 
-static void code_encode(const struct task *task, const struct submission *submission,
-                        struct buffer *out)
+void submission_encode(const struct task *task, const struct submission *submission,
+                       struct buffer *out)
 {
     const struct session *session = task->session;
 
@@ -33,39 +35,45 @@ static void code_encode(const struct task *task, const struct submission *submis
     buffer_add_varint(out, submission->watched.count);
     for (uint32_t i = 0; i < submission->watched.count; i++) {
         code_add_sized(submission->watched.keys[i], out);
-        buffer_add_u64(out, submission->fingerprints[i]);
+        if (submission->kind == CODE_BLOCK)
+            buffer_add_u64(out, submission->fingerprints[i]);
     }
-    if (submission->kind == CODE_BLOCK) {
+    if (submission->kind == CODE_BLOCK)
         buffer_add_varint(out, session->queued_count);
+    if (submission->kind >= CODE_PARTS)
         buffer_add_slice(out, submission->commands);
-    } else {
+    else
         code_add_command(task->args, task->count, out);
-    }
 }
 
-static bool is_over_quota(const struct task *task)
+static const char *quota_refusal(struct task *task)
 {
     const struct session *session = task->session;
     const char *why;
 
-    return !task->is_admitted && session->all->calls->quota_refusal &&
-           session->all->calls->quota_refusal(
-               session->client, database_bucket(task->scope.database), true, &why) == ERR_DISK_FULL;
+    if (task->is_admitted || !session->all->calls->quota_refusal ||
+        session->all->calls->quota_refusal(session->client, database_bucket(task->scope.database),
+                                           true, &why) != ERR_DISK_FULL)
+        return NULL;
+    return arena_text(&task->arena, "%s", why);
 }
 
 // Empty if the program is too large.
-static struct slice program_make(struct task *task, const struct submission *submission)
+static struct slice program_make(struct task *task, struct key_list list)
 {
+    const struct submitted *self = task->state;
     const struct session *session = task->session;
-    const struct program program = {.groups = key_list_hashes(task, submission->list),
-                                    .need = submission->need,
-                                    .is_over_quota = submission->writes && is_over_quota(task),
+    const struct program program = {.groups = key_list_hashes(task, list),
+                                    .need = self->submission.need,
+                                    .r = task->scope.r,
+                                    .pr = task->scope.pr,
+                                    .is_over_quota = self->quota_refusal,
                                     .user = session->all->calls->user(session->client)};
     struct buffer bytes = {0};
     struct slice copy = {0};
 
     program_encode(&program, &bytes);
-    code_encode(task, submission, &bytes);
+    submission_encode(task, &self->submission, &bytes);
     if (bytes.size <= PROGRAM_SIZE_MAX)
         copy = arena_copy(&task->pages, buffer_slice(&bytes));
     buffer_done(&bytes);
@@ -79,9 +87,7 @@ static void request_make(struct task *task, uint32_t part, struct request *out)
     bool writes = self->submission.writes;
 
     (void)part;
-    task_request(task, writes ? METHOD_PUT : METHOD_GET, self->submission.list.keys[0], out);
-    out->r = task->scope.r;
-    out->pr = task->scope.pr;
+    task_request(task, writes ? METHOD_PUT : METHOD_GET, self->key, out);
     out->write.value = self->program;
     out->write.is_program = out->is_authorized = true;
     out->write.condition = writes ? CONDITION_ANY : CONDITION_NONE;
@@ -107,7 +113,7 @@ static void denial_audit(struct task *task, struct reader *output)
     (void)session->all->calls->refusal(session->client, &request, &why);
 }
 
-static void output_answer(struct task *task, struct reader output)
+void submission_answer(struct task *task, const struct submission *submission, struct reader output)
 {
     const struct session *session = task->session;
     enum verdict verdict = (enum verdict)reader_u8(&output);
@@ -116,13 +122,12 @@ static void output_answer(struct task *task, struct reader output)
     denial_audit(task, &output);
     refused = code_read_sized(&output);
     if (verdict == VERDICT_UNDECLARED_KEY) {
-        say_refused(task, "ERR", ATOMIC_KEYS_RULE);
+        say_refused(task, "ERR", SCRIPT_KEYS_RULE);
     } else if (verdict == VERDICT_TOO_LONG) {
-        say_refused(task, "ERR", ATOMIC_TIME_RULE);
+        say_refused(task, "ERR", SCRIPT_TIME_RULE);
     } else if (verdict == VERDICT_NO_MEMORY) {
-        say_failure(
-            task, ERR_OVERLOADED,
-            slice_of_text("the key's leader has no memory to run it now: nothing was written"));
+        say_failure(task, ERR_OVERLOADED,
+                    slice_of_text("no memory to run it now (buffers-max): nothing was written"));
     } else if (!task->has_written && reader_left(&output) > SMALL_BYTES && !session->is_abandoned &&
                !session->all->calls->has_room(session->client, reader_left(&output))) {
         say_failure(task, ERR_OVERLOADED,
@@ -130,28 +135,45 @@ static void output_answer(struct task *task, struct reader output)
     } else {
         if (refused.size)
             refusals_add(task->session, refused, "scripts cannot call it");
-        buffer_add_slice(task_out(task).to, reader_slice(&output, reader_left(&output)));
-        if (task->has_written)
-            acks_note(task->session, task->session->all->replicas / 2 + 1);
-        task_done(task);
+        if (submission->ran)
+            submission->ran(task, submission->list, output);
+        else
+            say_raw(task, reader_slice(&output, reader_left(&output)));
     }
 }
 
 static void reply_take(struct task *task, uint32_t part, const struct reply *reply)
 {
     struct submitted *self = task->state;
-    struct program_result result = {0};
-    bool has_result = program_result_of(reply, &result);
+    struct program_result result;
+    bool has_run = program_result_of(reply, &result);
 
     (void)part;
-    check(self->progress == PROGRESS_SENT);
-    task->has_written = task->has_changed = task->has_stored = result.has_written;
-    if (!has_result)
-        self->progress = PROGRESS_DECLINED;
-    else if (!result.output.size)
-        self->progress = PROGRESS_POSTPONED;
-    else
-        output_answer(task, reader_of(result.output));
+    self->outcome = result.outcome;
+    task->has_written = task->has_changed = task->has_stored = result.acks;
+    acks_note(task->session, result.acks);
+    if (has_run)
+        submission_answer(task, &self->submission, reader_of(result.output));
+}
+
+static const char *reason_of(enum program_outcome outcome)
+{
+    if (outcome == PROGRAM_TOO_LARGE)
+        return "it is too large for one commit";
+    if (outcome == PROGRAM_DISKS_FULL)
+        return "too many owners have a full disk";
+    if (outcome == PROGRAM_CORRUPT)
+        return "the leader cannot rebuild a corrupt record";
+    return "its consistency level is weak or regional, or too few owners answer";
+}
+
+static void decline(struct task *task, enum program_outcome outcome)
+{
+    const struct submission *submission = &((struct submitted *)task->state)->submission;
+
+    task->state = NULL;
+    if (submission->is_optional || task_forgo_atomicity(task, reason_of(outcome)))
+        submission->declined(task, submission->list);
 }
 
 static bool has_paused(struct task *task)
@@ -167,43 +189,80 @@ static const struct round program_round = {
 static void round_end(struct task *task)
 {
     struct submitted *self = task->state;
+    uint64_t waited_ms = task->session->all->now_ms - self->since_ms;
 
-    check(self->progress != PROGRESS_SENT);
+    check(self->outcome != PROGRAM_RAN);
     task->is_ready = NULL;
-    if (self->progress == PROGRESS_DECLINED) {
-        task->state = NULL;
-        self->submission.declined(task);
-    } else if (task->session->is_abandoned ||
-               task->session->all->now_ms - self->since_ms > POSTPONED_MS_MAX) {
+    if (self->outcome == PROGRAM_OVER_QUOTA && self->quota_refusal) {
+        say_failure(task, ERR_DISK_FULL, slice_of_text(self->quota_refusal));
+    } else if (self->outcome > PROGRAM_CORRUPT ||
+               (self->outcome == PROGRAM_CORRUPT && waited_ms > REBUILD_MS_MAX)) {
+        decline(task, self->outcome);
+    } else if (task->session->is_abandoned || waited_ms > POSTPONED_MS_MAX) {
         say_failure(
             task, ERR_OVERLOADED,
             slice_of_text(
                 "the key's leader is busy with long scripts or a repair: nothing was written"));
     } else {
-        self->progress = PROGRESS_SENT;
         task->session->is_paused = true;
         task->is_ready = has_paused;
         task_ask(task, &program_round, 1);
     }
 }
 
-bool submit(struct task *task, const struct submission *submission)
+static struct key_list permitted_keys(struct task *task, struct key_list list)
 {
-    struct submitted self = {*submission, .since_ms = task->session->all->now_ms};
-    struct key_list *list = &self.submission.list;
+    size_t size = list.count * sizeof *list.keys;
 
-    if (!task->session->all->has_programs || !list->count)
-        return false;
-    list->keys = memcpy(arena_alloc(&task->arena, list->count * sizeof *list->keys), list->keys,
-                        list->count * sizeof *list->keys);
-    key_list_authorize(task, list);
-    if (list->count)
-        self.program = program_make(task, &self.submission);
-    if (!self.program.size)
-        return false;
-    task->state = memcpy(arena_alloc(&task->arena, sizeof self), &self, sizeof self);
-    task_ask(task, &program_round, 1);
-    return true;
+    list.keys = memcpy(arena_alloc(&task->arena, size), list.keys, size);
+    key_list_authorize(task, &list);
+    return list;
+}
+
+void submit(struct task *task, const struct submission *submission)
+{
+    const struct sessions *all = task->session->all;
+    struct key_list list = {0};
+    struct submitted *self;
+
+    check(submission->list.count);
+    if (all->has_programs)
+        list = permitted_keys(task, submission->list);
+    if (!list.count) {
+        submission->declined(task, submission->list);
+        return;
+    }
+    task->state = self = arena_alloc(&task->arena, sizeof *self);
+    *self = (struct submitted){*submission, .key = *list.keys, .since_ms = all->now_ms,
+                               .quota_refusal = submission->writes ? quota_refusal(task) : NULL};
+    self->program = program_make(task, list);
+    if (self->program.size)
+        task_ask(task, &program_round, 1);
+    else
+        decline(task, PROGRAM_TOO_LARGE);
+}
+
+bool submit_is_pending(const struct task *task)
+{
+    return !task->is_done && task->round == &program_round;
+}
+
+// ---- single commands ----------------------------------------------------------------------------
+
+// For SET and the EXPIRE family, whose options follow the second argument.
+static bool has_condition(const struct task *task)
+{
+    static const char *const words[] = {"nx", "xx", "gt", "lt", "get", "keepttl"};
+
+    if (task->command->start == text_set && task->count == 5 && expiry_option(task->args[3]) >= 0)
+        return false; // the usual case
+    for (uint32_t at = 3; at < task->count; at++) {
+        for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
+            if (word_is(task->args[at], words[i]))
+                return true;
+        }
+    }
+    return false;
 }
 
 static bool is_plain(const struct task *task)
@@ -212,6 +271,8 @@ static bool is_plain(const struct task *task)
     const struct session_calls *calls = session->all->calls;
     double score;
 
+    if (task->command->flags & COMMAND_IF_OPTIONS)
+        return task->count == 3 || !has_condition(task);
     if (task->command->flags & COMMAND_ADDS)
         return !calls->may_be_strict ||
                !calls->may_be_strict(session->client, database_bucket(task->scope.database));
@@ -222,17 +283,33 @@ static enum program_need need_of(const struct command *command)
 {
     if (command->flags & COMMAND_ADDS)
         return NEED_IF_STRICT;
-    return command->start == sorted_zincrby ? NEED_ALWAYS : NEED_AT_QUORUM;
+    return command->flags & COMMAND_COMPARES ? NEED_ALWAYS : NEED_AT_QUORUM;
+}
+
+static void command_declined(struct task *task, struct key_list list)
+{
+    if (list.count == 1 || !lock_set_start(task))
+        task->command->start(task);
 }
 
 bool submit_command(struct task *task)
 {
+    const struct command *command = task->command;
+    struct key_list list;
+
     if (!task->session->all->has_programs || is_plain(task))
         return false;
+    list = key_list_of_task(task);
+    if (!key_list_fits_program(task->session, list))
+        return false;
     task_keep_args(task);
-    return submit(task, &(struct submission){.kind = CODE_COMMAND,
-                                             .need = need_of(task->command),
-                                             .writes = true,
-                                             .list = {&task->args[1], 1},
-                                             .declined = task->command->start});
+    submit(task,
+           &(struct submission){.kind = CODE_COMMAND,
+                                .need = need_of(command),
+                                .writes = true,
+                                .is_optional = command->flags & (COMMAND_ADDS | COMMAND_COMPARES |
+                                                                 COMMAND_IF_OPTIONS),
+                                .list = list,
+                                .declined = command_declined});
+    return true;
 }

@@ -12,14 +12,29 @@ struct submission {
     struct slice commands; // of a block; otherwise the task's arguments are the only command
     enum program_need need;
     bool writes;
-    struct key_list list; // one key, or several that are fit for a lock set
+    bool is_optional;     // it makes at most one write, so it is atomic even if it is declined
+    struct key_list list; // in the task's memory: one key, or several fit for a lock set
     struct key_list watched;
-    const uint64_t *fingerprints;        // by that list
-    void (*declined)(struct task *task); // runs the commands under the keys' locks instead
+    const uint64_t *fingerprints; // by that list
+    // Takes the executor's answer. NULL: the client gets it as it is.
+    void (*ran)(struct task *task, struct key_list list, struct reader answer);
+    // Runs the request under the keys' locks instead.
+    void (*declined)(struct task *task, struct key_list list);
 };
 
-// The task keeps its arguments, and its state is taken over. Returns false, having done nothing,
-// before the cluster is finalized, or if the user may use none of the keys.
-bool submit(struct task *task, const struct submission *submission);
+static inline bool key_list_fits_program(const struct session *session, struct key_list list)
+{
+    return list.count == 1 || (list.count && !lock_set_obstacle(session, list));
+}
+
+// The task keeps its arguments, and its state is taken over. The request is declined at once before
+// the cluster is finalized, or if the user may use none of the keys.
+void submit(struct task *task, const struct submission *submission);
+
+// What the executor reads, and what becomes of its output.
+void submission_encode(const struct task *task, const struct submission *submission,
+                       struct buffer *out);
+void submission_answer(struct task *task, const struct submission *submission,
+                       struct reader output);
 
 #endif

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // WATCH leaves no state at the key's owners. The session keeps a hash of each key's versions,
-// and EXEC compares it with what it reads under the key's lock. The lock can fail under faults, so
-// a string is also committed by compare-and-set.
+// and the program of EXEC compares it with what it finds.
 //
 // The client decides by what it reads between WATCH and MULTI. An ordinary read could return an
 // older value than WATCH saw, at a weak level or while a write is in flight, and EXEC would not
@@ -9,8 +8,11 @@
 #include "node/resp/script/watched.h"
 
 #include "base/check.h"
-#include "node/resp/lock.h"
+#include "base/rng.h"
+#include "node/data/hash.h"
+#include "node/resp/locked/api.h"
 #include "node/resp/script/api.h"
+#include "node/resp/script/bridge.h"
 
 #include <stdlib.h>
 
@@ -18,7 +20,6 @@
     "WATCH and its block can use one key, or up to 1024 with one hash tag, and no scripts"
 
 struct watched_key {
-    atomic_run *block;
     struct key_list list;   // it owns the names
     uint64_t *fingerprints; // by that list
     size_t held;            // bytes
@@ -57,14 +58,6 @@ static unsigned keys_of_task(const struct task *task)
                       &(struct resp_args){.items = task->args, .count = task->count});
 }
 
-static struct key_list list_of_task(struct task *task)
-{
-    struct buffer keys = {0};
-
-    keys_collect(task, &(struct resp_args){.items = task->args, .count = task->count}, &keys);
-    return key_list_make(task, &keys);
-}
-
 // Adds the watched keys to a list. Returns false if the result breaks KEYS_RULE.
 static bool list_join(struct task *task, struct key_list *list)
 {
@@ -74,42 +67,82 @@ static bool list_join(struct task *task, struct key_list *list)
     buffer_add(&keys, list->keys, list->count * sizeof *list->keys);
     buffer_add(&keys, watched->keys, watched->count * sizeof *list->keys);
     *list = key_list_make(task, &keys);
-    return list->count == 1 ||
-           (list->count <= ATOMIC_KEYS_MAX && !lock_set_obstacle(task->session, *list));
+    return list->count <= SCRIPT_KEYS_MAX && key_list_fits_program(task->session, *list);
 }
 
-static void refuse(struct task *task, const char *why)
+// ---- fingerprints -------------------------------------------------------------------------------
+
+uint64_t watched_fingerprint(const struct scan_item *item)
 {
-    say_refused(task, "NOTSUPPORTED", why);
+    struct typed_view view;
+    uint64_t sum;
+
+    typed_view(item->versions, item->version_count, &view);
+    sum = rng_mix(rng_mix(hash_64(item->key) ^ view.stamp) ^ view.expires_ms);
+    for (uint32_t i = 0; i < item->version_count; i++)
+        sum += rng_mix(rng_mix(item->versions[i].dot.actor) ^ item->versions[i].dot.counter);
+    return sum;
 }
 
-static bool is_watched(const struct task *task, struct slice key)
+bool watched_key_is(const struct session *session, struct slice key)
 {
-    struct key_list list = task->session->watch->list;
-
-    return task->command->start == watched_watch || key_list_find(list, key) < list.count;
+    return session->watch && key_list_find(session->watch->list, key) < session->watch->list.count;
 }
 
-static void job_start(struct task *task, struct key_list list, atomic_run *run)
+static void key_remember(struct session *session, struct slice key, uint64_t fingerprint)
+{
+    struct watched_key *watch = session->watch;
+    uint32_t at = watch->list.count++;
+    struct slice *keys = memory_grow(watch->list.keys, watch->list.count * sizeof key);
+
+    watch->list.keys = keys;
+    watch->fingerprints = memory_grow(watch->fingerprints, watch->list.count * sizeof fingerprint);
+    for (; at > 0 && slice_compare(keys[at - 1], key) > 0; at--) {
+        keys[at] = keys[at - 1];
+        watch->fingerprints[at] = watch->fingerprints[at - 1];
+    }
+    keys[at] = slice_of(memcpy(memory_new(key.size + 1), key.data, key.size), key.size);
+    watch->fingerprints[at] = fingerprint;
+    watch->held += key.size + sizeof key;
+    session->all->held += key.size + sizeof key;
+}
+
+bool watched_key_note(struct session *session, struct slice key, uint64_t fingerprint)
+{
+    struct watched_key *watch = session->watch;
+    uint32_t at = key_list_find(watch->list, key);
+
+    if (at == watch->list.count)
+        key_remember(session, key, fingerprint);
+    else
+        watch->has_changed |= watch->fingerprints[at] != fingerprint;
+    watch->is_read = true;
+    return !watch->has_changed;
+}
+
+static void fingerprints_take(struct task *task, struct key_list list, struct reader answer)
+{
+    for (uint32_t i = 0; i < list.count; i++) {
+        uint64_t fingerprint = reader_u64(&answer);
+
+        if (task->session->watch) // an UNWATCH can overtake a read
+            (void)watched_key_note(task->session, list.keys[i], fingerprint);
+    }
+    say_raw(task, reader_slice(&answer, reader_left(&answer)));
+}
+
+// Runs the task's command, and reads the fingerprints of its keys at the same moment.
+static void fingerprints_read(struct task *task, struct key_list list)
 {
     task->scope.database = task->session->watch->database;
-    atomic_start(task, &(struct atomic_job){.run = run,
-                                            .give_up = refuse,
-                                            .is_3 = task->session->is_3,
-                                            .is_watched = is_watched,
-                                            .list = list});
-}
-
-// Whether a run has found one of its keys changed since WATCH.
-static bool finds_change(const struct watched_key *watch, const struct draft *first)
-{
-    for (uint32_t i = 0; i < first->list.count; i++) {
-        uint32_t at = key_list_find(watch->list, first->list.keys[i]);
-
-        if (at < watch->list.count && watch->fingerprints[at] != first->drafts[i]->fingerprint)
-            return true;
-    }
-    return false;
+    task_keep_args(task);
+    submit(task, &(struct submission){.kind = CODE_WATCH,
+                                      .need = NEED_ALWAYS,
+                                      .is_optional = true,
+                                      .list = list,
+                                      .watched = list,
+                                      .ran = fingerprints_take,
+                                      .declined = locked_watch});
 }
 
 // ---- WATCH and UNWATCH --------------------------------------------------------------------------
@@ -140,37 +173,6 @@ static void watch_begin(struct session *session)
     session->watch->database = session->scope.database;
 }
 
-static void key_remember(struct watched_key *watch, const struct draft *draft)
-{
-    struct slice key = draft->key, *keys = watch->list.keys;
-    uint32_t at = watch->list.count++;
-
-    for (; at > 0 && slice_compare(keys[at - 1], key) > 0; at--) {
-        keys[at] = keys[at - 1];
-        watch->fingerprints[at] = watch->fingerprints[at - 1];
-    }
-    keys[at] = slice_of(memcpy(memory_new(key.size + 1), key.data, key.size), key.size);
-    watch->fingerprints[at] = draft->fingerprint;
-    watch->held += key.size + sizeof key;
-}
-
-static bool run_watch(struct task *task, struct draft *draft, struct resp_out out)
-{
-    struct watched_key *watch = task->session->watch;
-    size_t count = watch->list.count + draft->list.count, held = watch->held;
-
-    watch->list.keys = memory_grow(watch->list.keys, count * sizeof *watch->list.keys);
-    watch->fingerprints = memory_grow(watch->fingerprints, count * sizeof *watch->fingerprints);
-    for (uint32_t i = 0; i < draft->list.count; i++) {
-        if (key_list_find(watch->list, draft->list.keys[i]) == watch->list.count)
-            key_remember(watch, draft->drafts[i]);
-    }
-    task->session->all->held += watch->held - held;
-    watch->is_read = true;
-    resp_simple(out, "OK");
-    return false;
-}
-
 static void watch_admit(struct task *task, struct key_list list)
 {
     struct session *session = task->session;
@@ -189,7 +191,7 @@ static void watch_admit(struct task *task, struct key_list list)
         return;
     }
     task->is_admitted = true;
-    job_start(task, list, run_watch);
+    fingerprints_read(task, list);
 }
 
 // Only the block fails for unrelated keys or an exceeded rate quota. After an error from WATCH,
@@ -197,7 +199,7 @@ static void watch_admit(struct task *task, struct key_list list)
 void watched_watch(struct task *task)
 {
     struct session *session = task->session;
-    struct key_list list = list_of_task(task), all = list;
+    struct key_list list = key_list_of_task(task), all = list;
     struct watched_key *watch = session->watch;
 
     if (session->multi != MULTI_NONE) {
@@ -225,31 +227,20 @@ void watched_unwatch(struct task *task)
 
 // ---- reads --------------------------------------------------------------------------------------
 
-static bool run_read(struct task *task, struct draft *draft, struct resp_out out)
-{
-    struct watched_key *watch = task->session->watch;
-
-    if (watch)
-        watch->has_changed |= finds_change(watch, draft);
-    buffer_add_slice(out.to, draft_run(draft, task->args, task->count));
-    return false;
-}
-
 bool watched_read_start(struct task *task)
 {
     const struct watched_key *watch = task->session->watch;
     unsigned named;
 
     if (!watch->is_read || !task->command->first || task->command->flags & COMMAND_WRITES ||
-        !draft_accepts(task->command))
+        !command_is_scriptable(task->command))
         return false;
     named = keys_of_task(task);
     if (named & NAMES_WATCHED && named != NAMES_WATCHED && task->scope.r != LEVEL_ALL)
         task->scope.r = task->scope.pr = LEVEL_QUORUM;
     if (named != NAMES_WATCHED)
         return false;
-    task_keep_args(task);
-    job_start(task, list_of_task(task), run_read); // UNWATCH may free the names meanwhile
+    fingerprints_read(task, key_list_of_task(task));
     return true;
 }
 
@@ -260,53 +251,33 @@ bool watched_block_accepts(const struct session *session, const struct command *
 {
     if (!session->watch->is_read || command->start == watched_unwatch)
         return true;
-    return !session->watch->breaks_rule && draft_accepts(command) &&
+    return !session->watch->breaks_rule && command_is_scriptable(command) &&
            !(keys_named(session, command, args) & NAMES_OTHER);
 }
 
 static void refuse_block(struct task *task)
 {
-    refuse(task, KEYS_RULE);
+    say_refused(task, "NOTSUPPORTED", KEYS_RULE);
 }
 
 const struct command command_unwatchable = {.name = "watch", .start = refuse_block};
 
-static bool run_block(struct task *task, struct draft *draft, struct resp_out out)
+void watched_block_admit(struct task *task, struct submission *submission)
 {
     const struct watched_key *watch = task->session->watch;
+    struct key_list *list = &submission->list;
 
-    if (!finds_change(watch, draft))
-        return watch->block(task, draft, out);
-    resp_null_array(out);
-    return false;
-}
-
-bool watched_block_describe(struct task *task, struct submission *submission)
-{
-    const struct watched_key *watch = task->session->watch;
-
-    if (!watch->is_read || watch->has_changed || watch->breaks_rule || watch->is_over_quota)
-        return false;
-    task->scope.database = watch->database;
-    submission->watched = watch->list;
-    submission->fingerprints = watch->fingerprints;
-    return list_join(task, &submission->list);
-}
-
-void watched_block_start(struct task *task, struct key_list list, atomic_run *block)
-{
-    struct watched_key *watch = task->session->watch;
-
-    watch->block = block;
-    if (list.count > 1 || (list.count && !is_watched(task, list.keys[0])))
-        key_list_authorize(task, &list);
-    if (watch->breaks_rule || (watch->is_read && !list_join(task, &list))) {
+    if (list->count > 1 || (list->count && !watched_key_is(task->session, *list->keys)))
+        key_list_authorize(task, list);
+    if (watch->breaks_rule || (watch->is_read && !list_join(task, list))) {
         refuse_block(task);
     } else if (watch->is_over_quota) {
         say_error(task, "TRYAGAIN WATCH exceeded the bucket's rate quota; nothing was done; retry "
                         "with backoff");
     } else if (watch->is_read && !watch->has_changed) {
-        job_start(task, list, run_block);
+        task->scope.database = watch->database;
+        submission->watched = watch->list;
+        submission->fingerprints = watch->fingerprints;
     } else {
         resp_null_array(task_out(task));
         task_done(task);

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "node/core/time/api.h"
+#include "node/data/program.h"
 #include "sim/cluster/world/host.h"
 #include "sim/cluster/world/net.h"
 #include "sim/faults/redis/exposure.h"
@@ -21,14 +22,24 @@ static struct sim *sim_of(const struct redis_link *link)
 
 // ---- what sessions need -------------------------------------------------------------------------
 
+static void leader_lack(struct redis_link *link, const struct exposed_request *request)
+{
+    link->lacked_leader = true;
+    if (request->hash)
+        table_set(&link->ports->leaderless, request->hash, link);
+}
+
 // The high half of `id` is the index in link->requests.
 static void answer(void *data, uint64_t id, const struct reply *reply)
 {
     struct redis_link *link = data;
     const struct exposed_request *requests = (void *)link->requests.data;
+    struct program_result result;
 
     redis_exposure_end(link->ports->frontend, &requests[id >> 32], reply->err);
-    link->lacked_leader |= requests[id >> 32].is_program && !reply->err && !reply->kv.version_count;
+    if (requests[id >> 32].is_program && !reply->err && !program_result_of(reply, &result) &&
+        result.outcome >= PROGRAM_CORRUPT)
+        leader_lack(link, &requests[id >> 32]);
     if (reply->err == ERR_OVERLOADED)
         link->ports->overloaded_us = sim_now_us(sim_of(link));
     if (link->state == LINK_OPEN)
@@ -42,6 +53,8 @@ static struct frontend_question question_of(struct redis_link *link, uint32_t id
         redis_exposure_begin(link->ports->frontend, link->node, request);
     uint64_t number = (uint64_t)(link->requests.size / sizeof exposed) << 32 | id;
 
+    if (!link->session.all->has_programs)
+        leader_lack(link, &exposed);
     buffer_add(&link->requests, &exposed, sizeof exposed);
     return (struct frontend_question){NULL, {.user = link->ports->user}, answer, link, number};
 }
@@ -71,7 +84,6 @@ static void ask(void *client, uint32_t id, const struct request *request)
     struct frontend_question question = question_of(link, id, request);
 
     question.request = request;
-    link->lacked_leader |= !link->session.all->has_programs;
     if (request->method == METHOD_LOGIN)
         answer(link, question.number, &(struct reply){.method = METHOD_LOGIN});
     else
@@ -301,7 +313,8 @@ static bool serve(struct redis_link *link)
     }
     if (session_is_idle(session))
         link->tickets.size = 0;
-    if (session_is_idle(session) && session->is_over)
+    if (session->is_abandoned ? session_may_end(session)
+                              : session_is_idle(session) && session->is_over)
         close_link(link);
     return was_due || size;
 }
@@ -374,4 +387,5 @@ void redis_ports_done(struct redis_ports *ports)
         free(links[i]);
     }
     buffer_done(&ports->links);
+    table_done(&ports->leaderless);
 }

@@ -281,13 +281,13 @@ static void checkpoint_take(struct stage *stage, uint32_t node)
 static bool record_named(struct stage *stage, struct phrase *words, uint32_t *node,
                          uint8_t tree_key[TREE_KEY_SIZE])
 {
+    struct slice bucket, name;
     struct key key;
 
+    stage_name(stage, words, &bucket, &name);
     *node = stage_node(stage, phrase_next(words));
     if (stage->wrong[0] || !host_node(stage->sim, *node) ||
-        key_make(stage->topology->seed, stage->topology->shards,
-                 slice_of_text(phrase_value(words, "bucket", "b")),
-                 slice_of_text(phrase_value(words, "key", "k")), &key)) {
+        key_make(stage->topology->seed, stage->topology->shards, bucket, name, &key)) {
         stage_wrong(stage, "which record of which node that is up?");
         return false;
     }

@@ -117,7 +117,7 @@ void scene_forge(struct stage *stage, struct phrase *words)
 
 // ---- replies ------------------------------------------------------------------------------------
 
-static struct asked *asked_find(struct stage *stage, uint64_t ticket)
+struct asked *stage_asked(struct stage *stage, uint64_t ticket)
 {
     for (uint32_t i = 0; i < stage->asked_count; i++) {
         if (stage->asked[i].ticket == ticket && !stage->asked[i].answered)
@@ -221,7 +221,7 @@ static void status_say(const struct status *status, struct buffer *out)
 void request_answered(void *data, uint64_t ticket, const struct reply *reply)
 {
     struct stage *stage = data;
-    struct asked *asked = asked_find(stage, ticket);
+    struct asked *asked = stage_asked(stage, ticket);
 
     if (!asked)
         return;
@@ -235,7 +235,7 @@ void request_answered(void *data, uint64_t ticket, const struct reply *reply)
 
 void request_refused(void *data, uint64_t ticket)
 {
-    struct asked *asked = asked_find(data, ticket);
+    struct asked *asked = stage_asked(data, ticket);
 
     if (!asked)
         return;
@@ -248,6 +248,7 @@ void request_closed(void *data, uint32_t node)
 {
     struct stage *stage = data;
 
+    stage_clients_close(stage, node);
     for (uint32_t i = 0; i < stage->asked_count; i++) {
         struct asked *asked = &stage->asked[i];
 
@@ -353,6 +354,26 @@ void request_make(struct stage *stage, struct phrase *words, enum method method,
         out->write.ttl_ms = ms_read(stage, words, "ttl", "0", TTL_MS_MAX);
 }
 
+struct asked *stage_asked_new(struct stage *stage, const struct phrase *words, uint32_t node,
+                              enum method method)
+{
+    struct asked *asked;
+
+    if (stage->wrong[0])
+        return NULL;
+    if (stage->asked_count == ASKED_MAX) {
+        stage_wrong(stage, "at most %d requests are under way: wait for them", ASKED_MAX);
+        return NULL;
+    }
+    asked = &stage->asked[stage->asked_count++];
+    *asked = (struct asked){.ticket = sim_ticket(++stage->tickets, method), .node = node};
+    asked->began_us = sim_now_us(stage->sim);
+    asked->words = *words;
+    for (uint32_t i = 0; i < words->count; i++)
+        asked->words.items[i] = asked->words.text + (words->items[i] - words->text);
+    return asked;
+}
+
 static struct asked *ask(struct stage *stage, struct phrase *words, const struct request *request)
 {
     const char *via = phrase_value(words, "via", NULL);
@@ -361,18 +382,9 @@ static struct asked *ask(struct stage *stage, struct phrase *words, const struct
     struct asked *asked;
 
     (void)phrase_value(words, "save", NULL);
-    if (stage->wrong[0])
+    asked = stage_asked_new(stage, words, node, request->method);
+    if (!asked)
         return NULL;
-    if (stage->asked_count == ASKED_MAX) {
-        stage_wrong(stage, "at most %d requests are under way: wait for them", ASKED_MAX);
-        return NULL;
-    }
-    asked = &stage->asked[stage->asked_count++];
-    *asked = (struct asked){.ticket = sim_ticket(++stage->tickets, request->method), .node = node};
-    asked->began_us = sim_now_us(stage->sim);
-    asked->words = *words;
-    for (uint32_t i = 0; i < words->count; i++)
-        asked->words.items[i] = asked->words.text + (words->items[i] - words->text);
     capture_request(stage, asked, request);
     if (request->lock.mode && host_node(stage->sim, node)) // the client protocol has no locks
         host_step(
@@ -400,8 +412,12 @@ void stage_ask(struct stage *stage, struct phrase *words, const struct request *
     bool settle = !phrase_flag(words, "unsettled");
     struct asked *asked = ask(stage, words, request);
 
-    if (!asked)
-        return;
+    if (asked)
+        stage_report(stage, asked, async, settle);
+}
+
+void stage_report(struct stage *stage, struct asked *asked, bool async, bool settle)
+{
     if (async) {
         buffer_add_format(stage->out, "asked\n");
         return;

@@ -72,6 +72,7 @@ void stage_done(struct stage *stage)
     stage->recording = NULL;
     gossip_pool_free(stage->pool);
     sim_free(stage->sim);
+    stage_clients_free(stage);
     topology_free(stage->topology);
     arena_done(&stage->arena);
     for (uint32_t i = 0; i < stage->token_count; i++)
@@ -383,6 +384,8 @@ void scene_cluster(struct stage *stage, struct phrase *words)
     settings.data = stage;
     settings.calls = (struct sim_calls){.reply = request_answered,
                                         .refused = request_refused,
+                                        .local_reply = stage_clients_reply,
+                                        .resume = stage_clients_resume,
                                         .closed = request_closed,
                                         .message = on_message,
                                         .line = on_line};

@@ -7,6 +7,7 @@
 //   calm.c       the same, whoever answers first
 //   request.c    clients' commands
 //   typed.c      those for counters and groups of records
+//   redis.c      Redis clients
 //   show.c       commands that look
 //   fault.c      commands that break and mend
 //   record.c     who owns what: changes, and looking at them
@@ -97,6 +98,7 @@ struct stage {
     uint32_t event_count;
     struct caught caught[CAUGHT_MAX];
     uint32_t caught_count;
+    struct stage_client *clients; // of Redis, a list
     uint64_t tickets;
     bool tell_items;   // what pages carry, item by item
     bool trace;        // all that happens is told, in the order of time
@@ -136,6 +138,18 @@ const char *stage_unequal(struct stage *stage);
 
 // A client sends a request, as the command says: `via=`, `async`, `unsettled`. Tells the answer.
 void stage_ask(struct stage *stage, struct phrase *words, const struct request *request);
+
+// The parts of stage_ask. stage_asked_new returns NULL if the script is wrong.
+struct asked *stage_asked_new(struct stage *stage, const struct phrase *words, uint32_t node,
+                              enum method method);
+struct asked *stage_asked(struct stage *stage, uint64_t ticket); // or NULL
+void stage_report(struct stage *stage, struct asked *asked, bool async, bool settle);
+
+// Redis clients. The first two are calls of the world.
+bool stage_clients_resume(void *data, uint32_t node);
+void stage_clients_reply(void *data, uint64_t ticket, const struct reply *reply);
+void stage_clients_close(struct stage *stage, uint32_t node); // its process has ended
+void stage_clients_free(struct stage *stage);
 
 void stage_show_record(struct stage *stage);
 void stage_until_settled(struct stage *stage, uint64_t end_us);
@@ -191,7 +205,7 @@ typedef void command(struct stage *stage, struct phrase *words);
 command scene_cluster, scene_run, scene_pass, scene_until;
 command scene_put, scene_get, scene_del, scene_expire, scene_wait, scene_bucket, scene_load,
     scene_forge;
-command scene_add, scene_group;
+command scene_add, scene_group, scene_redis;
 command scene_show, scene_status;
 command scene_cut, scene_mend, scene_isolate, scene_oneway, scene_reset, scene_heal, scene_slow;
 command scene_stop, scene_start, scene_power, scene_empty, scene_save, scene_restore, scene_pause,

@@ -56,7 +56,7 @@ static bool expect(struct world *world, uint32_t node, const char *command, cons
     assert_memory_equal(result.output.data + result.output.size - strlen(answer), answer,
                         strlen(answer));
     world_run(world, 500000); // the proposal is settled, so no later term applies it again
-    return result.has_written;
+    return result.acks;
 }
 
 // There is no anti-entropy.

@@ -13,9 +13,9 @@
 #define NODE_RESP_SCRIPT_DRAFT_H
 
 #include "node/resp/lock.h"
+#include "node/resp/locked/spans.h"
 #include "node/resp/rename.h"
 #include "node/resp/script/budget.h"
-#include "node/resp/script/spans.h"
 
 struct draft_expiry {
     uint64_t at_ms;  // 0: never
@@ -101,9 +101,6 @@ struct draft {
 // if some replica still holds it. Returns false if the record had been read before.
 bool draft_learn(struct draft *draft, const struct scan_item *item);
 
-// WATCH compares the sum of this over a key's records.
-uint64_t draft_fingerprint(const struct scan_item *item);
-
 // Begins a run from the records as they were read. Replies use RESP3 if `is_3`.
 void draft_begin(struct draft *draft, struct budget *budget, bool is_3);
 void draft_end(struct draft *draft);
@@ -118,9 +115,6 @@ uint64_t draft_renewal_due_ms(const struct draft *draft);
 // The key has expired since the run. Makes the draft's values new ones, so that its commit has the
 // effect that it would have had just before the expiry. Returns false if that is impossible.
 bool draft_outlive(struct draft *draft);
-
-// Whether the command can run on a draft.
-bool draft_accepts(const struct command *command);
 
 // Runs a command and returns its reply, which is valid until the next call.
 struct slice draft_run(struct draft *draft, const struct slice *args, uint32_t count);

@@ -11,7 +11,7 @@
 #ifndef NODE_RESP_SCRIPT_ATOMIC_H
 #define NODE_RESP_SCRIPT_ATOMIC_H
 
-#include "node/resp/script/draft.h"
+#include "node/resp/locked/draft.h"
 
 // Runs once and writes the answer. Returns false if the draft must not be committed.
 typedef bool atomic_run(struct task *task, struct draft *draft, struct resp_out out);
@@ -20,23 +20,12 @@ struct atomic_job {
     atomic_run *run;
     // Called instead of an answer if the job exceeds a limit or needs another key.
     void (*give_up)(struct task *task, const char *why);
-    // Sees the draft's key before it is read. Returns false to end the job. May be NULL.
-    bool (*approve)(struct task *task, struct slice key);
-    // Called instead of the commit, for a job without commands. May be NULL.
-    void (*then)(struct task *task);
     // Whether a key is watched. All of it is then read, and a string is always committed by
     // compare-and-set. May be NULL.
     bool (*is_watched)(const struct task *task, struct slice key);
     bool is_3;            // the commands reply in RESP3
     struct key_list list; // empty: the first command of the run names the only key, if any does
 };
-
-#define ATOMIC_KEYS_RULE                                                                           \
-    "a script can use only one key, or up to 1024 with one hash tag, and KEYS must list them"
-
-#define ATOMIC_TIME_RULE "a script can run for at most 5000000 steps and 100 ms"
-
-enum { ATOMIC_KEYS_MAX = 1024 };
 
 // The task keeps its arguments. Its state is taken over. Several keys must be fit for a lock set.
 void atomic_start(struct task *task, const struct atomic_job *job);

@@ -3,7 +3,7 @@
 #ifndef NODE_RESP_SCRIPT_COMMIT_H
 #define NODE_RESP_SCRIPT_COMMIT_H
 
-#include "node/resp/script/draft.h"
+#include "node/resp/locked/draft.h"
 
 struct commit {
     struct draft *draft;

@@ -1,18 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-// Runs share the event loop with all other clients. A short run can always start, but a session
-// yields once its runs have used a short run's time. After a long run, the next long run of any
-// client waits for as long as that one took, so long runs get at most half of the loop.
+// Runs share the event loop as in script/local.h.
 // A job that must read more and run again keeps its turn until its long runs add up to RUN_LONG_US.
-#include "node/resp/script/atomic.h"
+#include "node/resp/locked/atomic.h"
 
 #include "base/rng.h"
 #include "node/data/program.h"
 #include "node/resp/lock.h"
-#include "node/resp/script/commit.h"
+#include "node/resp/locked/commit.h"
+#include "node/resp/script/bridge.h"
+#include "node/resp/script/local.h"
 
 enum {
-    REST_MS_MAX = 2000, // a longer rest means that the wall clock was set back
-    WAIT_MS_MAX = 5000,
     FIRST_PAGE = 64,     // records
     RECORDS_MAX = 16384, // that are read of one key
     GONE_MAX = 1024,     // of those; an expired hash can leave many until the next sweep
@@ -279,7 +277,7 @@ static void first_read(struct task *task)
     const struct atomic *atomic = task->state;
     struct slice key = atomic->draft.key;
 
-    if ((atomic->job.approve && !atomic->job.approve(task, key)) || !may_use(task, key))
+    if (!may_use(task, key))
         return;
     task_lock_key(task, key, mode_of(task));
     task_ask(task, &page_round, 1);
@@ -324,8 +322,7 @@ static void answer(struct task *task)
 
     if (atomic->draft.refused.size)
         refusals_add(task->session, atomic->draft.refused, "scripts cannot call it");
-    buffer_add_slice(task_out(task).to, atomic->answer);
-    task_done(task);
+    say_raw(task, atomic->answer);
 }
 
 static void committed(struct task *task, bool has_conflict)
@@ -522,45 +519,23 @@ static void commit_all(struct task *task)
 
 // ---- sharing the loop ---------------------------------------------------------------------------
 
-static bool may_run_long(const struct sessions *all)
-{
-    return all->now_ms >= all->rest_until_ms || all->rest_until_ms - all->now_ms > REST_MS_MAX;
-}
-
 static bool keeps_turn(const struct atomic *atomic, const struct sessions *all)
 {
     return atomic->rest_until_ms == all->rest_until_ms && atomic->long_us < RUN_LONG_US;
 }
 
-static bool has_waited_too_long(const struct task *task)
-{
-    const struct atomic *atomic = task->state;
-
-    return task->session->all->now_ms - atomic->waits_since_ms > WAIT_MS_MAX;
-}
-
 static bool is_ready(struct task *task)
 {
-    const struct atomic *atomic = task->state;
-    struct session *session = task->session;
-
-    if (atomic->waits_since_ms && !may_run_long(session->all) && !has_waited_too_long(task)) {
-        session->is_paused = true;
-        return false;
-    }
-    session->is_due |= session->script_us > RUN_SHORT_US;
-    return session->script_us <= RUN_SHORT_US;
+    return local_is_ready(task->session, ((struct atomic *)task->state)->waits_since_ms);
 }
 
 static void begin(struct task *task)
 {
     const struct atomic *atomic = task->state;
 
-    task->is_ready = NULL;
-    if (atomic->waits_since_ms && has_waited_too_long(task))
-        say_failure(task, ERR_OVERLOADED,
-                    slice_of_text("this node is busy with long scripts: nothing was written"));
-    else if (atomic->job.list.count > 1 && !task->set)
+    if (!local_wait_end(task, atomic->waits_since_ms))
+        return;
+    if (atomic->job.list.count > 1 && !task->set)
         task_lock_set(task, atomic->job.list, mode_of(task), true, first_read);
     else if (atomic->draft.key.data)
         first_read(task);
@@ -631,12 +606,8 @@ static bool run_once(struct task *task, struct attempt *once)
     atomic->answer = arena_copy(&task->pages, buffer_slice(&once->out));
     buffer_done(&once->out);
     us = budget_elapsed_us(budget);
-    session->script_us += us;
-    if (us > RUN_SHORT_US && budget->us_max > RUN_SHORT_US) {
-        struct sessions *all = session->all;
-
-        all->rest_until_ms = (may_run_long(all) ? all->now_ms : all->rest_until_ms) + 2 * us / 1000;
-        atomic->rest_until_ms = all->rest_until_ms;
+    if (local_charge(session, us, budget->us_max > RUN_SHORT_US)) {
+        atomic->rest_until_ms = session->all->rest_until_ms;
         atomic->long_us += us;
     }
     return commits;
@@ -701,7 +672,7 @@ static void run(struct task *task)
 {
     struct atomic *atomic = task->state;
     const struct sessions *all = task->session->all;
-    bool is_long = may_run_long(all) || keeps_turn(atomic, all);
+    bool is_long = local_may_run_long(all) || keeps_turn(atomic, all);
     struct attempt once = {.budget = {.cpu_us = all->calls->cpu_us,
                                       .steps_max = is_long ? RUN_LONG_STEPS : RUN_SHORT_STEPS,
                                       .us_max = is_long ? RUN_LONG_US : RUN_SHORT_US,
@@ -715,11 +686,11 @@ static void run(struct task *task)
     } else if (read_from(task, atomic, atomic->end)) {
         return;
     } else if (atomic->draft.has_other_key) {
-        atomic->job.give_up(task, ATOMIC_KEYS_RULE);
+        atomic->job.give_up(task, SCRIPT_KEYS_RULE);
     } else if (once.budget.is_spent && !is_long) {
         wait_for_turn(task);
     } else if (once.budget.is_spent) {
-        atomic->job.give_up(task, ATOMIC_TIME_RULE);
+        atomic->job.give_up(task, SCRIPT_TIME_RULE);
     } else if (!has_room(task)) {
         say_failure(task, ERR_OVERLOADED,
                     slice_of_text("no memory for the result: nothing was written"));
@@ -727,8 +698,6 @@ static void run(struct task *task)
         answer(task);
     } else if (atomic->draft.obstacle) {
         atomic->job.give_up(task, atomic->draft.obstacle);
-    } else if (atomic->job.then) {
-        atomic->job.then(task);
     } else {
         commit_all(task);
     }

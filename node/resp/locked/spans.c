@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/resp/script/spans.h"
+#include "node/resp/locked/spans.h"
 
 #include "base/check.h"
 #include "node/data/sorted/score.h"
-#include "node/resp/script/draft.h"
+#include "node/resp/locked/draft.h"
 
 #include <stdlib.h>
 

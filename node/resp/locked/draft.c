@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/resp/script/draft.h"
+#include "node/resp/locked/draft.h"
 
 #include "base/check.h"
 #include "base/rng.h"
 #include "node/data/hash.h"
+#include "node/resp/script/watched.h"
 
 enum { SLOTS_MIN = 16, COMMAND_STEPS = 50, REQUEST_STEPS = 20, ITEM_STEPS = 10 };
 enum { REPLY_SIZE_MAX = 64 << 20 };
@@ -67,18 +68,6 @@ static struct slice bytes_of(struct draft *draft, struct arena *arena,
 }
 
 // Every write has a new dot, even if it stores the same value again.
-uint64_t draft_fingerprint(const struct scan_item *item)
-{
-    struct typed_view view;
-    uint64_t sum;
-
-    typed_view(item->versions, item->version_count, &view);
-    sum = rng_mix(rng_mix(hash_64(item->key) ^ view.stamp) ^ view.expires_ms);
-    for (uint32_t i = 0; i < item->version_count; i++)
-        sum += rng_mix(rng_mix(item->versions[i].dot.actor) ^ item->versions[i].dot.counter);
-    return sum;
-}
-
 bool draft_learn(struct draft *draft, const struct scan_item *item)
 {
     struct draft_record *record = record_of(draft, item->key);
@@ -94,7 +83,7 @@ bool draft_learn(struct draft *draft, const struct scan_item *item)
     record->base = typed_base(item->versions, item->version_count);
     if (view.kind == TYPED_NOTHING)
         return is_new;
-    draft->fingerprint += draft_fingerprint(item);
+    draft->fingerprint += watched_fingerprint(item);
     record->was = (struct draft_value){.bytes = bytes_of(draft, arena, &view),
                                        .expiry.at_ms = view.expires_ms,
                                        .stamp = view.stamp};
@@ -548,18 +537,6 @@ bool draft_outlive(struct draft *draft)
     }
     draft->renews = false;
     return true;
-}
-
-bool draft_accepts(const struct command *command)
-{
-    static const char *const keyless[] = {"echo", "ping", "time"};
-
-    for (size_t i = 0; i < sizeof keyless / sizeof *keyless; i++) {
-        if (strcmp(command->name, keyless[i]) == 0)
-            return true;
-    }
-    return command->first && !(command->flags & COMMAND_AT_ONCE) &&
-           strcmp(command->name, "quorate") != 0;
 }
 
 // Follows a RENAME, RENAMENX or COPY that has just succeeded.

@@ -15,7 +15,7 @@
 // A run that has found a record absent makes sure that it stays so, as DEL does (rewrite.c), if it
 // may write. It need not have called DEL: a script that releases a lock does not, if it finds none.
 // For a string, that delete is conditional too, because a lock may just have been renewed.
-#include "node/resp/script/commit.h"
+#include "node/resp/locked/commit.h"
 #include "node/data/expiry/renewal.h"
 
 enum phase {

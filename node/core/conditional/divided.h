@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: Apache-2.0
+// With more shards than slots, the keys of one hash tag lie in several shards. A commit that was
+// open during that doubling stays with one of them, which decides it and applies all its records.
+#ifndef NODE_CORE_CONDITIONAL_DIVIDED_H
+#define NODE_CORE_CONDITIONAL_DIVIDED_H
+
+#include "node/core/conditional/batch.h"
+
+// Whether the batch must wait until the slot's other shards have applied or voided such commits.
+// Otherwise it could read or overwrite a part of one. It begins their terms for that purpose.
+bool divided_slot_bars(struct node *node, const struct batch *batch);
+
+// Whether the batch's proposal has a record in another shard. The clock of the batch's shard then
+// cannot show whether it was decided, so its programs must not run again.
+bool divided_proposal(struct node *node, const struct batch *batch);
+
+#endif
