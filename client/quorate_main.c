@@ -162,6 +162,8 @@ static const struct command commands[] = {
      "  balance                       move replicas to even out the measured load\n"
      "  move SHARD FROM TO            move one replica and pin it there\n"
      "  unpin SHARD|all               undo move and balance\n"
+     "  partners NUMBER               limit the nodes that each shares shards with\n"
+     "  align                         pair the processes of equal nodes by number\n"
      "  double                        double the number of shards\n"
      "  fold                          compact the clocks to shorten causal contexts\n"
      "  show                          show the staged steps and their effect\n"

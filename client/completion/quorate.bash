@@ -12,7 +12,7 @@ _quorate() {
         --connections --depth --threads --spread
         --rate --arrivals --warm-up --duration --operations --protocol --wait --fsync --floor --check --watch
         --histogram --r --w --pr --pw -c --strict --bucket --blind'
-    local plan='join leave replace remove weight label copies balance move unpin double fold show commit abort'
+    local plan='join leave replace remove weight label copies balance move unpin partners align double fold show commit abort'
     local command='' sub='' word words
 
     for word in "${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
@@ -78,7 +78,7 @@ _quorate() {
     --conflict)
         words='siblings lww'
         ;;
-    -e | --endpoint | -b | --bucket | --context | --if | --ttl | --timeout | --nodes | --shards | \
+    -e | --endpoint | -b | --bucket | --context | --if | --ttl | --timeout | --nodes | --shards | --partners | \
         --replicas | --window | --shard | --wait | --keys | --theta | --hot-operations | --hot-keys | \
         --value-size | --seed | --connections | --depth | --threads | --rate | --warm-up | \
         --at | --before | --keep-daily | --keep-weekly | --keep-monthly | --to | --table | --interval | --file-size | --part | --marks | --duration | --operations | --days | --user | --prefix | --region | --zone | --host | --limit | --after | --separator)
@@ -134,7 +134,7 @@ _quorate() {
         user:grant | user:revoke) words="read write admin backup --all --prefix $common" ;;
         access:) words="on off check seal seal-only unseal $common" ;;
         demo:) words='--nodes --keep --no-color --help' ;;
-        cluster:init) words="--nodes --shards --replicas --if-absent $common" ;;
+        cluster:init) words="--nodes --shards --replicas --partners --if-absent $common" ;;
         *) words=$common ;;
         esac
         ;;

@@ -556,9 +556,7 @@ int quorate_cluster_init(struct quorate_client *client,
     return quorate_cluster_init_regions(client, options, "", out);
 }
 
-int quorate_cluster_init_regions(struct quorate_client *client,
-                                 const struct quorate_cluster_options *options, const char *counts,
-                                 struct quorate_result **out)
+struct ask ask_cluster_init(const struct quorate_cluster_options *options, const char *counts)
 {
     uint32_t timeout_ms = options->timeout_ms ? options->timeout_ms : CLIENT_CLUSTER_MS;
     struct ask ask = ask_of(METHOD_CLUSTER_INIT, timeout_ms);
@@ -567,7 +565,14 @@ int quorate_cluster_init_regions(struct quorate_client *client,
     ask.request.init.nodes = options->nodes;
     ask.request.init.shards = options->shards ? options->shards : 256;
     ask.request.init.replicas = options->replicas ? options->replicas : 3;
-    return ask_wait(client, ask, out);
+    return ask;
+}
+
+int quorate_cluster_init_regions(struct quorate_client *client,
+                                 const struct quorate_cluster_options *options, const char *counts,
+                                 struct quorate_result **out)
+{
+    return ask_wait(client, ask_cluster_init(options, counts), out);
 }
 
 static struct ask ask_plan(enum plan_action action, uint32_t timeout_ms)

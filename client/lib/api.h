@@ -15,6 +15,9 @@ struct operation *ask_start(struct quorate_client *client, struct ask ask,
 // The same, and waits. Returns the result's error; `out` may be NULL.
 int ask_wait(struct quorate_client *client, struct ask ask, struct quorate_result **out);
 
+// The request of quorate_cluster_init_regions.
+struct ask ask_cluster_init(const struct quorate_cluster_options *options, const char *counts);
+
 // Lets the client serve only the cluster `*cluster`, which the first endpoint sets if it is 0.
 void client_pin(struct quorate_client *client, uint64_t *cluster);
 

@@ -341,6 +341,9 @@ context, which tables label _token_ and options call TOKEN. Colour and progress 
 	_moves_, with *--moves*, shows the replicas that are moving: their source and destination, what they
 	are waiting for, and what to do if they are stuck.
 
+	_partners_ appears if the cluster limits them. In JSON, _partners_ is the most that a node has once
+	the moves have finished, and _partners_limit_ is the limit.
+
 	_staged_ lists the steps of a plan that has not been committed. In JSON, it is null if the plan cannot be read.
 
 *cluster finalize*
@@ -371,6 +374,10 @@ context, which tables label _token_ and options call TOKEN. Colour and progress 
 	It waits until the sample covers 10 seconds.++
 *move* SHARD FROM TO: move one replica, and pin it to the member TO.++
 *unpin* SHARD|all: undo *move* and *balance*.++
+*partners* NUMBER: let each node share shards with at most this many others of its region (copysets).
+	The range is 2 x (replicas - 1) to 64, and 0 removes the limit.++
+*align*: once all nodes run equally many processes, let each process replicate only with those of its number.
+	Most replicas move. A step that adds or names single processes of a member does this too.++
 *double*: double the number of shards. No data moves until a later step spreads them.++
 *fold*: compact the clocks, which removes retired actors from clocks and causal contexts once every member is up.++
 *show*: show the staged steps, what will move, and the estimated duration.++
@@ -597,7 +604,7 @@ Options of single commands:
 
 *cluster init*
 	*--nodes*, *--shards* (a power of two, default 256), *--replicas* (default 3, or a count for each
-	region, such as _eu=3,us=3,ap=1_), *--if-absent*.
+	region, such as _eu=3,us=3,ap=1_), *--partners* (see *cluster plan*), *--if-absent*.
 
 *load*
 	*--continue-on-error*, *--window* (records in flight; default 64, or 1024 for a large file and an empty bucket), *--key*, *--value*, *--header*=yes|no,

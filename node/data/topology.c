@@ -325,6 +325,8 @@ static bool changes_valid(const struct topology *topology)
 
 static bool extension_valid(const struct topology *topology)
 {
+    if (topology->partners > (topology->finalized < FINALIZED_0_6 ? 0 : PARTNERS_MAX))
+        return false;
     if (topology->finalized < FINALIZED_0_4 || topology->finalized > FINALIZED_RELEASE)
         return !topology->finalized && !topology->pin_count && !topology->loads;
     for (uint32_t i = 0; i < topology->pin_count; i++) {

@@ -172,6 +172,8 @@ void topology_encode(const struct topology *topology, struct buffer *out)
         topology_encode_regions(topology, out);
     if (topology->finalized)
         extension_encode(topology, topology->finalized, out);
+    if (topology->partners)
+        buffer_add_varint(out, topology->partners);
 }
 
 void topology_encode_routes(const struct topology *topology, struct buffer *out)
@@ -433,6 +435,8 @@ static int decode(struct slice bytes, bool routes, struct topology **out)
         regions_decode(&reader, topology);
     if (is_finalized && !reader.failed)
         extension_decode(&reader, topology);
+    if (is_finalized && reader_left(&reader))
+        topology->partners = count_decode(&reader, PARTNERS_MAX);
     if (!reader_finished(&reader) || (!routes && layout != layout_of(topology)) ||
         !topology_valid(topology)) {
         topology_free(topology);

@@ -108,6 +108,7 @@ static const struct option options[] = {
     OPTION("shards", U32, list.shards, SHARDS_MAX, M(REPLICAS) | M(HELD)),
     OPTION("regions", BIN, init.regions, 0, M(CLUSTER_INIT)),
     OPTION("replicas", U32, init.replicas, REPLICAS_MAX, M(CLUSTER_INIT)),
+    OPTION("partners", U32, init.partners, PARTNERS_MAX, M(CLUSTER_INIT)),
 };
 
 enum { OPTIONS_COUNT = sizeof options / sizeof options[0] };

@@ -454,6 +454,8 @@ static void record_write(const struct topology *topology, struct buffer *out)
         write_bin(out, buffer_slice(&bytes));
         write_number(out, "finalized", topology->finalized);
     }
+    if (topology->partners)
+        write_number(out, "partners", topology->partners);
     buffer_done(&bytes);
 }
 
@@ -466,6 +468,7 @@ static void record_read(struct pack_fields *fields, struct wire_decoder *decoder
     struct slice regions = pack_field_raw(fields, "regions", SIZE_MAX);
     struct slice extension = pack_field_raw(fields, "extension", SIZE_MAX);
     uint64_t finalized = pack_field_u64(fields, "finalized", UINT32_MAX);
+    uint64_t partners = pack_field_u64(fields, "partners", PARTNERS_MAX);
 
     if (epoch && (!routes.size || decoder->topology ||
                   (whole.size ? topology_decode(whole, &decoder->topology)
@@ -477,6 +480,8 @@ static void record_read(struct pack_fields *fields, struct wire_decoder *decoder
     else if (epoch && extension.size && finalized > FINALIZED_0_4)
         decoder->topology->finalized =
             finalized < FINALIZED_RELEASE ? (uint32_t)finalized : FINALIZED_RELEASE;
+    if (epoch && !fields->failed && decoder->topology->finalized >= FINALIZED_0_6)
+        decoder->topology->partners = (uint32_t)partners;
     out->cluster.topology = decoder->topology ? decoder->topology : &none;
 }
 
@@ -534,7 +539,8 @@ void result_write(const struct reply *reply, struct buffer *out)
     if (reply->cluster.topology && reply->cluster.topology->epoch) {
         pack_map(out, RECORD_FIELDS + (reply->cluster.topology->epoch > 1 ? 1U : 0U) +
                           (topology_names_regions(reply->cluster.topology) ? 1U : 0U) +
-                          (reply->cluster.topology->finalized ? 2U : 0U) + shape->count);
+                          (reply->cluster.topology->finalized ? 2U : 0U) +
+                          (reply->cluster.topology->partners ? 1U : 0U) + shape->count);
         record_write(reply->cluster.topology, out);
     } else {
         pack_map(out, 1 + shape->count);

@@ -62,7 +62,7 @@ BEGIN {
     # A state.h in node/core is for the .c files of its own folder. These are the other headers
     # that define state, with the folders that may include them.
     state_of["node/core/shard/table.h"] = "node/core/shard node/core/repair"
-    public("node/data/planner", "balance chain labels next regional sample step")
+    public("node/data/planner", "balance chain copysets labels next regional sample step")
     public("node/data/expiry", "backlog lifetime renewal")
     public("node/data/feed", "cursor feed feed_ask feed_text")
     public("node/store", "engine")

@@ -160,6 +160,7 @@ void saying_request(struct saying *saying, enum method method, struct request *o
         out->init.nodes = below(saying, MEMBERS_MAX + 1);
         out->init.shards = below(saying, SHARDS_MAX + 1);
         out->init.replicas = below(saying, REPLICAS_MAX + 1);
+        out->init.partners = below(saying, PARTNERS_MAX + 1);
     }
 }
 

@@ -61,6 +61,7 @@ void saying_same_request(const struct request *a, const struct request *b)
         SAME(init.nodes);
         SAME(init.shards);
         SAME(init.replicas);
+        SAME(init.partners);
         SAME_BYTES(init.regions);
     } else if (params == PARAMS_PLAN) {
         SAME(plan.action);

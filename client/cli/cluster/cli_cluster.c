@@ -7,7 +7,9 @@
 #include "client/cli/cli_password.h"
 #include "client/cli/cluster/cli_nodes.h"
 #include "client/cli/security/cli_user.h"
+#include "client/lib/api.h"
 #include "net/secret.h"
+#include "node/data/planner/copysets.h"
 #include "node/data/region.h"
 
 #include <inttypes.h>
@@ -19,6 +21,7 @@ static struct init_options {
     struct quorate_cluster_options cluster;
     const char *region_counts; // NULL: --replicas is a number
     const char *admin;         // NULL: not given
+    uint32_t partners;
     bool if_absent;
 } init;
 
@@ -45,6 +48,8 @@ static const struct option_row init_rows[] = {
      NULL, 1, SHARDS_MAX, .repeat = OPTION_LAST},
     {"replicas", "COUNT", "Replication factor (3), or a count for each region: eu=3,us=3,ap=1",
      .read = read_replicas, .min = 1, .max = REPLICAS_MAX, .repeat = OPTION_LAST},
+    {"partners", "COUNT", "Let each node share shards with at most this many others (no limit)",
+     option_number, AT(partners), NULL, 0, PARTNERS_MAX, .later = true, .repeat = OPTION_LAST},
     {"admin", "NAME", "Create this user with full permissions, for when access control is on",
      option_text, AT(admin), .later = true, .repeat = OPTION_WARN},
     {"if-absent", NULL, "Succeed if the node already belongs to a cluster", option_on,
@@ -54,6 +59,19 @@ static const struct option_row init_rows[] = {
 
 const struct option_table cluster_init_table = {.rows = init_rows, .into = &init};
 
+// The study does not cover regions.
+static void partners_advise(const struct quorate_topology *topology)
+{
+    uint32_t partners = copysets_advice(init.cluster.nodes, topology->replicas);
+
+    if (partners && !init.partners && !init.region_counts)
+        complain(
+            "cluster init: at this size, copysets make data loss rarer and writes cheaper, "
+            "but joins move more data; to use them, run: quorate cluster plan partners %" PRIu32
+            " && quorate cluster plan commit",
+            partners);
+}
+
 static void init_shown(struct cli *cli, const struct quorate_topology *topology, bool is_new)
 {
     uint32_t nodes =
@@ -62,6 +80,8 @@ static void init_shown(struct cli *cli, const struct quorate_topology *topology,
 
     if (!is_new)
         complain("cluster init: the cluster already exists; its topology was not changed");
+    else
+        partners_advise(topology);
     if (cli->format == FORMAT_JSON) {
         json_open(&json, NULL, '{');
         json_id(&json, "cluster", topology->cluster);
@@ -90,9 +110,11 @@ static int init_request(struct quorate_client *client, struct quorate_result **r
     enum { WAIT_MS_DEFAULT = 3000, RETRY_MS = 100 };
     uint64_t wait_ms = init.cluster.timeout_ms ? init.cluster.timeout_ms : WAIT_MS_DEFAULT;
     uint64_t end_ns = uv_hrtime() + wait_ms * 1000000;
+    struct ask ask = ask_cluster_init(&init.cluster, init.region_counts);
 
+    ask.request.init.partners = init.partners;
     for (;;) {
-        int err = quorate_cluster_init_regions(client, &init.cluster, init.region_counts, result);
+        int err = ask_wait(client, ask, result);
 
         if (err != ERR_PRECONDITION || uv_hrtime() >= end_ns)
             return err;

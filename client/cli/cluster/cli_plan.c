@@ -11,6 +11,7 @@
 #include "client/cli/cluster/cli_forecast.h"
 #include "client/cli/cluster/cli_moves.h"
 #include "client/cli/cluster/cli_nodes.h"
+#include "client/cli/cluster/cli_placement.h"
 #include "client/cli/cluster/cli_regions.h"
 #include "client/lib/api.h"
 #include "node/data/planner/sample.h"
@@ -171,6 +172,8 @@ static void preview_show(struct cli *cli, const struct preview *plan, const stru
                       plan->record->replicas);
     members_show(output, plan->record);
     balance_show(output, survey, plan->topology, NULL);
+    partners_text(plan->topology, &output->buffer);
+    lanes_advise(plan->topology, &output->buffer);
     nodes_warn(plan->record, &output->buffer);
     regions_show_plan(output, plan->record, NULL);
     moved_show(output, plan->record, &forecast);
@@ -245,6 +248,7 @@ static void plan_json(struct cli *cli, const struct preview *plan, const struct 
         regions_show_plan(&cli->output, plan->record, &json);
     record_json(&json, plan->record);
     balance_show(&cli->output, survey, plan->topology, &json);
+    partners_json(plan->topology, &json);
     json_lines(&json, "blocked", plan->blocked);
     if (*plan->steps)
         json_id(&json, "plan", plan->id);

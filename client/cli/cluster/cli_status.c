@@ -9,6 +9,7 @@
 #include "client/cli/cluster/cli_links.h"
 #include "client/cli/cluster/cli_moves.h"
 #include "client/cli/cluster/cli_nodes.h"
+#include "client/cli/cluster/cli_placement.h"
 #include "client/cli/cluster/cli_regions.h"
 #include "client/cli/security/cli_exposure.h"
 #include "node/data/expiry/backlog.h"
@@ -409,6 +410,7 @@ static void status_text(struct cli *cli, const struct survey *survey, const char
         no_cluster_text(report, output);
     table_text(report, output);
     regions_show_status(report, output);
+    partners_text(report->topology, &output->buffer);
     links_text(report, output);
     notes_text(report, (struct note_kind){"gossip", gossip_note, NULL}, output);
     notes_text(report, (struct note_kind){"config", config_note, NULL}, output);
@@ -445,6 +447,7 @@ static void status_json(struct cli *cli, const struct survey *survey, const char
         moves_json(&moves, &out);
     }
     json_bool(&out, "finalized", survey->report.topology->finalized == FINALIZED_RELEASE);
+    partners_json(survey->report.topology, &out);
     json_bool(&out, "restoring", survey->report.is_restoring);
     if (staged)
         json_lines(&out, "staged", staged);

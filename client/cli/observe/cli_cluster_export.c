@@ -103,9 +103,11 @@ static void export_topology_add(const struct topology *topology, struct buffer *
     struct topology plain = *topology;
     struct buffer bytes = {0};
 
-    plain.finalized = plain.pin_count = 0;
+    plain.finalized = plain.pin_count = plain.partners = 0;
     plain.loads = NULL;
     topology_encode(&plain, &bytes);
+    if (topology->partners)
+        json_number(out, "partners", topology->partners);
     buffer_add_format(out, ",\n\"topology\":\"");
     text_add_base64(out, buffer_slice(&bytes));
     bytes.size = 0;

@@ -13,6 +13,7 @@
 #include "node/core/topology/bootstrap.h"
 #include "node/core/topology/cluster.h"
 #include "node/core/topology/state.h"
+#include "node/data/planner/copysets.h"
 #include "node/data/planner/regional.h"
 #include "node/data/process.h"
 
@@ -188,12 +189,15 @@ static const char *record_make(struct node *node, struct init *init, const struc
                                 .seed = init->is_bootstrap ? rng_mix(~disk) : rng_u64(&node->rng),
                                 .shards = request->init.shards,
                                 .replicas = request->init.replicas,
+                                .partners = request->init.partners,
                                 .member_count = request->init.nodes};
     const char *why;
 
     topology.members = arena_alloc(&node->arena, request->init.nodes * sizeof *members);
     memcpy(topology.members, members, request->init.nodes * sizeof *members);
     why = regions_found(&topology, request->init.regions, &node->arena);
+    if (!why)
+        why = copysets_refusal(&topology, &node->arena);
     if (why)
         return why;
     topology.owners = arena_new(&node->arena, (size_t)topology.shards * topology.replicas *
@@ -205,6 +209,8 @@ static const char *record_make(struct node *node, struct init *init, const struc
         if (node->settings.finalizes && !member_against_finalize(node, &topology, release))
             topology.finalized = release;
     }
+    if (topology.partners && topology.finalized < FINALIZED_0_6)
+        return "a limit on the partners needs release 0.6 on every node";
     *out = cluster_record(node, &topology);
     return NULL;
 }

@@ -74,30 +74,34 @@ static uint16_t heir_left(const struct topology *next, uint32_t shard, const uin
     return MEMBER_NONE;
 }
 
-static bool is_beside(const struct topology *next, uint16_t a, uint16_t b)
+enum domain { DOMAIN_HOST, DOMAIN_ZONE };
+
+static bool is_beside(const struct topology *next, uint16_t a, uint16_t b, enum domain domain)
 {
     const struct member *one = &next->members[a], *other = &next->members[b];
+    bool shares_host = one->host[0] && strcmp(one->host, other->host) == 0;
+    bool shares_zone = one->zone[0] && strcmp(one->zone, other->zone) == 0;
 
-    return a != b && one->host[0] && strcmp(one->host, other->host) == 0 &&
+    return a != b && (shares_host || (domain == DOMAIN_ZONE && shares_zone)) &&
            strcmp(one->region, other->region) == 0;
 }
 
-// A new owner follows the owner that goes from its own host. Places change hands one by one, so in
-// any other place it would leave that host with two replicas for a while.
-static void heir_keep_on_host(struct topology *next, uint32_t shard, const uint16_t *wanted,
-                              uint16_t heir)
+// A new owner follows the owner that goes from its own host or zone. Places change hands one by
+// one, so in any other place it would leave that domain with two replicas for a while.
+static void heir_keep_in_domain(struct topology *next, uint32_t shard, const uint16_t *wanted,
+                                uint16_t heir, enum domain domain)
 {
     uint32_t first = shard * next->replicas;
     int rank = topology_heir_rank(next, shard, heir);
 
     if (topology_rank(next, shard, heir) >= 0 ||
-        (rank >= 0 && is_beside(next, next->owners[first + (uint32_t)rank], heir)))
+        (rank >= 0 && is_beside(next, next->owners[first + (uint32_t)rank], heir, domain)))
         return;
     for (uint32_t place = first; place < first + next->replicas; place++) {
         uint16_t owner = next->owners[place];
 
-        if (is_among(wanted, copies_wanted(next), owner) || !is_beside(next, owner, heir) ||
-            is_beside(next, owner, place_goal(next, place)))
+        if (is_among(wanted, copies_wanted(next), owner) || !is_beside(next, owner, heir, domain) ||
+            is_beside(next, owner, place_goal(next, place), domain))
             continue;
         if (rank >= 0)
             next_set_heir(next, first + (uint32_t)rank, MEMBER_NONE);
@@ -120,7 +124,10 @@ static void shard_plan(struct topology *next, uint32_t shard, const uint16_t *wa
             next_set_heir(next, place, MEMBER_NONE);
     }
     for (uint32_t i = 0; i < count; i++)
-        heir_keep_on_host(next, shard, wanted, wanted[i]);
+        heir_keep_in_domain(next, shard, wanted, wanted[i], DOMAIN_HOST);
+    // A shard that changes its copyset moves several replicas at once.
+    for (uint32_t i = 0; next->partners && i < count; i++)
+        heir_keep_in_domain(next, shard, wanted, wanted[i], DOMAIN_ZONE);
     for (uint32_t place = first; place < first + next->replicas; place++) {
         if (!is_among(wanted, count, next->owners[place]) &&
             place_goal(next, place) == next->owners[place])
@@ -289,6 +296,7 @@ int next_plan(struct topology *next, uint32_t *out_shared_hosts)
         if (next->members[i].role != ROLE_MEMBER)
             wish.members[i].weight = 0;
     }
+    next->aligns_lanes = false; // the request applies to this plan only
     err = plan_regions(&wish, draft.base, out_shared_hosts);
     if (!err) {
         draft_rebase(&draft, wish.owners, &arena);

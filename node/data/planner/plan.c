@@ -54,6 +54,7 @@ struct plan {
     uint32_t *host_size; // members on it
     uint32_t host_cap;   // copies of a shard on one host at most
     uint32_t zone_cap;
+    uint32_t member_cap; // replicas of all shards on one member at most
 
     uint16_t *owners;     // the table in the making; NOBODY: a hole
     uint32_t *quota;      // copies that a member is to hold
@@ -143,8 +144,9 @@ static void takers_list(struct plan *plan)
     }
 }
 
-// How many copies of a shard find a place within these bounds.
-static uint32_t bounds_room(const struct plan *plan, uint32_t host_cap, uint32_t zone_cap)
+// How many replicas find a place within these bounds.
+static uint32_t bounds_room(const struct plan *plan, uint32_t member_cap, uint32_t host_cap,
+                            uint32_t zone_cap)
 {
     uint32_t room = 0;
 
@@ -153,7 +155,7 @@ static uint32_t bounds_room(const struct plan *plan, uint32_t host_cap, uint32_t
 
         for (uint32_t host = 0; host < plan->hosts; host++) {
             if (plan->zone[host] == zone)
-                in_zone += smaller(plan->host_size[host], host_cap);
+                in_zone += smaller(plan->host_size[host] * member_cap, host_cap);
         }
         room += smaller(in_zone, zone_cap);
     }
@@ -164,9 +166,9 @@ static void bounds_set(struct plan *plan)
 {
     plan->host_cap = 1;
     plan->zone_cap = 1;
-    while (bounds_room(plan, plan->host_cap, plan->replicas) < plan->replicas)
+    while (bounds_room(plan, 1, plan->host_cap, plan->replicas) < plan->replicas)
         plan->host_cap += 1;
-    while (bounds_room(plan, plan->host_cap, plan->zone_cap) < plan->replicas)
+    while (bounds_room(plan, 1, plan->host_cap, plan->zone_cap) < plan->replicas)
         plan->zone_cap += 1;
 }
 
@@ -213,7 +215,7 @@ static void quotas_set(struct plan *plan)
         struct share *node = &nodes[takers_at + i];
 
         node->parent = hosts_at + plan->host[member];
-        node->cap = plan->shards;
+        node->cap = smaller(plan->member_cap, plan->shards);
         node->weight = plan->topology->members[member].weight;
         node->kept = plan->held[member];
     }
@@ -489,38 +491,72 @@ static bool table_adapt(struct plan *plan, const uint16_t *old)
 
 // ---------------------------------------------------------------- all of it
 
-static uint32_t shared_hosts(const struct plan *plan)
+uint32_t plan_shared_hosts(const struct topology *topology)
 {
+    const struct member *members = topology->members;
     uint32_t shared = 0;
 
-    for (uint32_t shard = 0; shard < plan->shards; shard++) {
-        const uint16_t *owners = &plan->owners[shard * plan->replicas];
+    for (uint32_t shard = 0; shard < topology->shards; shard++) {
+        const uint16_t *owners = topology_owners(topology, shard);
         bool twice = false;
 
-        for (uint32_t i = 1; i < plan->replicas; i++) {
+        for (uint32_t i = 1; i < topology->replicas; i++) {
             for (uint32_t j = 0; j < i; j++)
-                twice = twice || plan->host[owners[i]] == plan->host[owners[j]];
+                twice = twice || same_host(&members[owners[i]], &members[owners[j]]);
         }
         shared += twice;
     }
     return shared;
 }
 
-uint32_t plan_rows(struct topology *topology, const uint16_t *old)
+static void plan_prepare(struct plan *plan, const struct topology *topology)
 {
-    size_t size = (size_t)topology->shards * topology->replicas * sizeof *topology->owners;
-    struct plan plan;
-    uint32_t shared;
+    plan_init(plan, topology);
+    groups_number(plan);
+    takers_list(plan);
+    bounds_set(plan);
+}
 
-    plan_init(&plan, topology);
-    groups_number(&plan);
-    takers_list(&plan);
-    bounds_set(&plan);
+uint32_t *plan_shares(const struct topology *topology, struct arena *arena)
+{
+    size_t size = topology->member_count * sizeof(uint32_t);
+    uint32_t *shares = arena_alloc(arena, size);
+    struct plan plan;
+
+    plan_prepare(&plan, topology);
+    plan.shards = plan.member_cap = PLAN_SHARE_SCALE;
+    quotas_set(&plan);
+    memcpy(shares, plan.quota, size);
+    arena_done(&plan.arena);
+    return shares;
+}
+
+static bool rows_fit(const struct plan *plan)
+{
+    return bounds_room(plan, smaller(plan->member_cap, plan->shards), plan->shards * plan->host_cap,
+                       plan->shards * plan->zone_cap) >= plan->shards * plan->replicas;
+}
+
+void plan_capped_rows(struct topology *topology, const uint16_t *old, uint32_t cap)
+{
+    struct plan plan;
+
+    check(cap > 0);
+    plan_prepare(&plan, topology);
+    plan.member_cap = cap;
+    while (!rows_fit(&plan))
+        plan.shards -= 1;
     if (!old || !table_adapt(&plan, old))
         table_make(&plan);
     rank_balance(&plan.arena, plan.owners, plan.shards, plan.replicas, plan.members);
-    memcpy(topology->owners, plan.owners, size);
-    shared = shared_hosts(&plan);
+    topology->shards = plan.shards;
+    memcpy(topology->owners, plan.owners,
+           (size_t)plan.shards * plan.replicas * sizeof *plan.owners);
     arena_done(&plan.arena);
-    return shared;
+}
+
+uint32_t plan_rows(struct topology *topology, const uint16_t *old)
+{
+    plan_capped_rows(topology, old, topology->shards);
+    return plan_shared_hosts(topology);
 }

@@ -7,6 +7,7 @@
 #include "base/err.h"
 #include "base/text.h"
 #include "node/data/hash.h"
+#include "node/data/planner/copysets.h"
 #include "node/data/planner/next.h"
 #include "node/data/planner/regional.h"
 #include "node/data/planner/sample.h"
@@ -174,6 +175,7 @@ static int node_join(struct applying *applying, const char *node, struct process
 {
     uint32_t running;
     uint16_t first;
+    bool is_member = member_find(applying, node, &first) == 0;
     int err = processes_running(applying, node, &running);
 
     if (!err)
@@ -181,8 +183,10 @@ static int node_join(struct applying *applying, const char *node, struct process
     if (!err)
         err = processes_find(applying, node, out);
     for (uint32_t number = 2; !err && number <= running && number <= PROCESSES_MAX; number++) {
-        if (!out->names[number - 1])
-            err = process_join(applying, node, number);
+        if (out->names[number - 1])
+            continue;
+        err = process_join(applying, node, number);
+        applying->next->aligns_lanes |= is_member; // the operator changes its process count
     }
     return err ? err : processes_find(applying, node, out);
 }
@@ -415,6 +419,8 @@ static int replicas_place(struct applying *applying)
     const char *why = regions_refusal(next, applying->arena);
 
     applying->moves = false;
+    if (!why)
+        why = copysets_refusal(next, applying->arena);
     if (why)
         return refuse(applying, why);
     if (next_plan(next, &applying->shared_hosts) == 0)
@@ -513,15 +519,43 @@ static int step_unpin(struct applying *applying, const struct words *words)
     return 0;
 }
 
+static int step_partners(struct applying *applying, const struct words *words)
+{
+    uint64_t partners;
+
+    if (text_read_u64(words->at[1], 0, PARTNERS_MAX, &partners))
+        return refuse(applying,
+                      arena_text(applying->arena,
+                                 "the limit must be a whole number up to %d, or 0 for none",
+                                 PARTNERS_MAX));
+    if (partners && applying->next->finalized < FINALIZED_0_6)
+        return refuse(applying, "release 0.5 cannot read the result: upgrade every member, then "
+                                "run quorate cluster finalize");
+    applying->next->partners = (uint32_t)partners;
+    return 0;
+}
+
+static int step_align(struct applying *applying, const struct words *words)
+{
+    (void)words;
+    applying->next->aligns_lanes = true;
+    return 0;
+}
+
 // ---- the steps for whole nodes ------------------------------------------------------------------
 
 static int each_process(struct applying *applying, const struct words *words,
                         int (*apply)(struct applying *applying, const struct words *words))
 {
+    struct topology *next = applying->next;
     struct words own = *words;
     struct processes processes;
+    uint16_t named;
     int err = processes_find(applying, words->at[1], &processes);
 
+    // With a step for a single process, the operator changes the process count of its node.
+    if (member_find(applying, words->at[1], &named) == 0)
+        next->aligns_lanes |= process_first(next->members, next->member_count, named) != named;
     for (uint32_t i = 0; !err && i < PROCESSES_MAX; i++) {
         own.at[1] = processes.names[i];
         err = own.at[1] ? apply(applying, &own) : 0;
@@ -599,6 +633,8 @@ static const struct {
     {STEP_BALANCE, 2, 2, step_balance, "balance SAMPLE, as quorate cluster plan balance stages it",
      false, false},
     {"unpin", 2, 2, step_unpin, "unpin SHARD, or unpin all", true, false},
+    {"partners", 2, 2, step_partners, "partners NUMBER", true, false},
+    {"align", 1, 1, step_align, "align", true, false},
     {STEP_FINALIZE_0_4, 1, 1, step_finalize, STEP_FINALIZE_0_4, false, false},
     {STEP_FINALIZE_0_5, 1, 1, step_finalize, STEP_FINALIZE_0_5, false, false},
     {STEP_FINALIZE, 1, 1, step_finalize, STEP_FINALIZE, false, false},

@@ -3,7 +3,7 @@
 //
 //     join n4 · leave n2 · replace n3 n7 · remove n3 --dead · weight n1 200 ·
 //     label n1 --zone b --host h2 · copies 3 · copies eu=3,us=3 · double · fold ·
-//     move 17 n1 n4 · unpin 17 · balance SAMPLE (sample.h) · finalize
+//     move 17 n1 n4 · unpin 17 · balance SAMPLE (sample.h) · partners 8 · align · finalize
 //
 // A name with blanks stands in double quotes: join "my node". The name of a node stands for all its
 // processes (node/data/process.h).

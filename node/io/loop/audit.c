@@ -143,6 +143,8 @@ static void add_change(struct buffer *out, const struct request *request)
         add_text(out, "steps", request->plan.steps);
     if (request->method == METHOD_CLUSTER_INIT && request->init.regions.size)
         add_text(out, "regions", request->init.regions);
+    if (request->method == METHOD_CLUSTER_INIT && request->init.partners)
+        buffer_add_format(out, " partners=%" PRIu32, request->init.partners);
 }
 
 // ---- changes ------------------------------------------------------------------------------------

@@ -268,6 +268,41 @@ static void test_processes_divide_the_weight_of_their_node(void **state)
     topology_free(topology);
 }
 
+static void test_lanes_wait_for_the_step_align(void **state)
+{
+    static const char *const steps[] = {"leave n6", "remove n6 --dead", "weight n6 0\nleave n6",
+                                        "replace n6 n7"};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
+        struct topology *topology = cluster(256, 3, "444442");
+        struct pool pool = {0};
+
+        pool_start(&pool, 7, 4);
+        assert_int_equal(node_owns(topology, 6), 128);
+        assert_int_equal(change(&topology, &pool, steps[i]), 128);
+        assert_int_equal(change(&topology, &pool, "weight n1 100"), 0);
+        assert_in_range(change(&topology, &pool, "align"), 500, 768);
+        assert_in_lanes(topology, 4);
+        topology_free(topology);
+    }
+}
+
+static void test_lanes_return_if_cheap_or_if_a_process_leaves(void **state)
+{
+    struct topology *topology = cluster(256, 3, "33334");
+    struct pool pool = {0};
+
+    (void)state;
+    (void)change(&topology, &pool, "leave n5.4");
+    assert_in_lanes(topology, 3);
+    pool_start(&pool, 6, 2);
+    (void)change(&topology, &pool, "join n6");
+    assert_in_range(change(&topology, &pool, "leave n6"), 128, 160);
+    assert_in_lanes(topology, 3);
+    topology_free(topology);
+}
+
 static void test_more_processes_than_shards(void **state)
 {
     struct topology *topology = cluster(2, 3, "444");
@@ -340,6 +375,8 @@ int main(void)
         cmocka_unit_test(test_equal_nodes_stay_in_lanes_through_changes),
         cmocka_unit_test(test_conversion_ends_in_lanes),
         cmocka_unit_test(test_processes_divide_the_weight_of_their_node),
+        cmocka_unit_test(test_lanes_wait_for_the_step_align),
+        cmocka_unit_test(test_lanes_return_if_cheap_or_if_a_process_leaves),
         cmocka_unit_test(test_more_processes_than_shards),
         cmocka_unit_test(test_replace_with_another_number_of_processes),
         cmocka_unit_test(test_steps_treat_a_node_as_one),
