@@ -108,6 +108,7 @@ static const struct {
     [KNOB_TREE_US] = {3, {1000, 10000, 200000}},
     [KNOB_UNCACHED] = {8, {0, 0, 0, 0, 0, 0, 5, 50}},
     [KNOB_BALANCE] = {4, {0, 1, 1, 2}},
+    [KNOB_COPYSETS] = {2, {0, 1}},
     [KNOB_COMPRESS_MS] = {4, {0, 1000, 4000, 3600000}},
     [KNOB_BURY] = {3, {0, 0, 1}},
     [KNOB_FOLD_MS] = {6, {0, 0, 0, 500, 2000, 10000}},
@@ -239,6 +240,16 @@ static void suit_large(struct knobs *knobs)
     at[KNOB_SEGMENT_KIB] = 16;
 }
 
+// Copysets need a finalized cluster, and enough nodes and shards to exceed the lowest limit.
+static void copysets_reconcile(uint64_t *at)
+{
+    if (!at[KNOB_BALANCE] || at[KNOB_OLD] || at[KNOB_REPLICAS] < 2 ||
+        at[KNOB_NODES] < 2 * at[KNOB_REPLICAS])
+        at[KNOB_COPYSETS] = 0;
+    if (at[KNOB_COPYSETS] && at[KNOB_SHARDS] < 8)
+        at[KNOB_SHARDS] = 8;
+}
+
 static void reconcile(struct knobs *knobs)
 {
     uint64_t *at = knobs->at;
@@ -252,6 +263,7 @@ static void reconcile(struct knobs *knobs)
         at[KNOB_BURY] = at[KNOB_BALANCE] = at[KNOB_FAULT_PROPOSER] = 0;
     if (!at[KNOB_BALANCE])
         at[KNOB_COMPRESS_MS] = 0;
+    copysets_reconcile(at);
     if (!at[KNOB_WATCHERS])
         at[KNOB_FEED_KIB] = 0;
     else if (!at[KNOB_FEED_KIB])
@@ -429,7 +441,7 @@ static void clients_choose(struct knobs *knobs, uint64_t seed, const struct knob
                                       KNOB_COMPRESS_MS,      KNOB_FINALIZED,  KNOB_RETRIERS,
                                       KNOB_FAULT_LONG_PAUSE, KNOB_FAULT_LATE, KNOB_FAULT_HANG,
                                       KNOB_REDIS_SORTED,     KNOB_REDIS_TAGS, KNOB_FAULT_SUSPEND,
-                                      KNOB_FAULT_PROPOSER};
+                                      KNOB_FAULT_PROPOSER,   KNOB_COPYSETS};
     bool mixes = (!set->is[KNOB_MIX] || set->to[KNOB_MIX]) && !set->to[KNOB_BOOTSTRAP];
     struct knobs chosen;
 

@@ -87,6 +87,7 @@
     X(FAULT_LENGTH_MS, "fault-length-ms", 1, 3600000, "average duration of a fault")               \
     X(MOVES_MS, "moves-ms", 0, 3600000, "average time between topology changes; 0: none")          \
     X(BALANCE, "balance", 0, 2, "1: plans also move and balance shards; 2: after a finalize")      \
+    X(COPYSETS, "copysets", 0, 1, "1: plans also limit the partners of nodes, and align lanes")    \
     X(COMPRESS_MS, "compress-ms", 0, 3600000, "lifetime of a dictionary; 0: no compression")       \
     X(BURY, "bury", 0, 1, "1: one topology change declares a live node dead")                      \
     X(FOLD_MS, "fold-ms", 0, 3600000, "time between requested clock compactions; 0: none")         \

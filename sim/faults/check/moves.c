@@ -3,6 +3,7 @@
 // for may make no sense any more.
 #include "sim/faults/check/moves.h"
 
+#include "node/data/planner/copysets.h"
 #include "node/data/planner/sample.h"
 #include "node/data/planner/step.h"
 #include "node/data/process.h"
@@ -21,7 +22,7 @@ uint32_t moves_founders(const struct knobs *knobs, uint64_t seed)
 
     if (knobs->at[KNOB_REGIONS])
         return (uint32_t)__builtin_popcountll(layout_of_knobs(knobs).nodes[0]);
-    if (!knobs->at[KNOB_MOVES_MS])
+    if (!knobs->at[KNOB_MOVES_MS] || knobs->at[KNOB_COPYSETS])
         return (uint32_t)nodes;
     return (uint32_t)(nodes - rng_mix(rng_mix(seed) ^ 0x5ba4e) % (spare + 1));
 }
@@ -75,6 +76,13 @@ static bool shares_a_host(const struct topology *topology)
     return false;
 }
 
+// Pins and a changing replication factor may exceed the limit.
+static bool exceeds_partners(const struct topology *topology)
+{
+    return topology->partners && !topology->pin_count && !topology->copies &&
+           copysets_partners(topology) > topology->partners;
+}
+
 const struct topology *moves_look(struct moves *moves)
 {
     for (uint32_t i = 0; i < sim_nodes(moves->sim); i++) {
@@ -87,6 +95,8 @@ const struct topology *moves_look(struct moves *moves)
             moves->places += places_changed(topology, moves->newest->epoch);
             moves->burials += has_dead(topology) && !has_dead(moves->newest);
         }
+        if (!moves->has_aborted && exceeds_partners(topology))
+            moves->scattered_epoch = topology->epoch;
         if (moves->knobs->at[KNOB_PROCESSES] && shares_a_host(topology))
             moves->crowded_epoch = topology->epoch;
         topology_free(moves->newest);
@@ -118,6 +128,11 @@ bool moves_settled(struct moves *moves, char *why, size_t size)
     if (moves->crowded_epoch) {
         snprintf(why, size, "epoch %" PRIu64 ": one node had two replicas of a shard",
                  moves->crowded_epoch);
+        return false;
+    }
+    if (moves->scattered_epoch) {
+        snprintf(why, size, "epoch %" PRIu64 ": a node had more partners than the limit",
+                 moves->scattered_epoch);
         return false;
     }
     for (uint32_t i = 0; i < newest->handover_count; i++) {
@@ -238,6 +253,7 @@ static void commit(struct moves *moves, struct slice steps)
     request_init(&request, METHOD_PLAN);
     request.plan.action = steps.size ? PLAN_COMMIT : PLAN_ABORT;
     request.plan.steps = steps;
+    moves->has_aborted |= !steps.size;
     request.timeout_ms = TIMEOUT_MS;
     sim_tell(moves->sim, -1, "plan: %.*s", (int)steps.size, (const char *)steps.data);
     sim_ask(moves->sim, (uint32_t)rng_below(&moves->rng, sim_nodes(moves->sim)),
@@ -349,6 +365,26 @@ static bool placement_change(struct moves *moves)
     return true;
 }
 
+// Sets the lowest limit on partners, or rarely none. All nodes join, because the limit has no
+// effect on a small cluster. False: this change is to be of another kind.
+static bool partners_change(struct moves *moves)
+{
+    uint64_t limit = COPYSETS_PER_NODE_MIN * (moves->knobs->at[KNOB_REPLICAS] - 1);
+    struct buffer steps = {0};
+
+    if (rng_below(&moves->rng, 4) >= (moves->newest->partners ? 1U : 3U))
+        return false;
+    for (uint32_t node = 0; !moves->layout.count && node < sim_nodes(moves->sim); node++) {
+        if (!is_member(moves, node))
+            buffer_add_format(&steps, "join %s\n", name_of(moves, node));
+    }
+    buffer_add_format(&steps, STEP_FINALIZE "\nunpin all\nalign\npartners %" PRIu64,
+                      rng_below(&moves->rng, 6) ? limit : 0);
+    commit(moves, buffer_slice(&steps));
+    buffer_done(&steps);
+    return true;
+}
+
 static void later(struct moves *moves, enum knob gap_ms, void (*call)(void *data, uint64_t number))
 {
     uint64_t gap_us = rng_below(&moves->rng, 2000 * moves->knobs->at[gap_ms]);
@@ -366,7 +402,8 @@ static void change(void *data, uint64_t number)
     if (moves->ended)
         return;
     (void)moves_look(moves);
-    if ((moves->knobs->at[KNOB_BALANCE] && placement_change(moves)) ||
+    if ((moves->knobs->at[KNOB_COPYSETS] && partners_change(moves)) ||
+        (moves->knobs->at[KNOB_BALANCE] && placement_change(moves)) ||
         (moves->layout.count && regions_change(moves))) {
         later(moves, KNOB_MOVES_MS, change);
         return;

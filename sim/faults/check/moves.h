@@ -22,10 +22,12 @@ struct moves {
     const uint64_t *lost; // the nodes of a region that was lost; they may be declared dead too
     uint64_t tickets;
     bool ended;
-    struct topology *newest; // that any node follows
-    uint64_t places;         // that changed hands, each counted once between two looks
-    uint64_t burials;        // how often a member was seen to be dead that was not before
-    uint64_t crowded_epoch;  // in which two processes of one node owned a shard; 0: none
+    bool has_aborted;         // an abort can leave a mixture of two tables
+    struct topology *newest;  // that any node follows
+    uint64_t places;          // that changed hands, each counted once between two looks
+    uint64_t burials;         // how often a member was seen to be dead that was not before
+    uint64_t crowded_epoch;   // in which two processes of one node owned a shard; 0: none
+    uint64_t scattered_epoch; // in which a plan exceeded the limit on partners; 0: none
 };
 
 // How many nodes the cluster begins with; the others join later.
