@@ -80,7 +80,7 @@ _quorate_sim() {
         return
         ;;
     *)
-        words='balance movement growth latency cost staleness drift all'
+        words='balance movement growth latency cost staleness drift loss all'
         [ "${COMP_WORDS[1]}" = placement ] || words=''
         case $current in
         -*) words=$("${COMP_WORDS[0]}" "${COMP_WORDS[1]}" --help 2>/dev/null | grep -o -- '--[a-z][a-z-]*') ;;

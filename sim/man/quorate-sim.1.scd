@@ -147,8 +147,19 @@ real gossip code; the others use a model of membership.
 	with the timer. A repetition covers at least eight changes and eight intervals. The
 	load excludes the copying of replicas.
 
+*loss*
+	The chance that an outage of random nodes destroys all replicas of some data:
+	sampled (_p-loss_), and by the formula of Cidon et al., USENIX ATC 2013
+	(_p-loss-formula_). *--outage* is the share of the nodes that fail, and at least N do.
+	Failures ignore zones. The scheme needs a table of owners that ignores load.
+
+	_copysets_ counts the distinct sets of owners, and _lost_ is the mean share of the
+	data on one. _p-no-majority_ is the chance that N/2 failures, rounded up, cost some
+	data its majority. _partners_ is the most nodes that one node shares data with, and
+	_takeover_ the largest part of a failed node's reads that one of them gets.
+
 *all*
-	All of these except *drift*.
+	All of these except *drift* and *loss*.
 
 # SCHEMES
 
@@ -158,6 +169,7 @@ share of the data, and little else moves, except where noted.
 
 *static*
 	Hash modulo a power-of-two shard count. quorate's planner assigns the shards.
+	With *--partners*, it uses copysets, and a join moves more than the minimum.
 
 *static-boost*
 	The same, with extra replicas of the hottest shards on the least loaded nodes.

@@ -34,25 +34,29 @@ chart() {
 
 # table GLOB COLUMN FILTER...: a table of Markdown from the experiments of these names: a row for
 # each scheme, a column for each value of COLUMN (or COLUMN,COLUMN), and "mean [p5-p95]" of the rows
-# that have all FILTERs (metric=moved).
+# that have all FILTERs (metric=moved). With scale=100, the values are percentages. With merge=1,
+# all shard counts of a scheme share a row.
 table() {
     local names=$1 columns=$2 name
     shift 2
-    printf '\n%s: %s\n\n' "$names" "$*" >>"$out/tables.md"
+    printf '\n%s: %s\n\n' "$names" "$*${scale:+, times $scale}" >>"$out/tables.md"
     for name in "$out"/$names.csv; do
         sed 's/"[^"]*"//g' "$name"
-    done | awk -F, -v by="$columns" -v filter="$*" '
+    done | awk -F, -v by="$columns" -v filter="$*" -v scale="${scale:-1}" -v merge="${merge:-0}" '
         function number(x) { return sprintf(x < 9.995 ? "%.3f" : x < 99.95 ? "%.1f" : "%.0f", x) }
         function short(x) { return sprintf(x < 9.995 ? "%.2f" : x < 99.95 ? "%.1f" : "%.0f", x) }
         function cell(mean, low, high) {
             if (mean == "")
                 return "-"
+            mean *= scale
+            low *= scale
+            high *= scale
             if (short(low) == short(high))
                 return number(mean)
             return number(mean) " [" short(low) "-" short(high) "]"
         }
         function label() {
-            return $at["scheme"] ($at["shards"] != "" ? " S=" $at["shards"] : "") \
+            return $at["scheme"] ($at["shards"] != "" && !merge ? " S=" $at["shards"] : "") \
                 ($at["vnodes"] != "" ? " V=" $at["vnodes"] : "") \
                 ($at["bound"] != "" ? " c=" $at["bound"] : "") \
                 ($at["boost"] != "" ? " " $at["boost"] : "")
@@ -279,6 +283,19 @@ for metric in peak/average worst; do
 done
 for metric in moved peak/average; do
     table timer at subject=keys metric=$metric
+done
+
+# 11. Copysets, with about 20 shards per node. An outage fails 1% of the nodes, and at least three.
+for size in 0012:256 0048:1024 0200:4096 1000:16384; do
+    shape=(--nodes "${size%:*}" --shards "${size#*:}" --partners '0,8' --repetitions 5)
+    run "copysets-loss-${size%:*}" loss "${shape[@]}"
+    run "copysets-join-${size%:*}" movement "${shape[@]}" --keys inf --event add
+done
+for metric in p-loss p-loss-formula lost takeover p-no-majority; do
+    merge=1 scale=100 table 'copysets-loss-*' nodes metric=$metric
+done
+for metric in moved minimum; do
+    merge=1 scale=100 table 'copysets-join-*' nodes subject=keys metric=$metric copies=all
 done
 
 for figure in "$here"/../../docs/reference/study/*.svg; do

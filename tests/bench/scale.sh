@@ -5,8 +5,9 @@
 # cluster on this machine.
 #   make bench PARTS=scale      short, some thirteen minutes
 #   BENCH=full make bench PARTS=scale  larger and longer: an hour
-# The steps are size, memory, shards, nodes, cores, values, beside, overload, checkpoint and sustained; the last one is
-# run when SUSTAINED, its seconds, is given. KEYS, SIZES, SHARDS, NODES, VALUES, DURATION (seconds of a
+# The steps are size, memory, shards, nodes, copysets, cores, values, beside, overload, checkpoint and sustained. Copysets
+# runs only if named, with the limits in PARTNERS, and sustained if SUSTAINED, its seconds, is given.
+# KEYS, SIZES, SHARDS, NODES, VALUES, DURATION (seconds of a
 # measurement) and OVERLOAD (seconds) change what a part does; BENCH_DIR is where data goes.
 # IDLE, AFTER and CHECKPOINT are the seconds of those phases, and MEMORY sets --memory.
 set -u
@@ -209,6 +210,37 @@ part_nodes() {
     shape_head
     for count in ${NODES:-3 5 9 15}; do
         one_shape "$count" 256
+    done
+    say
+}
+
+# put_cost NODES PARTNERS: a row with the median and the range of three runs.
+put_cost() {
+    local round costs=() cluster_init=(--shards 512 --partners "$2")
+    local load=(--workload write --distribution uniform --keys 30000 --connections "$1" --depth 32
+        --timeout 20s --warm-up 0.5 --duration "$duration")
+    progress "$1 nodes, partners $2"
+    bench_patience=60 cluster_start copysets "$1" --memory 64M --gossip-profile lan
+    bench_await "$bench_bin/quorate" -e "$cluster_endpoints" cluster status || bench_fail 'the cluster is not healthy'
+    for round in 1 2 3; do
+        bench put "${load[@]}"
+        [ "$(got put failed)" = 0 ] || bench_fail 'some puts failed' "$bench_dir/put.json"
+        costs+=("$(calc "$(got put watched_together.us_each)" %.1f)")
+    done
+    mapfile -t costs < <(printf '%s\n' "${costs[@]}" | sort -g)
+    row "$1" "${2/#0/none}" "${costs[1]}" "${costs[0]}-${costs[2]}" "$(calc "${costs[1]} / ${first_cost:=${costs[1]}}")"
+    cluster_stop
+}
+
+part_copysets() {
+    local count limit first_cost=''
+    say '**Copysets** (512 shards, 32 puts in flight per node), all on one machine. CPU time covers all nodes.'
+    say
+    head_row nodes 'limit on partners' 'CPU us per put' range 'over the first row'
+    for count in ${NODES:-3 12 48}; do
+        for limit in ${PARTNERS:-0 8 4}; do
+            ((limit >= count - 1)) || put_cost "$count" "$limit" # a higher limit changes nothing
+        done
     done
     say
 }
@@ -560,7 +592,7 @@ say "$(bench_machine)"
 say
 say "Client and nodes share the processors; durability sync; ${duration} s for each measurement."
 say
-for part in size memory shards nodes cores values beside overload checkpoint sustained; do
+for part in size memory shards nodes copysets cores values beside overload checkpoint sustained; do
     wanted "$part" || continue
     [ "$part" != sustained ] || [ -n "$sustained" ] || continue
     "part_$part"

@@ -153,6 +153,27 @@ static void drift(const struct view *view, struct answer *answer)
                     "mean and the worst are over time. The load does not include copying.";
 }
 
+static void data_loss(const struct view *view, struct answer *answer)
+{
+    static const struct measure measures[] = {
+        {"", "chance", {.metric = "p-loss"}, ANSWER_PERCENT, 0},
+        {"", "lost", {.metric = "lost"}, ANSWER_PERCENT, 1},
+        {"", "no majority", {.metric = "p-no-majority"}, ANSWER_PERCENT, 2},
+        {"", "takeover", {.metric = "takeover"}, ANSWER_PERCENT, 3}};
+    static const struct verdict_words words = {
+        "the chance of a loss", "", "loses data less often than", "loses data least often"};
+    struct comparison comparison = comparison_of(view, false);
+
+    answer->heading = "Chance that an outage destroys all replicas of some data";
+    comparison_list(&comparison, measures, COUNT(measures), &answer->sheet);
+    answer->sentence = comparison_verdict(&comparison, measures, &words);
+    answer->notes =
+        "An outage fails the share --outage of the nodes, and at least N. Lost: the "
+        "data on one destroyed set of nodes. No majority: the chance that N/2 failures, "
+        "rounded up, cost some data its majority. Takeover: the largest part of a failed "
+        "node's reads that one other node gets.";
+}
+
 static void cost(const struct view *view, struct answer *answer)
 {
     static const struct measure measures[] = {
@@ -250,9 +271,16 @@ struct answer answer_of(const struct view *view)
     static const struct {
         const char *question;
         void (*make)(const struct view *view, struct answer *answer);
-    } questions[] = {{"balance", balance},          {"movement", movement}, {"growth", growth},
-                     {"latency", latency},          {"cost", cost},         {"cluster", cluster},
-                     {"staleness", quorums_answer}, {"drift", drift},       {"gossip", gossip}};
+    } questions[] = {{"balance", balance},
+                     {"movement", movement},
+                     {"growth", growth},
+                     {"latency", latency},
+                     {"cost", cost},
+                     {"cluster", cluster},
+                     {"staleness", quorums_answer},
+                     {"drift", drift},
+                     {"gossip", gossip},
+                     {"loss", data_loss}};
     struct answer answer = {"", {.arena = view->arena}, "", "", ""};
     const char *caption = view_caption(view);
 

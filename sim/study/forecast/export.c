@@ -53,6 +53,20 @@ static bool topology_read(const struct json *root, struct export *out)
     return is_read;
 }
 
+// An export does not say for which release its cluster is finalized, so a forecast allows the steps
+// of all.
+static bool partners_read(const struct json *partners, struct topology *out)
+{
+    double number = 0;
+
+    if (partners && (!number_read(partners, &number) || number > PARTNERS_MAX))
+        return false;
+    if (out->finalized)
+        out->finalized = FINALIZED_RELEASE;
+    out->partners = (uint32_t)number;
+    return out->partners == number && topology_valid(out);
+}
+
 static bool candidates_read(const struct json *list, struct arena *arena, struct steps *out)
 {
     struct joiner *seen;
@@ -210,6 +224,8 @@ const char *export_read(struct slice text, struct arena *arena, struct export *o
         return "a later release wrote this file: use its quorate-sim";
     if (!topology_read(root, out))
         return "\"topology\" is missing or corrupt";
+    if (!partners_read(json_member(root, "partners"), out->topology))
+        return "\"partners\" is not a limit that this topology can have";
     if (!sites_list(out, sites))
         return "the cluster has more than 64 zones";
     if (!members_read(json_member(root, "members"), sites, out))

@@ -2,6 +2,7 @@
 #include "sim/study/forecast/prediction.h"
 
 #include "base/json.h"
+#include "base/plural.h"
 #include "base/sheet.h"
 #include "sim/study/forecast/ring.h"
 
@@ -125,6 +126,21 @@ static void change_describe(const struct scenarios *all, const struct scenario *
         buffer_add_format(out, ", and no replica would move.");
 }
 
+static void risk_describe(const struct scenario *one, struct buffer *out)
+{
+    struct risk risk = scenario_risk(one);
+
+    buffer_add_format(out, "\n%s, a node has up to %s. ",
+                      one->kind == SCENARIO_NOW ? "Today" : "After the plan",
+                      count_of(risk.partners, "partner").text);
+    buffer_add_format(out,
+                      "Losing %s at random costs some shard its majority in %.3g%% of the cases. "
+                      "Losing %" PRIu32
+                      " destroys data in %.3g%%, and then %.3g%% of it on average.",
+                      count_of(risk.majority_failures, "node").text, 100 * risk.majority_chance,
+                      one->load.topology->replicas, 100 * risk.loss_chance, 100.0 / risk.copysets);
+}
+
 static bool is_worse(const struct scenario *one, const struct scenario *other)
 {
     return one->load.without_majority != other->load.without_majority
@@ -153,6 +169,10 @@ const char *prediction_summary(const struct prediction *prediction)
     buffer_add_u8(&out, '\n');
     if (worst)
         loss_describe(all, worst, &out);
+    for (uint32_t i = 0; i < all->count; i++) {
+        if (all->list[i]->kind == SCENARIO_NOW || all->list[i]->kind == SCENARIO_PLAN)
+            risk_describe(all->list[i], &out);
+    }
     buffer_add_format(&out,
                       "\nAt level one, %.2f%% of the reads that follow a write at once would miss "
                       "it, and 99.9%% would see it after %.1f ms.",
@@ -241,6 +261,16 @@ static void json_decimal(struct buffer *out, const char *name, double value)
     buffer_add_format(out, "%.6f", value);
 }
 
+static void risk_json(struct risk risk, struct buffer *out)
+{
+    json_number(out, "partners", risk.partners);
+    json_number(out, "copysets", risk.copysets);
+    json_name(out, "no_majority_chance");
+    buffer_add_format(out, "%.6g", risk.majority_chance);
+    json_name(out, "loss_chance");
+    buffer_add_format(out, "%.6g", risk.loss_chance);
+}
+
 static void scenario_json(const struct scenario *scenario, struct buffer *out)
 {
     static const char *const kinds[] = {"now", "plan", "add", "double", "balance", "loss", "ring"};
@@ -262,6 +292,8 @@ static void scenario_json(const struct scenario *scenario, struct buffer *out)
         json_close(out, '}');
     }
     json_close(out, ']');
+    if (scenario->kind != SCENARIO_LOSS && scenario->kind != SCENARIO_RING)
+        risk_json(scenario_risk(scenario), out);
     json_close(out, '}');
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sim/study/forecast/scenario.h"
 
+#include "base/check.h"
 #include "base/rng.h"
 #include "node/data/planner/next.h"
 #include "node/data/planner/sample.h"
@@ -26,6 +27,31 @@ static struct scenario *scenario_add(struct scenarios *all, enum scenario_kind k
 double scenario_peak(const struct scenario *scenario)
 {
     return scenario->load.operations[load_busiest(&scenario->load)];
+}
+
+struct risk scenario_risk(const struct scenario *scenario)
+{
+    const struct topology *topology = scenario->load.topology;
+    uint32_t places = topology->shards * topology->replicas;
+    uint16_t *owners = memory_new(places * sizeof *owners);
+    struct risk_table table = {owners, NULL, topology->shards, topology->replicas, 0};
+    uint16_t first[MEMBERS_MAX] = {0}, numbers[MEMBERS_MAX];
+    struct risk risk;
+
+    memset(numbers, 0xff, sizeof numbers);
+    for (uint32_t i = 0; i < topology->member_count; i++)
+        first[i] = (uint16_t)process_first(topology->members, topology->member_count, i);
+    for (uint32_t place = 0; place < places; place++) {
+        uint16_t *number = &numbers[first[topology->owners[place]]];
+
+        if (*number == MEMBER_NONE)
+            *number = (uint16_t)table.nodes++;
+        owners[place] = *number;
+    }
+    table.nodes = table.nodes > table.replicas ? table.nodes : table.replicas;
+    risk = risk_of(&table);
+    free(owners);
+    return risk;
 }
 
 // ---- topology changes ---------------------------------------------------------------------------

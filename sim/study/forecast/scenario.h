@@ -6,6 +6,7 @@
 #define SIM_STUDY_FORECAST_SCENARIO_H
 
 #include "sim/study/forecast/load.h"
+#include "sim/study/question/risk.h"
 
 enum { RING_DRAWS = 21, SCENARIOS_MAX = 2 * SITES_MAX + 10 };
 
@@ -49,5 +50,8 @@ void scenarios_done(struct scenarios *scenarios);
 
 // The operations per second of the busiest member.
 double scenario_peak(const struct scenario *scenario);
+
+// What failures of random nodes that own replicas would do to the scenario's topology.
+struct risk scenario_risk(const struct scenario *scenario);
 
 #endif

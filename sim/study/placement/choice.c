@@ -86,7 +86,7 @@ int choose_question(struct options *options, const char *word, struct buffer *wh
     for (size_t i = 0; questions[i].name; i++) {
         unsigned at = 0;
 
-        if (all ? questions[i].uses & QUESTION_USES_CHANGES : strcmp(questions[i].name, word) != 0)
+        if (all ? questions[i].uses & QUESTION_NOT_IN_ALL : strcmp(questions[i].name, word) != 0)
             continue;
         while (at < options->asked_count && options->asked[at] != &questions[i])
             at += 1;

@@ -52,6 +52,7 @@ bool options_given(const struct options *options, const char *name)
     X(NEED_W, "no selected question waits for writes")                                             \
     X(NEED_MOVEMENT, "it applies only to the movement question")                                   \
     X(NEED_DRIFT, "it applies only to the drift question")                                         \
+    X(NEED_LOSS, "it applies only to the loss question")                                           \
     X(NEED_LATENCY, "it applies only to the latency question")                                     \
     X(NEED_STALENESS, "it applies only to the staleness question")
 
@@ -77,6 +78,7 @@ static const struct effect {
     {"columns", NEED_TRACE},
     {"layout", NEED_TRACE},
     {"shards", NEED_SHARDS},
+    {"partners", NEED_SHARDS},
     {"vnodes", NEED_VNODES},
     {"partitions", NEED_PARTITIONS},
     {"bound", NEED_BOUND},
@@ -94,6 +96,7 @@ static const struct effect {
     {"event", NEED_MOVEMENT},
     {"to", NEED_MOVEMENT},
     {"changes", NEED_DRIFT},
+    {"outage", NEED_LOSS},
     {"load", NEED_LATENCY},
     {"service", NEED_LATENCY},
     {"reads", NEED_LATENCY},
@@ -152,7 +155,8 @@ static unsigned question_needs(const struct question *question)
     } own[] = {{"movement", NEED_MOVEMENT},
                {"latency", NEED_LATENCY},
                {"staleness", NEED_STALENESS},
-               {"drift", NEED_DRIFT}};
+               {"drift", NEED_DRIFT},
+               {"loss", NEED_LOSS}};
     unsigned needs = (question->uses & QUESTION_USES_OPERATIONS ? BIT(NEED_DRAWN) : 0) |
                      (question->uses & QUESTION_USES_R ? BIT(NEED_R) : 0) |
                      (question->uses & QUESTION_USES_W ? BIT(NEED_W) : 0);
@@ -214,10 +218,11 @@ void effects_find(const struct options *options, struct buffer *out)
 static bool needs_recording(struct slice name, unsigned met)
 {
     static const char *const labelled[] = {
-        "scheme",     "nodes",      "replicas", "r",        "w",           "shards",
-        "vnodes",     "partitions", "bound",    "workload", "theta",       "keys",
-        "operations", "read-share", "zones",    "weights",  "rate",        "clients",
-        "service-us", "event",      "to",       "loss",     "repetitions", "seed"};
+        "scheme",  "nodes",  "replicas",    "r",          "w",
+        "shards",  "vnodes", "partitions",  "bound",      "workload",
+        "theta",   "keys",   "operations",  "read-share", "zones",
+        "weights", "rate",   "clients",     "service-us", "event",
+        "to",      "loss",   "repetitions", "seed",       "partners"};
 
     for (size_t i = 0; i < sizeof labelled / sizeof *labelled; i++) {
         if (slice_is(name, labelled[i]))

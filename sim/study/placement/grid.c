@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/plural.h"
+#include "node/data/topology.h"
 #include "sim/study/placement/effect.h"
 #include "sim/study/placement/portrait.h"
 #include "sim/study/question/lookup.h"
@@ -14,6 +15,7 @@
 
 enum axis {
     AXIS_SCHEME,
+    AXIS_PARTNERS,
     AXIS_WORKLOAD, // an index into the grid's workloads
     AXIS_NODES,
     AXIS_REPLICAS,
@@ -171,6 +173,9 @@ static void label_scheme(struct grid *grid, struct experiment *experiment,
         labels[LABEL_SCHEME] = arena_text(&grid->texts, "%s/successive", trial->kind->name);
     if (uses & SCHEME_USES_BOUND && setup->bound_keys)
         labels[LABEL_SCHEME] = arena_text(&grid->texts, "%s/keys", trial->kind->name);
+    if (uses & SCHEME_USES_SHARDS && setup->partners)
+        labels[LABEL_SCHEME] =
+            arena_text(&grid->texts, "%s/%u-partners", trial->kind->name, setup->partners);
     labels[LABEL_NODES] = number_text(&grid->texts, trial->nodes, LABEL_DIGITS);
     labels[LABEL_REPLICAS] = number_text(&grid->texts, setup->replicas, LABEL_DIGITS);
     if (uses & SCHEME_USES_SHARDS)
@@ -310,6 +315,7 @@ static void trial_fill(const struct grid *grid, const struct options *options,
         .kind = options->schemes[digit[AXIS_SCHEME]],
         .setup = {.replicas = replicas,
                   .shards = shards,
+                  .partners = (uint32_t)options->partners.values[digit[AXIS_PARTNERS]],
                   .vnodes = (uint32_t)options->vnodes.values[digit[AXIS_VNODES]],
                   .partitions = (uint32_t)options->partitions.values[digit[AXIS_PARTITIONS]],
                   .bound = options->bound.values[digit[AXIS_BOUND]],
@@ -330,6 +336,7 @@ static void trial_fill(const struct grid *grid, const struct options *options,
         .event_count = options->event_count,
         .r = level_number(options->r.values[digit[AXIS_R]], replicas),
         .w = level_number(options->w.values[digit[AXIS_W]], replicas),
+        .outage = options->outage,
         .growth = &options->growth,
         .drifting = &options->drifting,
         .latency = grid->latency,
@@ -388,6 +395,15 @@ static bool refuses_drift(const struct trial *trial, struct buffer *why)
            option_refuse(why, "drift takes at most %d keys", DRIFTING_KEYS_MAX);
 }
 
+static bool refuses_loss(const struct trial *trial, struct buffer *why)
+{
+    if (trial->kind->locate || trial->kind->uses & SCHEME_LEARNS)
+        return option_refuse(why, "loss needs a table of owners that ignores load, which %s lacks",
+                             trial->kind->name);
+    return trial->setup.replicas > REPLICAS_MAX &&
+           option_refuse(why, "loss takes at most %d replicas", REPLICAS_MAX);
+}
+
 // Why the scheme cannot be made so, or not be asked this.
 static bool refuses_scheme(const struct experiment *experiment, struct buffer *why)
 {
@@ -415,6 +431,8 @@ static bool refuses_scheme(const struct experiment *experiment, struct buffer *w
         return refuses_steps(trial, why);
     if (experiment->question->uses & QUESTION_USES_CHANGES)
         return refuses_drift(trial, why);
+    if (experiment->question->uses & QUESTION_USES_OUTAGE)
+        return refuses_loss(trial, why);
     if (strcmp(question, "movement"))
         return false;
     for (uint32_t i = 0; i < trial->event_count; i++) {
@@ -532,6 +550,7 @@ static void axes_set(struct counter *counter, const struct grid *grid,
          options->nodes.count},
         {AXIS_REPLICAS, true, options->replicas.count},
         {AXIS_SHARDS, uses & SCHEME_USES_SHARDS, options->shards.count},
+        {AXIS_PARTNERS, uses & SCHEME_USES_SHARDS, options->partners.count},
         {AXIS_VNODES, kind && vnodes_matter(kind, partitions), options->vnodes.count},
         {AXIS_PARTITIONS, uses & SCHEME_USES_PARTITIONS, options->partitions.count},
         {AXIS_BOUND, uses & SCHEME_USES_BOUND, options->bound.count},

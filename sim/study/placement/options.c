@@ -2,6 +2,7 @@
 #include "sim/study/placement/options.h"
 
 #include "base/check.h"
+#include "node/data/topology.h"
 #include "sim/common/number/number.h"
 #include "sim/common/workload/layout.h"
 #include "sim/study/placement/choice.h"
@@ -96,6 +97,9 @@ static const struct option_row rows[] = {
      SCHEME_REPLICAS_MAX, .letter = 'N', .mark = GIVEN_REPLICAS, .repeat = OPTION_LAST},
     {"shards", "LIST", "static schemes: number of shards, a power of two", take_wholes, AT(shards),
      "256", 1, 1 << 16, .letter = 'S', .repeat = OPTION_LAST},
+    {"partners", "LIST",
+     "static schemes: use copysets with this many partners per node; 0: no limit", take_wholes,
+     AT(partners), "0", 0, PARTNERS_MAX, .later = true, .repeat = OPTION_LAST},
     {"vnodes", "LIST", "Tokens or ranges per node of weight 1", take_wholes, AT(vnodes), "128", 1,
      SCHEME_VNODES_MAX, .letter = 'V', .repeat = OPTION_LAST},
     {"partitions", "LIST",
@@ -156,6 +160,9 @@ static const struct option_row rows[] = {
     {"changes", "LIST", "Changes of the hot keys per interval of the balancing timer",
      take_ascending, AT(drifting), "0.05,0.1,0.2,0.5,1,2", 0.001, 100, .later = true,
      .repeat = OPTION_LAST},
+    {.text = "loss"},
+    {"outage", "SHARE", "Fraction of the nodes that fail at once; at least N nodes do",
+     take_decimal, AT(outage), "0.01", 0, 1, .later = true, .repeat = OPTION_LAST},
     {.text = "latency"},
     {"load", "LIST", "Offered load, as fractions of cluster capacity", take_some, AT(latency.loads),
      "0.3,0.5,0.7,0.8,0.9", 0.0001, 10, .repeat = OPTION_LAST},
@@ -269,7 +276,7 @@ static void help_write(struct buffer *out)
         "Compares placement schemes: how evenly they spread keys and load, how much data moves "
         "when "
         "the cluster grows, how long requests queue, and how stale reads can be.\vQuestions (the "
-        "default is balance; all selects every question except drift):\n");
+        "default is balance; all selects every question except drift and loss):\n");
     for (size_t i = 0; questions[i].name; i++)
         add_entry(out, questions[i].name, questions[i].text);
     buffer_add_format(out, "\nSchemes:\n");

@@ -51,13 +51,14 @@ struct options {
     const char *owners_path; // NULL: none
     struct owner_tables tables;
     struct list nodes, replicas, shards, vnodes, partitions, bound, boost_copies, boost_shards;
-    struct list zones, keys, theta, operations, read_share;
+    struct list partners, zones, keys, theta, operations, read_share;
     struct levels r, w;
     bool endless; // --keys inf
     bool bound_keys;
     bool successive;
     enum workload_kind workloads[WORKLOADS_MAX];
     unsigned workload_count;
+    double outage;
     double hot_operations, hot_keys;
     uint32_t bytes_min, bytes_max;
     const char *trace_path, *trace_columns, *trace_layout;

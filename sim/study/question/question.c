@@ -26,5 +26,7 @@ const struct question questions[] = {
     {"drift", "load and data moved when hot keys change and a timer balances",
      QUESTION_USES_SCHEME | QUESTION_USES_WORKLOAD | QUESTION_USES_R | QUESTION_USES_CHANGES,
      question_drift},
+    {"loss", "how likely simultaneous failures are to destroy data, and how much",
+     QUESTION_USES_SCHEME | QUESTION_USES_OUTAGE, question_loss},
     {0},
 };

@@ -15,7 +15,9 @@ enum {
     QUESTION_USES_LEGS = 16,
     QUESTION_USES_OPERATIONS = 32,
     QUESTION_USES_STEPS = 64,
-    QUESTION_USES_CHANGES = 128 // such a question is slow, and is not part of "all"
+    QUESTION_USES_CHANGES = 128,
+    QUESTION_USES_OUTAGE = 256,
+    QUESTION_NOT_IN_ALL = QUESTION_USES_CHANGES | QUESTION_USES_OUTAGE
 };
 
 struct question {
@@ -56,6 +58,11 @@ void question_movement(const struct trial *trial, uint64_t seed, struct findings
 // "look-up" (ns per key, batches of SCHEME_BATCH_MAX, median of five), "rebuild" (ns to make the
 // map again after a node was added).
 void question_cost(const struct trial *trial, uint64_t seed, struct findings *out);
+
+// What simultaneous failures do (risk.h), for a scheme with ranges that ignores load: "copysets",
+// "partners", "takeover", "p-no-majority"; "lost", the mean share of the data in one copyset; and
+// the chance that "failed" nodes destroy some copyset, as "p-loss" and "p-loss-formula".
+void question_loss(const struct trial *trial, uint64_t seed, struct findings *out);
 
 // False when the text is no event; `why` then says what is allowed.
 bool movement_event_valid(const char *text, struct buffer *why);

@@ -33,6 +33,7 @@ struct trial {
     uint32_t event_count;
     uint32_t r;                // replicas that answer a read
     uint32_t w;                // and that confirm a write
+    double outage;             // of loss: the share of the nodes that fail at once
     const struct drift *drift; // how popularity has changed; NULL: not at all
     const struct growth_setup *growth;
     const struct drifting_rates *drifting;

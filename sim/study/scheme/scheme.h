@@ -68,6 +68,7 @@ struct scheme_setup {
     uint32_t boost_copies; // how many copies more each of them gets
     // Of static: shard s on nodes s, s+1, ... mod n, in place of the node's planner.
     bool successive;
+    uint32_t partners; // of static schemes: the planner's limit for each node; 0: none
     const struct owner_tables *tables; // of custom; NULL: none
 };
 

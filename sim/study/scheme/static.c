@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/rng.h"
 #include "node/data/key.h"
+#include "node/data/planner/copysets.h"
 #include "node/data/planner/next.h"
 #include "sim/common/number/number.h"
 #include "sim/study/scheme/kinds.h"
@@ -27,10 +28,19 @@ struct shards {
     bool doubled;     // the rows are those of half as many shards, twice: nobody is to move now
 };
 
+static const char *partners_refuse(const struct scheme_setup *setup)
+{
+    if (setup->partners && setup->partners < COPYSETS_PER_NODE_MIN * (setup->replicas - 1))
+        return "--partners must be 0, or at least 2 x (replicas - 1)";
+    return NULL;
+}
+
 static const char *shards_refuse(const struct scheme_setup *setup)
 {
     if (!setup->successive)
-        return NULL;
+        return partners_refuse(setup);
+    if (setup->partners)
+        return "--table successive does not support --partners";
     if (!scheme_weights_alike(setup))
         return "--table successive does not support weights: give all nodes the same weight";
     if (!scheme_zones_none(setup))
@@ -88,6 +98,7 @@ static void balanced_plan(const struct scheme *scheme, const uint16_t *old, uint
     struct topology topology = {.seed = scheme->setup.seed,
                                 .shards = scheme->setup.shards,
                                 .replicas = replicas,
+                                .partners = scheme->setup.partners,
                                 .members = memory_new(count * sizeof *topology.members),
                                 .member_count = count,
                                 .owners = owners};
@@ -422,6 +433,7 @@ static void balanced_open(struct scheme *scheme)
     *topology = (struct topology){.seed = scheme->setup.seed,
                                   .shards = scheme->setup.shards,
                                   .replicas = scheme->setup.replicas,
+                                  .partners = scheme->setup.partners,
                                   .owners = memory_new(places * sizeof *topology->owners),
                                   .since = memory_new(places * sizeof *topology->since)};
     balanced_plan(scheme, NULL, topology->owners);
@@ -497,6 +509,7 @@ const struct scheme_kind scheme_static_balanced = {
     .text = "static, with shards placed by their sampled load",
     .paper = "quorate's own: cluster plan balance",
     .uses = SCHEME_USES_SHARDS | SCHEME_LEARNS | SCHEME_DOUBLES,
+    .refuse = partners_refuse,
     .state = sizeof(struct balanced),
     .open = balanced_open,
     .build = balanced_build,

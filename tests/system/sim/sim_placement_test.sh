@@ -36,6 +36,10 @@ grep -q 'balanced sharding is the most even' three.html || fail 'the report lack
 [ "$(wc -l <out)" -le 12 ] || fail "the answer is not short: $(cat out)"
 "$sim" placement "${small[@]}" --details | grep -q gini || fail '--details'
 
+# ---- copysets: 16 of the 220 groups of three nodes have data
+said=$("$sim" placement loss --nodes 12 --partners 0,8 --repetitions 2 | tr -s ' \n' ' ')
+[[ $said = *'static/8-partners 7.'?'% 6.'?'% '*'8-partners loses data least often'* ]] || fail "loss: $said"
+
 # ---- staleness names its coordinator model and shows the other one
 stale=(staleness --r 1 --w 1 --trials 20000 --repetitions 1)
 said=$("$sim" placement "${stale[@]}" | tr -s ' \n' ' ')
