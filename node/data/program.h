@@ -65,8 +65,9 @@ bool program_effect_next(struct reader *effects, struct program_effect *out);
 enum program_outcome {
     PROGRAM_RAN,
     PROGRAM_OVER_QUOTA,
-    PROGRAM_POSTPONED, // it must be sent again after a pause
-    PROGRAM_CORRUPT,   // the same, while the leader tries to rebuild one of its records
+    PROGRAM_UNFINISHED, // the leader has done a part of a long job; it must be sent again at once
+    PROGRAM_POSTPONED,  // it must be sent again after a pause
+    PROGRAM_CORRUPT,    // the same, while the leader tries to rebuild one of its records
     // It is declined.
     PROGRAM_TOO_LARGE,
     PROGRAM_DISKS_FULL, // they accept its deletes, but no proposal

@@ -142,6 +142,7 @@ const struct command commands[] = {
     {"zcount", 4, 1, 1, 1, KEEPS, sorted_range},
     {"zincrby", 4, 1, 1, 1, COMPARES, sorted_zincrby},
     {"zlexcount", 4, 1, 1, 1, KEEPS, sorted_range},
+    {"zmpop", -4, 2, -1, 1, DERIVES, sorted_zmpop},
     {"zmscore", -3, 1, 1, 1, 0, sorted_zmscore},
     {"zpopmax", -2, 1, 1, 1, DERIVES, sorted_pop},
     {"zpopmin", -2, 1, 1, 1, DERIVES, sorted_pop},
@@ -273,8 +274,8 @@ struct key_positions command_key_positions(const struct command *command,
         first = 3;
         end = first + count;
     }
-    if (command->start == set_sintercard && typed_integer(args->items[1], &count) && count > 0 &&
-        count < args->count)
+    if ((command->start == set_sintercard || command->start == sorted_zmpop) &&
+        typed_integer(args->items[1], &count) && count > 0 && count < args->count)
         end = first + count;
     if (first == 0)
         return (struct key_positions){0, 0, 1};

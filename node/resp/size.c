@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // The owners count by themselves, a large key part by part: then they are asked again until they
-// have done so. While the key is being written they may not agree; where that goes on, or some node
-// does not know this, the records are read and counted here.
+// have done so. While the key is being written they may not agree; where that goes on, the
+// shard's leader counts. If it declines, the records are read and counted here.
 #include "node/resp/size.h"
 
 #include "node/resp/gather.h"
+#include "node/resp/script/api.h"
 
 enum { TRIES_MAX = 4 };
 
@@ -56,6 +57,8 @@ static void count_end(struct task *task)
         task->when_counted(task);
     else if (task->clash < TRIES_MAX)
         count_start(task);
+    else if (task->when_counted == say_count)
+        submit_read(task, read_all);
     else
         read_all(task);
 }

@@ -38,6 +38,8 @@ struct store_settings store_settings_default(void)
         .memtable_keys = 100000,
         .step_bytes = 2 << 20,
         .dot_log_bytes = 64 << 20,
+        .tally_bytes = 4 << 20,
+        .rank_members = 32,
         .map_bytes = 1 << 30,
         .ballast_bytes = 64 << 20,
         .retry_ms = 1000,

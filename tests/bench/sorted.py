@@ -1,12 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The client of sorted.sh: LARGE POPS "PORT PID..." "PORT PID...". Each set has its own cluster."""
+"""The client of sorted.sh: LARGE POPS, then "PORT,... PID..." for the cluster of each set."""
 import mmap
+import os
 import random
 import re
+import signal
 import socket
 import statistics
 import sys
 import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 ROUNDS, CALLS, BATCH = 9, 100, 500
@@ -17,6 +20,12 @@ PAGES = {"From a random score": "zrangebyscore z {0} inf limit 0 10",
          "The first names": "zrangebylex z - + limit 0 10",
          "The lowest ranks": "zrange z 0 9",
          "The highest ranks": "zrange z -10 -1"}
+RANKS = {"`ZREVRANK` in the middle": "zrevrank z m{1:08}",
+         "`ZREVRANK` of a random member": "zrevrank z m{0:08}",
+         "`ZCOUNT` of half": "zcount z {1} inf",
+         "Ten from the middle rank": "zrevrange z {1} {2}",
+         "`ZREVRANK` in a script": "eval return(redis.call(unpack(ARGV))) 1 z zrevrank z m{1:08}"}
+PLAYERS, PLAYS = 16, 200
 
 
 def connect(port):
@@ -35,8 +44,9 @@ def first_owner(file):
 
 class Cluster:
     def __init__(self, description, size):
-        port, *self.pids = description.split()
-        self.file = connect(port)
+        ports, *self.pids = description.split()
+        self.ports = ports.split(",")
+        self.file = connect(self.ports[0])
         self.first, self.size = 0, size
         numbers = random.sample(range(size), size)
         for at in range(0, size, BATCH):
@@ -85,7 +95,9 @@ class Cluster:
     def cost(self, command):
         before = self.cpu_ms()
         for _ in range(CALLS):
-            assert self.call(command.format(random.randrange(self.first, self.size - 10))) == 10
+            middle = self.size // 2 + random.randrange(100)
+            words = command.format(random.randrange(self.first, self.size - 10), middle, middle + 9)
+            assert self.call(words) == (10 if "range" in command else 0)
         return (self.cpu_ms() - before) / CALLS
 
     def pop(self, count):
@@ -95,9 +107,50 @@ class Cluster:
             self.file.flush()
             for _ in range(CALLS):
                 assert self.file.readline() == b"*2\r\n"
-                assert int([self.file.readline() for _ in range(4)][-1]) == self.first
+                assert int(float([self.file.readline() for _ in range(4)][-1])) == self.first
                 self.first += 1
         return (self.cpu_ms() - before) / count
+
+    def stop_leader(self) -> None:
+        """Kills the first owner, and waits until writes succeed again."""
+        at = self.ports.index(first_owner(self.file))
+        del self.ports[at]
+        os.kill(int(self.pids.pop(at)), signal.SIGKILL)
+        self.file = connect(self.ports[0])
+        self.call(f"zincrby z 0 m{self.first:08}")
+
+
+def play(cluster: Cluster, title: str) -> int:
+    """Prints a row, and returns the number of failures. No request is repeated."""
+    errors: list[bytes] = []
+    seconds: dict[str, list[float]] = {"zincrby z 0.001": [], "zrevrank z": []}
+
+    def player(number: int) -> None:
+        file = connect(cluster.ports[number % len(cluster.ports)])
+        for command in list(seconds) * PLAYS:
+            member, began = random.randrange(cluster.first, cluster.size), time.monotonic()
+            file.write(f"{command} m{member:08}\r\n".encode())
+            file.flush()
+            line = file.readline()
+            if "zincrby" in command and line[:1] == b"$":
+                assert int(float(file.readline())) == member
+            elif line != b":%d\r\n" % (cluster.size - 1 - member):
+                errors.append(line)
+            seconds[command].append(time.monotonic() - began)
+
+    before, rounds = cluster.cpu_ms(), PLAYERS * PLAYS
+    with ThreadPoolExecutor(PLAYERS) as pool:
+        list(pool.map(player, range(PLAYERS)))
+    slowest = " | ".join(f"{max(each) * 1000:.0f}" for each in seconds.values())
+    print(f"| {title} | {len(errors)} of {2 * rounds} | {(cluster.cpu_ms() - before) / rounds:.2f}",
+          f"| {slowest} |", *errors[:1], flush=True)
+    return len(errors)
+
+
+def leaderboard(cluster: Cluster, title: str) -> int:
+    print(f"\n| {title}, {PLAYERS} clients | Failed or wrong | CPU time of a pair, ms",
+          "| Slowest `ZINCRBY`, ms | Slowest `ZREVRANK`, ms |\n|---|" + "---:|" * 4)
+    return play(cluster, "From the first rank") + play(cluster, "Warm")
 
 
 def measure(small, large, command):
@@ -118,12 +171,12 @@ def warm(clusters, command):
             cluster.cost(command)
 
 
-def compare(small, large, suffix):
+def compare(small, large, suffix, commands):
     large.settle()
     for cluster in small, large:
         cluster.file = connect(first_owner(cluster.file))
-    first = {title: measure(small, large, command) for title, command in PAGES.items()}
-    for title, command in PAGES.items():
+    first = {title: measure(small, large, command) for title, command in commands.items()}
+    for title, command in commands.items():
         warm((small, large), command)
         steady = measure(small, large, command)
         print(f"| {title}{suffix} | {first[title]} | {steady} |", flush=True)
@@ -134,12 +187,18 @@ def main():
     size, pops = map(int, sys.argv[1:3])
     small, large = Cluster(sys.argv[3], 1000), Cluster(sys.argv[4], size)
     columns = f"1,000 members, ms | {size:,} members, ms | Ratio | KiB read"
-    print(f"\n| Page of ten | First: {columns} | Warm: {columns} |")
+    failures = leaderboard(large, "Three nodes")
+    print(f"\n| Rank or page of ten | First: {columns} | Warm: {columns} |")
     print("|---|" + "---:|" * 8)
-    compare(small, large, "")
-    tenths = [large.pop(pops // 10) for _ in range(10)]
-    compare(small, large, f", after {pops:,} pops")
-    print(f"\nA pop took {tenths[0]:.2f} ms in the first tenth, {tenths[-1]:.2f} ms in the last.")
+    compare(small, large, "", RANKS | (PAGES if pops else {}))
+    if pops:
+        tenths = [large.pop(pops // 10) for _ in range(10)]
+        compare(small, large, f", after {pops:,} pops", PAGES)
+        print(f"\nA pop took {tenths[0]:.2f} ms in the first tenth,",
+              f"{tenths[-1]:.2f} ms in the last.")
+    large.stop_leader()
+    failures += leaderboard(large, "One node down")
+    sys.exit(failures > 0)
 
 
 main()

@@ -22,7 +22,7 @@ static const char served[] =
     " script|flush script|kill script|load sdiff select set setex setnx setrange sinter"
     " sintercard sismember slowlog slowlog|get slowlog|len slowlog|reset smembers smismember"
     " spop srandmember srem sscan strlen substr sunion time touch ttl type unlink unwatch wait"
-    " watch zadd zcard zcount zincrby zlexcount zmscore zpopmax zpopmin zrandmember zrange "
+    " watch zadd zcard zcount zincrby zlexcount zmpop zmscore zpopmax zpopmin zrandmember zrange "
     "zrangebylex zrangebyscore zrank zrem zremrangebylex zremrangebyrank zremrangebyscore "
     "zrevrange zrevrangebylex zrevrangebyscore zrevrank zscan zscore ";
 

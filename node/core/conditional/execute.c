@@ -182,6 +182,8 @@ static enum program_outcome outcome_of(const struct executing *self, const struc
     const struct overlay_run *run = overlay_run(self->overlay);
     enum execution_end end = self->execution.end;
 
+    if (run->is_counting)
+        return PROGRAM_UNFINISHED;
     if (run->err == ERR_DAMAGED)
         return PROGRAM_CORRUPT;
     if (run->err ? run->err == ERR_TOO_LARGE : end == EXECUTION_DECLINED)
@@ -263,7 +265,7 @@ static enum evaluation_stop task_execute(struct executing *self, struct task *ta
                          "too many owners of the key have a full disk: nothing was written");
     else
         outcome_send(self->node, task, outcome);
-    return run->err ? STOP_FULL : STOP_NONE;
+    return run->err && !run->is_counting ? STOP_FULL : STOP_NONE;
 }
 
 // ---- the batch ----------------------------------------------------------------------------------

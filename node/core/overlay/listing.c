@@ -2,6 +2,9 @@
 // A listing selects from the loaded records, which include all changed ones. It first extends the
 // loaded extent with pages of the local replica, until that has enough records that have a value.
 // Pages double in size, so a program that pops in a loop reads each record once.
+//
+// Counts and offsets load nothing. They come from the local replica, and are corrected for the
+// loaded records that a diff or a program has changed.
 #include "node/core/overlay/listing.h"
 
 #include "node/core/types/api.h"
@@ -14,7 +17,7 @@ enum {
     PAGE_MIN = 8,
     PAGE_DOUBLINGS = 7,
     PAGE_BYTES = 256 << 10,
-    TALLY_PARTS_MAX = 16, // in one run
+    RANK_ITEMS = 100, // about what store_rank reads at most
     ITEM_STEPS = 10,
     SORT_STEPS = 4
 };
@@ -158,12 +161,13 @@ static void extend_by_index(struct overlay *overlay, struct group *group, enum o
     extent->far = span_cursor(&span, last, &node->arena);
 }
 
-// ---- selecting ----------------------------------------------------------------------------------
+// ---- counting -----------------------------------------------------------------------------------
 
-// Empty if the record has no place in this order.
-static struct slice position_of(struct overlay *overlay, struct record *record, enum order order)
+// Empty if this value gives the record no place in the order.
+static struct slice position_of(struct overlay *overlay, const struct record *record,
+                                struct value *value, enum order order)
 {
-    struct slice name = record->key.key, bytes = record->is.bytes;
+    struct slice name = record->key.key, bytes = value->bytes;
     size_t prefix = record->group->key.key.size;
 
     if (!bytes.size || (order != ORDER_HASH && record->kind != GROUP_SORTED))
@@ -172,11 +176,127 @@ static struct slice position_of(struct overlay *overlay, struct record *record, 
         return slice_of(record->tree_key, TREE_KEY_SIZE);
     if (order == ORDER_NAME)
         return slice_of(name.data + prefix, name.size - prefix);
-    if (!record->is.position.size)
-        record->is.position =
+    if (!value->position.size)
+        value->position =
             member_position(&overlay->node->arena, name, slice_of(bytes.data + 1, bytes.size - 1));
-    return record->is.position;
+    return value->position;
 }
+
+// Takes the result of store_tally or store_rank, and returns whether that has succeeded.
+static bool count_check(struct overlay *overlay, struct group *group, int err)
+{
+    overlay->run.is_counting = group->is_counting = err == ERR_AGAIN;
+    if (err == ERR_OVERLOADED || err == ERR_NOT_SERVING)
+        load_all(overlay, group);
+    else
+        overlay_fail(overlay, err);
+    return !err;
+}
+
+// Whether the local replica's counts are needed, and valid for the records that are not loaded.
+static bool is_countable(struct overlay *overlay, struct group *group)
+{
+    group_load_lifetime(overlay, group);
+    if (group->is_disputed)
+        load_all(overlay, group);
+    return !group->is_whole && !overlay->run.err &&
+           count_check(overlay, group, group->is_counting ? ERR_AGAIN : 0);
+}
+
+// The records of this kind that have a value and are not loaded.
+static uint64_t unloaded_count(struct overlay *overlay, struct group *group, enum group_kind kind)
+{
+    struct node *node = overlay->node;
+    struct tally tally;
+    uint64_t count;
+    int err;
+
+    if (!is_countable(overlay, group))
+        return 0;
+    err = store_tally(node->store, &group->key, node->expiry_ms, &node->arena, &tally);
+    if (!count_check(overlay, group, err))
+        return 0;
+    count = tally_of(&tally, kind);
+    for (const struct record *record = group->records; record; record = record->next) {
+        overlay->run.steps += 1;
+        count -= record->kind == kind && record->local.bytes.size;
+    }
+    return count;
+}
+
+// Returns false if the whole group is loaded instead, or the overlay has failed.
+static bool local_rank(struct overlay *overlay, struct group *group, struct key_span span,
+                       uint64_t limit, struct store_ranked *out)
+{
+    struct node *node = overlay->node;
+    const struct store_rank ask = {node->topology->seed, &group->key, span, limit, node->expiry_ms};
+
+    if (!is_countable(overlay, group) ||
+        !count_check(overlay, group, store_rank(node->store, &ask, &node->arena, out)))
+        return false;
+    overlay->run.steps += ITEM_STEPS * (out->count < RANK_ITEMS ? out->count : RANK_ITEMS);
+    return true;
+}
+
+// The loaded members of a span, compared with the local replica.
+struct difference {
+    uint64_t common, added, removed;
+};
+
+static struct difference loaded_compare(struct overlay *overlay, struct group *group,
+                                        enum order order, const struct key_span *span)
+{
+    struct difference found = {0};
+
+    check(span->from.size); // so it excludes the empty position
+    for (struct record *record = group->records; record; record = record->next) {
+        bool is_in = span_has(span, position_of(overlay, record, &record->is, order));
+        bool was_in = span_has(span, position_of(overlay, record, &record->local, order));
+
+        overlay->run.steps += 1;
+        found.common += is_in && was_in;
+        found.added += is_in && !was_in;
+        found.removed += !is_in && was_in;
+    }
+    return found;
+}
+
+static uint64_t span_count(struct overlay *overlay, struct group *group, enum order order,
+                           struct key_span span)
+{
+    struct store_ranked local;
+    bool is_ranked = local_rank(overlay, group, span, UINT64_MAX, &local);
+    struct difference loaded = loaded_compare(overlay, group, order, &span);
+
+    return (is_ranked ? local.count - loaded.removed : loaded.common) + loaded.added;
+}
+
+// Moves the beginning of the span past at most `skip` members, and returns how many remain to be
+// skipped. Each changed record may have entered the skipped part, so the move leaves room for all.
+static uint64_t span_skip(struct overlay *overlay, struct group *group, enum order order,
+                          struct key_span *span, uint64_t skip)
+{
+    struct key_span passed = *span;
+    struct store_ranked local;
+    struct difference loaded;
+    uint64_t changed = 0;
+
+    for (const struct record *record = group->records; record; record = record->next)
+        changed += record->is.bytes.size && !slice_equal(record->is.bytes, record->local.bytes);
+    if (skip <= changed || !local_rank(overlay, group, *span, skip - changed, &local))
+        return skip;
+    if (!local.next.size)
+        span->to = span->from;
+    else if (span->reverse)
+        span->to = passed.from =
+            span_cursor(&(struct key_span){0}, local.next, &overlay->node->arena);
+    else
+        span->from = passed.to = local.next;
+    loaded = loaded_compare(overlay, group, order, &passed);
+    return skip - local.count - loaded.added + loaded.removed;
+}
+
+// ---- selecting ----------------------------------------------------------------------------------
 
 // Collects the loaded beginning of the span. Returns whether that is all of it.
 static bool loaded_select(struct overlay *overlay, struct group *group, enum order order,
@@ -189,7 +309,7 @@ static bool loaded_select(struct overlay *overlay, struct group *group, enum ord
     *end = is_complete ? *end : far;
     out->size = 0;
     for (struct record *record = group->records; record && span.to.size; record = record->next) {
-        const struct placed placed = {position_of(overlay, record, order), record};
+        const struct placed placed = {position_of(overlay, record, &record->is, order), record};
 
         overlay->run.steps += 1;
         if (placed.position.size && span_has(&span, placed.position))
@@ -214,20 +334,28 @@ static struct key_span span_of(struct arena *arena, const struct request *reques
     return span;
 }
 
+static enum order order_of(const struct request *request)
+{
+    if (!request_is_ordered(request))
+        return ORDER_HASH;
+    return record_is_alias(request->bucket, request->key) ? ORDER_SCORE : ORDER_NAME;
+}
+
 static void page_serve(struct overlay *overlay, struct group *group, const struct request *request,
                        struct reply *reply)
 {
-    enum order order = !request_is_ordered(request)                     ? ORDER_HASH
-                       : record_is_alias(request->bucket, request->key) ? ORDER_SCORE
-                                                                        : ORDER_NAME;
+    enum order order = order_of(request);
+    uint64_t skip = request->list.skip;
     size_t wanted = request->list.items_max ? request->list.items_max : SCAN_ITEMS_MAX, count;
     struct arena *arena = &overlay->node->arena;
     struct key_span span = span_of(arena, request, order);
     struct buffer found = {0};
     struct placed *placed;
 
+    if (skip)
+        skip = span_skip(overlay, group, order, &span, skip);
     while (!loaded_select(overlay, group, order, span, &found) &&
-           found.size <= wanted * sizeof *placed && !overlay->run.err) {
+           found.size / sizeof *placed <= skip + wanted && !overlay->run.err) {
         if (order == ORDER_HASH)
             extend_by_hash(overlay, group, &group->extents[order]);
         else
@@ -238,11 +366,12 @@ static void page_serve(struct overlay *overlay, struct group *group, const struc
     if (count)
         qsort(placed, count, sizeof *placed, position_compare);
     overlay->run.steps += count * SORT_STEPS;
+    count -= skip < count ? skip : count;
     reply->more = count > wanted;
     reply->scan.item_count = (uint32_t)(reply->more ? wanted : count);
     reply->scan.items = arena_alloc(arena, reply->scan.item_count * sizeof *reply->scan.items);
     for (size_t i = 0; i < count && i < wanted; i++) {
-        const struct placed *next = &placed[span.reverse ? count - 1 - i : i];
+        const struct placed *next = &placed[span.reverse ? count - 1 - i : skip + i];
 
         reply->scan.items[i] = record_item(overlay, next->record);
         if (reply->more && i + 1 == wanted)
@@ -252,48 +381,23 @@ static void page_serve(struct overlay *overlay, struct group *group, const struc
     buffer_done(&found);
 }
 
-// ---- counting -----------------------------------------------------------------------------------
-
-// The records of this kind that have a value and are not loaded.
-static uint64_t unloaded_count(struct overlay *overlay, struct group *group, enum group_kind kind)
-{
-    struct node *node = overlay->node;
-    struct tally tally;
-    uint64_t count;
-    int err = ERR_AGAIN;
-
-    group_load_lifetime(overlay, group);
-    if (group->is_disputed)
-        load_all(overlay, group);
-    if (group->is_whole)
-        return 0;
-    for (int part = 0; err == ERR_AGAIN && part < TALLY_PARTS_MAX; part++)
-        err = store_tally(node->store, &group->key, node->expiry_ms, &node->arena, &tally);
-    if (err == ERR_OVERLOADED)
-        load_all(overlay, group);
-    else
-        overlay_fail(overlay, err);
-    if (err)
-        return 0;
-    count = tally_of(&tally, kind);
-    for (const struct record *record = group->records; record; record = record->next) {
-        overlay->run.steps += 1;
-        count -= record->kind == kind && record->is_counted;
-    }
-    return count;
-}
-
 void group_list(struct overlay *overlay, struct group *group, const struct request *request,
                 struct reply *reply)
 {
     enum group_kind kind = group_kind_of(request->key);
+    enum order order = order_of(request);
 
     if (!request->list.counts) {
         page_serve(overlay, group, request, reply);
         return;
     }
-    group_probe(overlay, group);
     reply->scan.has_count = true;
+    if (order != ORDER_HASH) {
+        reply->scan.count = (int64_t)span_count(overlay, group, order,
+                                                span_of(&overlay->node->arena, request, order));
+        return;
+    }
+    group_probe(overlay, group);
     reply->scan.count = (int64_t)unloaded_count(overlay, group, kind);
     reply->scan.count += *group_present(group, kind);
     reply->err = !reply->scan.count && group_present_all(group) ? ERR_KIND : 0;

@@ -171,7 +171,7 @@ void group_renew(struct overlay *overlay, struct record *member, const struct ke
 
 void overlay_begin(struct overlay *overlay, struct slice groups, uint64_t ttl_ms)
 {
-    check(!overlay->run.err); // a failed load leaves wrong records behind
+    check(!overlay->run.err || overlay->run.is_counting); // a failed load leaves wrong records
     overlay->run = (struct overlay_run){.effects = overlay->run.effects};
     overlay->run.effects.size = overlay->undo.size = 0;
     overlay->kept = (struct savepoint){0};
@@ -314,10 +314,11 @@ static void record_load(struct overlay *overlay, struct record *record, struct o
 
     record->stored = replicas_merge(overlay, &record->key, &local, &is_stored);
     record->shown = shown_of(overlay, record, record->stored);
-    record->is_counted = object_same_versions(&local, &record->stored)
-                             ? record->shown.count
-                             : shown_of(overlay, record, local).count;
-    record->was = value_of(&overlay->node->arena, &record->shown);
+    record->local = record->was = value_of(&overlay->node->arena, &record->shown);
+    if (!object_same_versions(&local, &record->stored)) {
+        local = shown_of(overlay, record, local);
+        record->local = value_of(&overlay->node->arena, &local);
+    }
     value_set(overlay, record, record->was);
     group->had_members |= record->kind != GROUP_TEXT && record->shown.count;
     if (is_stored && !record->shown.count) {

@@ -32,7 +32,7 @@ struct record {
     struct group *group;
     struct object stored; // merged from all replicas; see overlay_context
     struct object shown;  // as a read returns it
-    bool is_counted;      // the local replica has a value, so store_tally includes it
+    struct value local;   // of the local replica, which store_tally and store_rank count
     struct value was, is;
     struct record *next;      // of its group
     struct record *next_gone; // see overlay.gone
@@ -64,6 +64,7 @@ struct group {
     bool is_whole;           // all records are loaded
     bool may_linger;         // a majority may not have the deletes of its absent records
     bool is_disputed;        // the diffs may change records that are not loaded
+    bool is_counting;        // the store has read one more part of it, which is enough for one step
     bool had_members;
     struct extent extents[ORDERS];
 

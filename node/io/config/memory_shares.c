@@ -61,6 +61,7 @@ void settings_share_memory(struct settings *settings, uint64_t machine_bytes)
         store->memtable_bytes = within((settings->memory - besides) / 7, 64 * KIB, 2 * GIB);
     if (!store->dot_log_bytes)
         store->dot_log_bytes = within(settings->memory / 8, 64 * KIB, 64 * GIB);
+    store->tally_bytes = within(settings->memory / 64, MIB, GIB);
     if (store->memtable_keys < store->memtable_bytes / KEY_BYTES)
         store->memtable_keys = (uint32_t)(store->memtable_bytes / KEY_BYTES);
 }

@@ -30,11 +30,27 @@ struct locked_block {
 // A write is taken to store data unless it is listed here, so a new command cannot evade the quota.
 static bool may_store(const struct command *command, const struct resp_args *args)
 {
-    static const char *const exempt[] = {
-        "del",       "expire", "expireat",       "flushall",        "flushdb",
-        "getdel",    "getex",  "hdel",           "persist",         "pexpire",
-        "pexpireat", "spop",   "srem",           "unlink",          "zpopmax",
-        "zpopmin",   "zrem",   "zremrangebylex", "zremrangebyrank", "zremrangebyscore"};
+    static const char *const exempt[] = {"del",
+                                         "expire",
+                                         "expireat",
+                                         "flushall",
+                                         "flushdb",
+                                         "getdel",
+                                         "getex",
+                                         "hdel",
+                                         "persist",
+                                         "pexpire",
+                                         "pexpireat",
+                                         "spop",
+                                         "srem",
+                                         "unlink",
+                                         "zmpop",
+                                         "zpopmax",
+                                         "zpopmin",
+                                         "zrem",
+                                         "zremrangebylex",
+                                         "zremrangebyrank",
+                                         "zremrangebyscore"};
 
     for (size_t i = 0; i < sizeof exempt / sizeof *exempt; i++) {
         if (strcmp(command->name, exempt[i]) == 0)

@@ -38,6 +38,9 @@ struct execution;
 // Starts a command with COMMAND_ADDS or COMMAND_DERIVES as a program, or returns false.
 bool submit_command(struct task *task);
 
+// Runs a command that only reads its one key as a program, or else continues with `declined`.
+void submit_read(struct task *task, void (*declined)(struct task *task));
+
 // Whether the task waits for the result of a program.
 bool submit_is_pending(const struct task *task);
 

@@ -4,6 +4,7 @@
 //      code        u8 kind, u8 is_3, u8 database,
 //                  varint count, and for each watched key its sized name,
 //                  for a block a u64 fingerprint after each name, and a varint count of commands,
+//                  for a script its sized progress (backlog.h),
 //                  the commands in RESP; a known script has its text, as in EVAL
 //      output      u8 verdict, u8 method and sized key of a request that was denied,
 //                  sized name of a command that scripts cannot call, the answer
@@ -22,7 +23,13 @@ enum code_kind {
     CODE_BLOCK
 };
 
-enum verdict { VERDICT_ANSWERED, VERDICT_UNDECLARED_KEY, VERDICT_TOO_LONG, VERDICT_NO_MEMORY };
+enum verdict {
+    VERDICT_ANSWERED,
+    VERDICT_UNDECLARED_KEY,
+    VERDICT_TOO_LONG,
+    VERDICT_NO_MEMORY,
+    VERDICT_CONTINUES // in place of an answer, the output has the progress for the next run
+};
 
 static inline void code_add_sized(struct slice bytes, struct buffer *out)
 {

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "node/resp/script/api.h"
+#include "node/resp/script/backlog.h"
 #include "node/resp/script/bridge.h"
 #include "node/resp/script/code.h"
 #include "node/resp/script/watched.h"
@@ -23,6 +24,7 @@ struct executor {
     struct buffer reply;  // of the last command
     struct buffer result; // of the present command or script
     struct buffer answer; // for the client
+    struct backlog backlog;
     size_t written_bytes;
     bool saw_uncommitted; // in a fingerprint
     struct slice refused;
@@ -71,6 +73,8 @@ static void serve(struct executor *self, const struct request *request, struct r
         self->written_bytes += method_writes(request->method) ? bytes : 0;
         (void)budget_spend(&self->budget, REQUEST_STEPS + self->execution->steps +
                                               (bytes + reply_values_size(out)) / BUDGET_STEP_BYTES);
+        if (self->kind == CODE_SCRIPT && self->serving == SERVING_DONE)
+            self->serving = backlog_observe(&self->backlog, self->execution, request, out);
     }
     if (!may_continue(self))
         *out = (struct reply){.method = request->method, .err = ERR_INVALID};
@@ -134,7 +138,7 @@ static void session_open(struct executor *self, uint8_t database, bool is_3)
     if (execution->topology)
         sessions_learn(&self->all, execution->topology, execution->seed); // SPOP draws from it
     // The program proves that the cluster is finalized, even if this node has yet to learn it.
-    self->all.has_renewals = self->all.has_sorted_sets = true;
+    self->all.has_renewals = self->all.has_sorted_sets = self->all.has_ranks = true;
     self->all.has_programs = false;
     session_init(&self->session, &self->all, self);
     self->session.scope.database = database;
@@ -146,10 +150,12 @@ static bool call(void *data, const struct slice *args, uint32_t count, struct sl
     struct executor *self = data;
 
     self->reply.size = 0;
+    backlog_command_begin(&self->backlog, args, count);
     session_run(&self->session, args, count);
     while (self->session.is_due)
         session_work(&self->session);
     check(session_is_idle(&self->session));
+    backlog_command_end(&self->backlog, &self->reply);
     (void)budget_spend(&self->budget, COMMAND_STEPS + count + self->reply.size / BUDGET_STEP_BYTES);
     *out_reply = buffer_slice(&self->reply);
     return may_continue(self);
@@ -277,6 +283,8 @@ static enum execution_end code_run(struct executor *self, struct reader *code)
         return EXECUTION_DEFERRED;
     if (self->kind == CODE_BLOCK)
         resp_array(out, reader_varint(code));
+    if (self->kind == CODE_SCRIPT)
+        buffer_add_slice(&self->backlog.progress, code_read_sized(code));
     while ((command = command_next(self, code))) {
         if (!command_run(self, command))
             return EXECUTION_DECLINED;
@@ -288,6 +296,8 @@ static enum execution_end code_run(struct executor *self, struct reader *code)
 
 static enum verdict verdict_of(const struct executor *self)
 {
+    if (self->backlog.state == BACKLOG_REDUCED)
+        return VERDICT_CONTINUES;
     if (self->budget.lacks_memory || !has_memory(&self->budget))
         return VERDICT_NO_MEMORY;
     if (self->serving == SERVING_UNDECLARED)
@@ -303,6 +313,8 @@ static void result_write(struct executor *self, enum execution_end end)
 
     if (verdict == VERDICT_ANSWERED)
         execution->end = end;
+    else if (verdict == VERDICT_CONTINUES)
+        execution->end = EXECUTION_COMMITS;
     else if (verdict == VERDICT_TOO_LONG && !execution->may_run_long)
         execution->end = EXECUTION_POSTPONED;
     else if (verdict == VERDICT_NO_MEMORY || self->kind == CODE_SCRIPT)
@@ -315,6 +327,8 @@ static void result_write(struct executor *self, enum execution_end end)
     code_add_sized(self->refused, &execution->output);
     if (verdict == VERDICT_ANSWERED)
         buffer_add_slice(&execution->output, buffer_slice(&self->answer));
+    else if (verdict == VERDICT_CONTINUES)
+        buffer_add_slice(&execution->output, buffer_slice(&self->backlog.progress));
 }
 
 void executor_run(struct execution *execution, uint64_t (*cpu_us)(void))
@@ -338,6 +352,7 @@ void executor_run(struct execution *execution, uint64_t (*cpu_us)(void))
     session_done(&self.session);
     sessions_done(&self.all);
     resp_args_done(&self.args);
+    backlog_done(&self.backlog);
     arena_done(&self.arena);
     buffer_done(&self.reply);
     buffer_done(&self.answer);

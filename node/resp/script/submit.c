@@ -10,13 +10,13 @@
 #include "node/resp/sorted/api.h"
 #include "node/resp/text.h"
 
-enum { POSTPONED_MS_MAX = 5000, REBUILD_MS_MAX = 2500 };
+enum { POSTPONED_MS_MAX = 5000, REBUILD_MS_MAX = 2500, UNFINISHED_MS_MAX = 60000 };
 enum { SMALL_BYTES = 64 << 10 }; // of a result that needs no share of the memory budget
 
 struct submitted {
     struct submission submission;
     struct slice program;
-    struct slice key;             // by which it is routed
+    struct key_list permitted;    // it is routed by the first of these keys
     const char *quota_refusal;    // NULL unless the database is full
     enum program_outcome outcome; // of the last attempt
     uint64_t since_ms;
@@ -40,6 +40,8 @@ void submission_encode(const struct task *task, const struct submission *submiss
     }
     if (submission->kind == CODE_BLOCK)
         buffer_add_varint(out, session->queued_count);
+    if (submission->kind == CODE_SCRIPT)
+        code_add_sized(submission->backlog, out);
     if (submission->kind >= CODE_PARTS)
         buffer_add_slice(out, submission->commands);
     else
@@ -59,11 +61,11 @@ static const char *quota_refusal(struct task *task)
 }
 
 // Empty if the program is too large.
-static struct slice program_make(struct task *task, struct key_list list)
+static struct slice program_make(struct task *task)
 {
     const struct submitted *self = task->state;
     const struct session *session = task->session;
-    const struct program program = {.groups = key_list_hashes(task, list),
+    const struct program program = {.groups = key_list_hashes(task, self->permitted),
                                     .need = self->submission.need,
                                     .r = task->scope.r,
                                     .pr = task->scope.pr,
@@ -87,7 +89,7 @@ static void request_make(struct task *task, uint32_t part, struct request *out)
     bool writes = self->submission.writes;
 
     (void)part;
-    task_request(task, writes ? METHOD_PUT : METHOD_GET, self->key, out);
+    task_request(task, writes ? METHOD_PUT : METHOD_GET, *self->permitted.keys, out);
     out->write.value = self->program;
     out->write.is_program = out->is_authorized = true;
     out->write.condition = writes ? CONDITION_ANY : CONDITION_NONE;
@@ -113,6 +115,18 @@ static void denial_audit(struct task *task, struct reader *output)
     (void)session->all->calls->refusal(session->client, &request, &why);
 }
 
+// The leader has committed a part of a large removal (backlog.h), so the script is sent again.
+static void script_continue(struct task *task, struct slice backlog)
+{
+    struct submitted *self = task->state;
+
+    arena_reset(&task->pages);
+    self->submission.backlog = arena_copy(&task->pages, backlog);
+    self->program = program_make(task);
+    self->outcome = self->program.size ? PROGRAM_UNFINISHED : PROGRAM_TOO_LARGE;
+    self->since_ms = task->session->all->now_ms;
+}
+
 void submission_answer(struct task *task, const struct submission *submission, struct reader output)
 {
     const struct session *session = task->session;
@@ -121,7 +135,11 @@ void submission_answer(struct task *task, const struct submission *submission, s
 
     denial_audit(task, &output);
     refused = code_read_sized(&output);
-    if (verdict == VERDICT_UNDECLARED_KEY) {
+    if (verdict == VERDICT_CONTINUES) {
+        script_continue(task, reader_slice(&output, reader_left(&output)));
+    } else if (verdict != VERDICT_ANSWERED && submission->backlog.size) {
+        say_failure(task, ERR_INVALID, (struct slice){0}); // INCOMPLETE
+    } else if (verdict == VERDICT_UNDECLARED_KEY) {
         say_refused(task, "ERR", SCRIPT_KEYS_RULE);
     } else if (verdict == VERDICT_TOO_LONG) {
         say_refused(task, "ERR", SCRIPT_TIME_RULE);
@@ -150,7 +168,8 @@ static void reply_take(struct task *task, uint32_t part, const struct reply *rep
 
     (void)part;
     self->outcome = result.outcome;
-    task->has_written = task->has_changed = task->has_stored = result.acks;
+    task->has_written = task->has_changed = task->has_stored =
+        result.acks || self->submission.backlog.size;
     acks_note(task->session, result.acks);
     if (has_run)
         submission_answer(task, &self->submission, reader_of(result.output));
@@ -171,8 +190,10 @@ static void decline(struct task *task, enum program_outcome outcome)
 {
     const struct submission *submission = &((struct submitted *)task->state)->submission;
 
-    task->state = NULL;
-    if (submission->is_optional || task_forgo_atomicity(task, reason_of(outcome)))
+    task->state = submission->state;
+    if (submission->backlog.size)
+        say_failure(task, ERR_TOO_LARGE, (struct slice){0}); // INCOMPLETE
+    else if (submission->is_optional || task_forgo_atomicity(task, reason_of(outcome)))
         submission->declined(task, submission->list);
 }
 
@@ -190,21 +211,24 @@ static void round_end(struct task *task)
 {
     struct submitted *self = task->state;
     uint64_t waited_ms = task->session->all->now_ms - self->since_ms;
+    bool is_late =
+        waited_ms > (self->outcome == PROGRAM_UNFINISHED ? UNFINISHED_MS_MAX : POSTPONED_MS_MAX);
+    bool is_read = self->submission.kind == CODE_COMMAND && !self->submission.writes;
 
     check(self->outcome != PROGRAM_RAN);
     task->is_ready = NULL;
     if (self->outcome == PROGRAM_OVER_QUOTA && self->quota_refusal) {
         say_failure(task, ERR_DISK_FULL, slice_of_text(self->quota_refusal));
-    } else if (self->outcome > PROGRAM_CORRUPT ||
+    } else if (self->outcome > PROGRAM_CORRUPT || (is_late && is_read) ||
                (self->outcome == PROGRAM_CORRUPT && waited_ms > REBUILD_MS_MAX)) {
         decline(task, self->outcome);
-    } else if (task->session->is_abandoned || waited_ms > POSTPONED_MS_MAX) {
+    } else if (task->session->is_abandoned || is_late) {
         say_failure(
             task, ERR_OVERLOADED,
             slice_of_text(
                 "the key's leader is busy with long scripts or a repair: nothing was written"));
     } else {
-        task->session->is_paused = true;
+        task->session->is_paused |= self->outcome != PROGRAM_UNFINISHED;
         task->is_ready = has_paused;
         task_ask(task, &program_round, 1);
     }
@@ -233,9 +257,9 @@ void submit(struct task *task, const struct submission *submission)
         return;
     }
     task->state = self = arena_alloc(&task->arena, sizeof *self);
-    *self = (struct submitted){*submission, .key = *list.keys, .since_ms = all->now_ms,
+    *self = (struct submitted){*submission, .permitted = list, .since_ms = all->now_ms,
                                .quota_refusal = submission->writes ? quota_refusal(task) : NULL};
-    self->program = program_make(task, list);
+    self->program = program_make(task);
     if (self->program.size)
         task_ask(task, &program_round, 1);
     else
@@ -312,4 +336,35 @@ bool submit_command(struct task *task)
                                 .list = list,
                                 .declined = command_declined});
     return true;
+}
+
+struct suspended_read {
+    void *state;
+    void (*resume)(struct task *task);
+};
+
+static void read_declined(struct task *task, struct key_list list)
+{
+    const struct suspended_read *read = task->state;
+
+    (void)list;
+    task->state = read->state;
+    read->resume(task);
+}
+
+void submit_read(struct task *task, void (*declined)(struct task *task))
+{
+    struct suspended_read *read = arena_alloc(&task->arena, sizeof *read);
+
+    if (!task_authorize(task, task->args[1], ACCESS_READ, 0))
+        return;
+    *read = (struct suspended_read){task->state, declined};
+    task->state = read;
+    task_keep_args(task);
+    submit(task, &(struct submission){.kind = CODE_COMMAND,
+                                      .need = NEED_AT_QUORUM,
+                                      .is_optional = true,
+                                      .list = {&task->args[1], 1},
+                                      .declined = read_declined,
+                                      .state = read});
 }

@@ -20,6 +20,8 @@ struct submission {
     void (*ran)(struct task *task, struct key_list list, struct reader answer);
     // Runs the request under the keys' locks instead.
     void (*declined)(struct task *task, struct key_list list);
+    void *state;          // of the task, for `declined`
+    struct slice backlog; // the progress of a script's earlier runs
 };
 
 static inline bool key_list_fits_program(const struct session *session, struct key_list list)

@@ -11,6 +11,7 @@ void sorted_zrem(struct task *task);
 void sorted_zscore(struct task *task);
 void sorted_zmscore(struct task *task);
 void sorted_zcard(struct task *task);
+void sorted_zmpop(struct task *task);
 void sorted_range(struct task *task); // lists, counts or removes a range
 void sorted_pop(struct task *task);   // ZPOPMIN, ZPOPMAX
 void sorted_rank(struct task *task);  // ZRANK, ZREVRANK

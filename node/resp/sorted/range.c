@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// Turns the arguments of range commands and pops into a selection, and writes their replies.
+// Turns the arguments of range commands into a selection, and writes their replies.
 #include "node/resp/lock.h"
+#include "node/resp/script/api.h"
 #include "node/resp/size.h"
 #include "node/resp/sorted/api.h"
 #include "node/resp/sorted/selection.h"
 
-enum { NEAR = 128 }; // ranks from an end that are skipped without asking for the size of the set
+enum { NEAR = 128 }; // members that a range skips by reading them, without the leader's counts
 
 enum order { BY_RANK, BY_SCORE, BY_NAME };
 enum action { LISTS, COUNTS, REMOVES };
@@ -35,27 +36,19 @@ struct query {
     int64_t offset, count; // of LIMIT
     int64_t start, stop;   // ranks
     bool with_scores;
-    bool is_flat; // RESP3 does not group each member with its score
 };
 
 static void answer(struct task *task)
 {
     const struct query *query = task->state;
-    const struct selection *selection = &query->selection;
     struct resp_out out = task_out(task);
-    bool has_pairs = query->with_scores && out.is_3 && !query->is_flat;
 
-    if (selection->keeps)
-        resp_array(out, selection->count * (query->with_scores && !has_pairs ? 2 : 1));
+    if (!query->selection.keeps)
+        resp_number(out, (int64_t)query->selection.count);
+    else if (!query->with_scores)
+        selection_write(&query->selection, LAYOUT_MEMBERS, out);
     else
-        resp_number(out, (int64_t)selection->count);
-    for (const struct selected *one = selection->first; one; one = one->next) {
-        if (has_pairs)
-            resp_array(out, 2);
-        resp_text(out, one->member);
-        if (query->with_scores)
-            resp_score(out, one->score);
-    }
+        selection_write(&query->selection, out.is_3 ? LAYOUT_PAIRS : LAYOUT_FLAT, out);
     task_done(task);
 }
 
@@ -90,13 +83,23 @@ static void size_found(struct task *task)
         ranks_select(task, size - 1 - last, size - 1 - first, true);
 }
 
+static bool is_near_first(const struct query *query)
+{
+    return query->start >= 0 && query->start <= NEAR && query->stop >= -1;
+}
+
+static bool is_near_last(const struct query *query)
+{
+    return query->stop < 0 && query->stop >= -NEAR && query->start <= 0;
+}
+
 static void ranks_start(struct task *task, const struct query *query)
 {
     int64_t start = query->start, stop = query->stop;
 
-    if (start >= 0 && start <= NEAR && stop >= -1)
+    if (is_near_first(query))
         ranks_select(task, start, stop < 0 ? INT64_MAX : stop, false);
-    else if (stop < 0 && stop >= -NEAR && start <= 0)
+    else if (is_near_last(query))
         ranks_select(task, -1 - stop, start ? -1 - start : INT64_MAX, true);
     else
         size_count(task, size_found);
@@ -200,6 +203,24 @@ static bool options_read(struct task *task, struct query *query, bool is_general
     return !task->is_done;
 }
 
+static bool skips_many(const struct query *query)
+{
+    return query->form.order == BY_RANK ? !is_near_first(query) && !is_near_last(query)
+                                        : query->offset > NEAR;
+}
+
+static void query_run(struct task *task)
+{
+    struct query *query = task->state;
+
+    if (!task_lock(task, query->form.action == REMOVES ? ACCESS_WRITE : ACCESS_READ))
+        return;
+    if (query->form.order == BY_RANK)
+        ranks_start(task, query);
+    else
+        selection_run(task, &query->selection);
+}
+
 void sorted_range(struct task *task)
 {
     struct query *query = task->state = arena_alloc(&task->arena, sizeof *query);
@@ -215,34 +236,12 @@ void sorted_range(struct task *task)
                                           .keeps = form->action == LISTS,
                                           .deletes = form->action == REMOVES,
                                           .then = answer};
-    if (!bounds_read(task, query) ||
-        !task_lock(task, form->action == REMOVES ? ACCESS_WRITE : ACCESS_READ))
+    if (!bounds_read(task, query))
         return;
-    if (query->form.order == BY_RANK)
-        ranks_start(task, query);
-    else if (form->action == COUNTS && is_everything(task, query))
+    if (form->action == COUNTS && is_everything(task, query))
         size_start(task, GROUP_SORTED);
+    else if (form->action == COUNTS || (form->action == LISTS && skips_many(query)))
+        submit_read(task, query_run);
     else
-        selection_run(task, &query->selection);
-}
-
-void sorted_pop(struct task *task)
-{
-    struct query *query = arena_alloc(&task->arena, sizeof *query);
-    bool reverse = strcmp(task->command->name, "zpopmax") == 0;
-    int64_t count = 1;
-
-    if (task->count > 3)
-        say_syntax(task);
-    else if (task->count == 3 && (!typed_integer(task->args[2], &count) || count < 0))
-        say_error(task, "ERR value is out of range, must be positive");
-    if (task->is_done || !task_lock(task, ACCESS_READ | ACCESS_WRITE))
-        return;
-    *query = (struct query){.with_scores = true, .is_flat = task->count == 2};
-    query->selection = (struct selection){.span = selection_everything(false, reverse),
-                                          .limit = (uint64_t)count,
-                                          .keeps = true,
-                                          .deletes = true,
-                                          .then = answer};
-    selection_run(task, &query->selection);
+        query_run(task);
 }

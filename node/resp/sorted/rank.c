@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// No replica stores ranks. The members on both sides of the given one are counted in turns, so the
-// cost follows its distance from the nearer end.
+// The shard's leader counts the members before the given one with one request. If it declines, the
+// client's node reads the members on both sides in turns, until it reaches the nearer end.
 #include "node/resp/lock.h"
+#include "node/resp/script/api.h"
 #include "node/resp/single.h"
 #include "node/resp/size.h"
 #include "node/resp/sorted/api.h"
@@ -60,7 +61,8 @@ static void turn_end(struct task *task)
 
     if (!side->selection.is_exhausted)
         turn_start(task, side->other);
-    else if (!side->selection.count || !slice_equal(side->selection.last_member, task->args[2]))
+    else if (!side->selection.count || (!task->session->all->has_ranks &&
+                                        !slice_equal(side->selection.last_member, task->args[2])))
         answer(task, -1);
     else if (side->is_far)
         size_count(task, size_found);
@@ -110,6 +112,12 @@ static void score_read(struct task *task)
         say_failure(task, ERR_OVERLOADED, slice_of_text("the member keeps changing"));
 }
 
+static void rank_read(struct task *task)
+{
+    if (task_lock(task, ACCESS_READ))
+        score_read(task);
+}
+
 void sorted_rank(struct task *task)
 {
     task->kind = GROUP_SORTED;
@@ -117,6 +125,6 @@ void sorted_rank(struct task *task)
         say_error(task, "ERR wrong number of arguments for '%s' command", task->command->name);
     else if (wants_score(task) && !word_is(task->args[3], "withscore"))
         say_syntax(task);
-    else if (task_lock(task, ACCESS_READ))
-        score_read(task);
+    else
+        submit_read(task, rank_read);
 }

@@ -21,6 +21,11 @@ struct key_span selection_everything(bool by_name, bool reverse)
                              reverse};
 }
 
+static bool only_counts(const struct selection *selection)
+{
+    return !selection->keeps && !selection->deletes;
+}
+
 static bool is_complete(const struct selection *selection)
 {
     return selection->is_exhausted || selection->count >= selection->limit;
@@ -80,6 +85,8 @@ static void page_make(struct task *task, uint32_t part, struct request *out)
     out->list.to = selection->span.to;
     out->list.reverse = selection->span.reverse;
     out->list.items_max = selection->page_size;
+    out->list.skip = task->session->all->has_ranks ? selection->skip : 0;
+    out->list.counts = task->session->all->has_ranks && only_counts(selection);
 }
 
 static void keep(struct task *task, struct slice member, struct slice score)
@@ -138,13 +145,18 @@ static bool is_read_again(struct selection *selection, const struct reply *reply
 static void page_take(struct task *task, uint32_t part, const struct reply *reply)
 {
     struct selection *selection = task->state;
-    bool only_counts = !selection->keeps && !selection->deletes;
 
     (void)part;
     if (is_read_again(selection, reply))
         return;
-    for (uint32_t i = 0; i < reply->scan.item_count && (only_counts || !is_complete(selection));
-         i++)
+    if (task->session->all->has_ranks)
+        selection->skip = 0;
+    if (reply->scan.has_count) {
+        selection->count = (uint64_t)reply->scan.count;
+        selection->has_members = selection->count > 0;
+    }
+    for (uint32_t i = 0;
+         i < reply->scan.item_count && (only_counts(selection) || !is_complete(selection)); i++)
         item_take(task, &reply->scan.items[i]);
     selection->last_member = arena_copy(&task->arena, selection->last_member);
     selection->is_exhausted = !reply->more;
@@ -161,9 +173,10 @@ static void page_start(struct task *task, struct selection *selection)
 {
     static const struct round round = {.make = page_make, .take = page_take, .end = page_end};
     uint64_t size = selection->limit - selection->count;
+    uint64_t skipped = task->session->all->has_ranks ? 0 : selection->skip;
 
     if (size < SCAN_ITEMS_MAX)
-        size += selection->skip + (selection->pages ? 2 * selection->page_size + PAGE_EXTRA : 0);
+        size += skipped + (selection->pages ? 2 * selection->page_size + PAGE_EXTRA : 0);
     selection->page_size = size < SCAN_ITEMS_MAX ? (uint32_t)size : SCAN_ITEMS_MAX;
     task_ask(task, &round, 1);
 }
@@ -197,4 +210,17 @@ void selection_run(struct task *task, struct selection *selection)
         gather_start(task, &any);
     else
         selection->then(task);
+}
+
+void selection_write(const struct selection *selection, enum selection_layout layout,
+                     struct resp_out out)
+{
+    resp_array(out, selection->count * (layout == LAYOUT_FLAT ? 2 : 1));
+    for (const struct selected *one = selection->first; one; one = one->next) {
+        if (layout == LAYOUT_PAIRS)
+            resp_array(out, 2);
+        resp_text(out, one->member);
+        if (layout != LAYOUT_MEMBERS)
+            resp_score(out, one->score);
+    }
 }

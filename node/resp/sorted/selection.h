@@ -39,4 +39,10 @@ struct key_span selection_everything(bool by_name, bool reverse);
 // higher limit. If the key has another type, the command fails.
 void selection_run(struct task *task, struct selection *selection);
 
+// Members alone, each followed by its score, or each in an array with its score.
+enum selection_layout { LAYOUT_MEMBERS, LAYOUT_FLAT, LAYOUT_PAIRS };
+
+void selection_write(const struct selection *selection, enum selection_layout layout,
+                     struct resp_out out);
+
 #endif

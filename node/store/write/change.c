@@ -175,8 +175,8 @@ void change_put(struct store *store, const struct change *change, const struct o
     if (store->resized)
         store->resized(store->resized_data, &change->key, change->tree_key,
                        stored_bytes(&change->key, next) - stored_bytes(&change->key, &change->old));
-    if (store->writes->tallies.count)
-        tallies_follow(&store->writes->tallies, change, next);
+    if (store->writes->tallies.by_half.count)
+        tallies_follow(store, change, next);
     provisional_follow(store, change, next);
     if (record_is_scored(change->key.bucket, change->key.key))
         index_note_scores(store, &change->key, &change->old, next, change->arena);

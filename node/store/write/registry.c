@@ -18,6 +18,7 @@
 void write_state_init(struct store *store)
 {
     store->writes = memory_new(sizeof *store->writes);
+    tallies_init(&store->writes->tallies);
 }
 
 void write_state_done(struct store *store)

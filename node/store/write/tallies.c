@@ -6,12 +6,16 @@
 // A change in front of `reached` is noted at once, one behind it is met later. Whether a version
 // has expired is judged by one moment for all, so that each one leaves as it came; when the first
 // of those that count expires the group is counted anew.
+//
+// Tree keys are hashes, so the first members of a sorted set are a uniform sample. They become the
+// bounds of its ranges, and the same pass counts the other members into those ranges.
 #include "node/store/write/tallies.h"
 
 #include "base/check.h"
 #include "base/err.h"
 #include "node/data/expiry/renewal.h"
-#include "node/data/tally.h"
+#include "node/data/sorted/score.h"
+#include "node/data/typed.h"
 #include "node/store/read/lookup.h"
 #include "node/store/write/change.h"
 #include "node/store/write/write_state.h"
@@ -22,86 +26,192 @@ enum {
     PAGE = 1024,
     PAGE_BYTES = 1 << 20, // of values: each is read to check its sum
     SMALL = 64,           // records that are counted at each request
-    IN_USE_MS = 10000     // a group that was asked for since stays
+    IN_USE_MS = 10000,    // after a request; other entries are evicted first
+    ENTRY_OVERHEAD = 64,  // of the allocator and the hash table
+    LARGE_SHARE = 64      // ranges that take this part of the budget are merged instead of evicted
 };
 
-struct followed {
-    struct buffer name; // bucket and key without a rest, as key_name writes them
-    struct tally tally;
-    bool whole;
-    uint8_t reached[TREE_KEY_SIZE];
-    uint64_t judged_ms; // what expires up to then does not count
-    uint64_t until_ms;  // and of the rest nothing before this
-    uint64_t asked_ms;
-    uint64_t expired;         // versions that do not count
-    struct lifetime lifetime; // the expiry register
-    struct arena arena;       // for that
-};
+// ---- entries ------------------------------------------------------------------------------------
 
-static uint64_t half_of(const uint8_t tree_key[TREE_KEY_SIZE])
+static uint64_t half_of(const struct key *key)
 {
+    uint8_t tree_key[TREE_KEY_SIZE];
+
+    key_tree(key, tree_key);
     return bytes_u64_big(tree_key);
 }
 
-static int find(const struct tallies *tallies, uint64_t half)
+struct followed *tallies_find(const struct tallies *tallies, const struct key *key)
 {
-    for (uint32_t i = 0; i < tallies->count; i++) {
-        if (tallies->halves[i] == half)
-            return (int)i;
-    }
-    return -1;
-}
-
-static void drop(struct tallies *tallies, int at)
-{
-    struct followed *followed = tallies->items[at];
-
-    tallies->count -= 1;
-    tallies->items[at] = tallies->items[tallies->count];
-    tallies->halves[at] = tallies->halves[tallies->count];
-    buffer_done(&followed->name);
-    arena_done(&followed->arena);
-    free(followed);
-}
-
-void tallies_done(struct tallies *tallies)
-{
-    while (tallies->count)
-        drop(tallies, 0);
-}
-
-void tallies_forget(struct tallies *tallies, const struct key_range *range)
-{
-    for (uint32_t i = tallies->count; i-- > 0;) {
-        uint8_t tree_key[TREE_KEY_SIZE] = {0};
-
-        bytes_put_u64_big(tree_key, tallies->halves[i]);
-        if (range_has(range, tree_key))
-            drop(tallies, (int)i);
-    }
-}
-
-// ---- noting -------------------------------------------------------------------------------------
-
-static void key_name(const struct key *key, struct buffer *out)
-{
-    struct slice group = {0}, rest;
-
-    (void)group_decode(key->key, &group, &rest);
-    buffer_add_u8(out, (uint8_t)key->bucket.size);
-    buffer_add_slice(out, key->bucket);
-    buffer_add_slice(out, group);
+    return table_find(&tallies->by_half, half_of(key));
 }
 
 // Groups of one hash are told apart, as everywhere.
 static bool is_named(const struct followed *followed, const struct key *key)
 {
-    struct slice name = buffer_slice(&followed->name), group, rest;
+    struct slice group, rest;
 
     return group_decode(key->key, &group, &rest) == 0 &&
-           name.size == 1 + key->bucket.size + group.size && name.data[0] == key->bucket.size &&
-           slice_equal(slice_of(name.data + 1, key->bucket.size), key->bucket) &&
-           slice_equal(slice_of(name.data + 1 + key->bucket.size, group.size), group);
+           slice_equal(slice_of(followed->name, followed->bucket_size), key->bucket) &&
+           slice_equal(slice_of(followed->name + followed->bucket_size, followed->group_size),
+                       group);
+}
+
+static void lifetime_keep(struct followed *followed, struct lifetime next)
+{
+    struct lifetime *kept = &followed->lifetime;
+
+    for (uint32_t i = 0; i < kept->count; i++)
+        clock_done(&kept->periods[i].seen);
+    free(kept->periods);
+    kept->count = next.count;
+    kept->periods = next.count ? memory_new(next.count * sizeof *next.periods) : NULL;
+    for (uint32_t i = 0; i < next.count; i++) {
+        kept->periods[i] = next.periods[i];
+        kept->periods[i].seen = (struct clock){0};
+        clock_copy(&kept->periods[i].seen, &next.periods[i].seen);
+    }
+}
+
+void tallies_drop(struct tallies *tallies, struct followed *followed)
+{
+    check(table_remove(&tallies->by_half, followed->half) == followed);
+    TAILQ_REMOVE(&tallies->by_use, followed, link);
+    tallies->bytes -= followed->bytes;
+    for (int order = 0; order < RANK_ORDERS; order++)
+        rank_tree_done(&followed->ranks[order]);
+    lifetime_keep(followed, (struct lifetime){0});
+    free(followed);
+}
+
+void tallies_forget(struct tallies *tallies, const struct key_range *range)
+{
+    for (struct followed *at = TAILQ_FIRST(&tallies->by_use), *next; at; at = next) {
+        uint8_t tree_key[TREE_KEY_SIZE] = {0};
+
+        next = TAILQ_NEXT(at, link);
+        bytes_put_u64_big(tree_key, at->half);
+        if (range_has(range, tree_key))
+            tallies_drop(tallies, at);
+    }
+}
+
+void tallies_init(struct tallies *tallies)
+{
+    *tallies = (struct tallies){0};
+    TAILQ_INIT(&tallies->by_use);
+}
+
+void tallies_done(struct tallies *tallies)
+{
+    const struct key_range all = shard_range(0, 1);
+
+    tallies_forget(tallies, &all);
+    table_done(&tallies->by_half);
+    check(tallies->bytes == 0);
+}
+
+// ---- the budget ---------------------------------------------------------------------------------
+
+static size_t ranks_bytes(const struct followed *followed)
+{
+    return followed->ranks[RANK_BY_NAME].bytes + followed->ranks[RANK_BY_SCORE].bytes;
+}
+
+static void account(struct tallies *tallies, struct followed *followed)
+{
+    size_t bytes = ENTRY_OVERHEAD + sizeof *followed + followed->bucket_size +
+                   followed->group_size + ranks_bytes(followed);
+
+    for (uint32_t i = 0; i < followed->lifetime.count; i++)
+        bytes += sizeof(struct period) +
+                 followed->lifetime.periods[i].seen.capacity * sizeof(struct run);
+    tallies->bytes += bytes - followed->bytes;
+    followed->bytes = bytes;
+}
+
+// Halves the memory of an entry's ranges, which doubles the members that its ranks read.
+static void coarsen(struct tallies *tallies, struct followed *followed)
+{
+    for (int order = 0; order < RANK_ORDERS; order++) {
+        if (followed->ranks[order].root)
+            rank_tree_halve(&followed->ranks[order]);
+    }
+    followed->range_members *= followed->range_members < PAGE ? 2 : 1;
+    followed->is_sampling = false;
+    account(tallies, followed);
+}
+
+// Returns false if nothing can be freed. A count in progress is kept, because it might never end.
+static bool shrink(struct store *store)
+{
+    struct tallies *tallies = &store->writes->tallies;
+    struct followed *largest = TAILQ_FIRST(&tallies->by_use), *oldest = NULL;
+    size_t before = tallies->bytes;
+
+    if (largest->asked_ms + IN_USE_MS <= store->now_ms) {
+        tallies_drop(tallies, largest);
+        return true;
+    }
+    for (struct followed *at = largest; at; at = TAILQ_NEXT(at, link)) {
+        largest = ranks_bytes(at) > ranks_bytes(largest) ? at : largest;
+        oldest = !oldest && at->whole ? at : oldest;
+    }
+    if (!oldest || ranks_bytes(largest) > store->settings.tally_bytes / LARGE_SHARE)
+        coarsen(tallies, largest);
+    if (oldest && tallies->bytes == before)
+        tallies_drop(tallies, oldest);
+    return tallies->bytes < before;
+}
+
+static bool budget_restore(struct store *store)
+{
+    while (store->writes->tallies.bytes > store->settings.tally_bytes) {
+        if (!shrink(store))
+            return false;
+    }
+    return true;
+}
+
+void tallies_trim(struct store *store, struct followed *grown)
+{
+    account(&store->writes->tallies, grown);
+    (void)budget_restore(store);
+}
+
+// ---- noting -------------------------------------------------------------------------------------
+
+struct slice rank_position(struct arena *arena, enum rank_order order, struct slice key,
+                           const struct object *live)
+{
+    struct slice group, rest;
+    struct typed_view view;
+
+    typed_view(live->versions, live->count, &view);
+    if (view.kind == TYPED_NOTHING || group_kind_of(key) != GROUP_SORTED ||
+        group_decode(key, &group, &rest))
+        return (struct slice){0};
+    return order == RANK_BY_SCORE ? member_position(arena, key, view.text) : rest;
+}
+
+static void rank_note(struct followed *followed, struct rank_tree *tree, struct slice position,
+                      int one)
+{
+    struct rank_range range;
+
+    if (one > 0 && !followed->is_sampling) {
+        rank_tree_add(tree, position, 1);
+        return;
+    }
+    range = rank_tree_find(tree, position);
+    if (one > 0 && !slice_equal(range.from, position))
+        rank_tree_split(tree, position, range.count);
+    if (one > 0 || range.count)
+        rank_tree_add(tree, position, one);
+    else // a corrupt data file has revealed a record that was never counted
+        followed->until_ms = 0;
+    if (one < 0 && range.count <= 1 + (followed->whole ? followed->range_members / 4 : 0))
+        rank_tree_merge(tree, position);
 }
 
 static void note(struct followed *followed, const struct key *key, const struct object *object,
@@ -121,6 +231,7 @@ static void note(struct followed *followed, const struct key *key, const struct 
 
         if (expires_ms && expires_ms <= followed->judged_ms) {
             followed->expired += (uint64_t)one;
+            followed->since_ms = expires_ms > followed->since_ms ? expires_ms : followed->since_ms;
             continue;
         }
         if (expires_ms && expires_ms < followed->until_ms)
@@ -128,6 +239,15 @@ static void note(struct followed *followed, const struct key *key, const struct 
         left[count++] = object->versions[i];
     }
     tally_note(&followed->tally, key, left, count, one);
+    for (enum rank_order order = 0; order < RANK_ORDERS; order++) {
+        const struct object live = {.versions = left, .count = count};
+        struct slice position = {0};
+
+        if (followed->ranks[order].root)
+            position = rank_position(arena, order, key->key, &live);
+        if (position.size)
+            rank_note(followed, &followed->ranks[order], position, one);
+    }
 }
 
 // Takes a new value of the expiry register. Returns false if it may change the count, which an
@@ -137,8 +257,7 @@ static bool lifetime_follow(struct followed *followed, const struct change *chan
 {
     struct lifetime old = lifetime_decode(change->arena, &change->old);
 
-    arena_reset(&followed->arena);
-    followed->lifetime = lifetime_decode(&followed->arena, next);
+    lifetime_keep(followed, lifetime_decode(change->arena, next));
     for (uint32_t i = 0; i < followed->lifetime.count; i++) {
         const struct period *period = &followed->lifetime.periods[i];
 
@@ -153,50 +272,59 @@ static bool lifetime_follow(struct followed *followed, const struct change *chan
     return next->count && !followed->expired && followed->until_ms > followed->judged_ms;
 }
 
-void tallies_follow(struct tallies *tallies, const struct change *change, const struct object *next)
+void tallies_follow(struct store *store, const struct change *change, const struct object *next)
 {
-    int at = find(tallies, half_of(change->tree_key));
-    struct followed *followed = at < 0 ? NULL : tallies->items[at];
+    struct tallies *tallies = &store->writes->tallies;
+    struct followed *followed = table_find(&tallies->by_half, bytes_u64_big(change->tree_key));
 
     if (!followed)
         return;
     if (change->damaged || // nobody knows what it counted for
         (record_is_lifetime(change->key.bucket, change->key.key) &&
          !(is_named(followed, &change->key) && lifetime_follow(followed, change, next)))) {
-        drop(tallies, at);
+        tallies_drop(tallies, followed);
         return;
     }
-    if (!followed->whole && memcmp(change->tree_key, followed->reached, TREE_KEY_SIZE) > 0)
-        return;
-    note(followed, &change->key, &change->old, change->arena, -1);
-    note(followed, &change->key, next, change->arena, 1);
+    if (followed->whole || memcmp(change->tree_key, followed->reached, TREE_KEY_SIZE) <= 0) {
+        note(followed, &change->key, &change->old, change->arena, -1);
+        note(followed, &change->key, next, change->arena, 1);
+    }
+    tallies_trim(store, followed);
 }
 
 // ---- counting -----------------------------------------------------------------------------------
 
-// One more; the place of the one that was not asked for the longest time. -1: all are in use.
-static int begin(struct store *store, const struct key *key, uint64_t half, uint64_t wall_ms)
+static int begin(struct store *store, const struct store_rank *ask, unsigned orders,
+                 struct arena *arena, struct followed **out)
 {
     struct tallies *tallies = &store->writes->tallies;
+    struct slice bucket = ask->key->bucket, group = slice_of_text(""), rest;
     struct followed *followed;
-    int oldest = 0;
+    struct lifetime lifetime;
+    int err = lifetime_load(store, ask->key, arena, &lifetime);
 
-    for (uint32_t i = 1; i < tallies->count; i++) {
-        if (tallies->items[i]->asked_ms < tallies->items[oldest]->asked_ms)
-            oldest = (int)i;
+    if (err || !budget_restore(store))
+        return err ? err : ERR_OVERLOADED;
+    (void)group_decode(ask->key->key, &group, &rest);
+    followed = memory_new(sizeof *followed + bucket.size + group.size);
+    *followed = (struct followed){.half = half_of(ask->key),
+                                  .range_members = store->settings.rank_members,
+                                  .is_sampling = true,
+                                  .judged_ms = ask->wall_ms,
+                                  .until_ms = UINT64_MAX,
+                                  .bucket_size = bucket.size,
+                                  .group_size = group.size};
+    memcpy(followed->name, bucket.data, bucket.size);
+    memcpy(followed->name + bucket.size, group.data, group.size);
+    lifetime_keep(followed, lifetime);
+    for (int order = 0; order < RANK_ORDERS; order++) {
+        if (orders >> order & 1)
+            rank_tree_init(&followed->ranks[order], store->settings.salt);
     }
-    if (tallies->count == TALLIES_MAX) {
-        if (tallies->items[oldest]->asked_ms + IN_USE_MS > store->now_ms)
-            return -1;
-        drop(tallies, oldest);
-    }
-    followed = memory_new(sizeof *followed);
-    followed->judged_ms = wall_ms;
-    followed->until_ms = UINT64_MAX;
-    key_name(key, &followed->name);
-    tallies->items[tallies->count] = followed;
-    tallies->halves[tallies->count] = half;
-    return (int)tallies->count++;
+    table_set(&tallies->by_half, followed->half, followed);
+    TAILQ_INSERT_TAIL(&tallies->by_use, followed, link);
+    *out = followed;
+    return 0;
 }
 
 // Another page.
@@ -222,67 +350,87 @@ static int go_on(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE],
 
         key.bucket = item->bucket;
         key.key = item->key;
+        followed->is_sampling &= key.high < UINT64_MAX / 2 / followed->range_members;
         note(followed, &key, &item->object, arena, 1);
     }
     followed->whole = !page.more;
+    followed->is_sampling &= page.more;
     memcpy(followed->reached, page.reached, TREE_KEY_SIZE);
     return followed->whole ? 0 : ERR_AGAIN;
 }
 
-static bool is_small(const struct tally *tally)
+// Finds or creates a current entry. If it lacks one of these orders, the count starts again.
+static int entry_get(struct store *store, const struct store_rank *ask, unsigned orders,
+                     struct arena *arena, struct followed **out)
 {
-    return tally->texts + tally->fields + tally->members + tally->scored <= SMALL;
+    struct followed *followed = tallies_find(&store->writes->tallies, ask->key);
+    bool is_current, was_whole;
+    unsigned present = 0;
+
+    if (!followed)
+        return begin(store, ask, orders, arena, out);
+    for (int order = 0; order < RANK_ORDERS; order++)
+        present |= followed->ranks[order].root ? 1u << order : 0;
+    is_current = followed->since_ms <= ask->wall_ms && ask->wall_ms < followed->until_ms &&
+                 is_named(followed, ask->key);
+    if (is_current && !(orders & ~present)) {
+        *out = followed;
+        return 0;
+    }
+    was_whole = followed->whole;
+    tallies_drop(&store->writes->tallies, followed);
+    if (!is_current && !was_whole)
+        return ERR_OVERLOADED; // begun anew each time, it might never end
+    return begin(store, ask, orders | present, arena, out);
+}
+
+int tallies_count(struct store *store, const struct store_rank *ask, unsigned orders,
+                  struct arena *arena, struct followed **out)
+{
+    struct tallies *tallies = &store->writes->tallies;
+    uint8_t tree_key[TREE_KEY_SIZE];
+    struct followed *followed;
+    int err = entry_get(store, ask, orders, arena, &followed);
+
+    if (err)
+        return err;
+    followed->asked_ms = store->now_ms;
+    TAILQ_REMOVE(&tallies->by_use, followed, link);
+    TAILQ_INSERT_TAIL(&tallies->by_use, followed, link);
+    key_tree(ask->key, tree_key);
+    err = followed->whole ? 0 : go_on(store, tree_key, followed, arena);
+    if (err == ERR_AGAIN)
+        tallies_trim(store, followed);
+    else if (err)
+        tallies_drop(tallies, followed);
+    else
+        *out = followed;
+    return err;
 }
 
 int store_tally(struct store *store, const struct key *key, uint64_t wall_ms, struct arena *arena,
                 struct tally *out)
 {
-    struct tallies *tallies = &store->writes->tallies;
-    uint8_t tree_key[TREE_KEY_SIZE];
+    const struct store_rank ask = {.key = key, .wall_ms = wall_ms};
+    bool is_new = !tallies_find(&store->writes->tallies, key);
     struct followed *followed;
-    int at, err = 0;
-    bool is_new;
+    int err = tallies_count(store, &ask, 0, arena, &followed);
 
-    key_tree(key, tree_key);
-    at = find(tallies, half_of(tree_key));
-    if (at >= 0 &&
-        (tallies->items[at]->until_ms <= wall_ms || !is_named(tallies->items[at], key))) {
-        bool was_whole = tallies->items[at]->whole;
-
-        drop(tallies, at);
-        if (!was_whole)
-            return ERR_OVERLOADED; // begun anew each time, it might never end
-        at = -1;
-    }
-    is_new = at < 0;
-    if (is_new)
-        at = begin(store, key, half_of(tree_key), wall_ms);
-    if (at < 0)
-        return ERR_OVERLOADED;
-    followed = tallies->items[at];
-    followed->asked_ms = store->now_ms;
-    if (is_new)
-        err = lifetime_load(store, key, &followed->arena, &followed->lifetime);
-    if (!err && !followed->whole)
-        err = go_on(store, tree_key, followed, arena);
-    if (!err)
-        *out = followed->tally;
-    if (err ? err != ERR_AGAIN : is_new && is_small(out))
-        drop(tallies, at);
-    return err;
+    if (err)
+        return err;
+    *out = followed->tally;
+    if (is_new && out->texts + out->fields + out->members + out->scored <= SMALL)
+        tallies_drop(&store->writes->tallies, followed);
+    else
+        tallies_trim(store, followed);
+    return 0;
 }
 
 uint64_t store_fetch_tally(struct store *store, const struct key *key)
 {
-    const struct tallies *tallies = &store->writes->tallies;
-    struct store_scan scan = {.shard = key->shard, .items_max = PAGE, .bytes_max = PAGE_BYTES};
-    uint8_t tree_key[TREE_KEY_SIZE];
-    int at;
+    const struct followed *followed = tallies_find(&store->writes->tallies, key);
+    const struct store_scan scan = {key->shard, followed ? followed->reached : NULL, PAGE,
+                                    PAGE_BYTES};
 
-    key_tree(key, tree_key);
-    at = find(tallies, half_of(tree_key));
-    if (at >= 0 && tallies->items[at]->whole)
-        return 0;
-    scan.after = at >= 0 ? tallies->items[at]->reached : NULL;
-    return store_fetch_scan(store, &scan, key);
+    return followed && followed->whole ? 0 : store_fetch_scan(store, &scan, key);
 }

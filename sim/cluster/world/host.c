@@ -336,6 +336,8 @@ static void settings_make(struct sim *sim, struct host *host, struct store_setti
     out->reclaim_bytes = settings->reclaims;
     out->retry_ms = 200;
     out->recount_ms = 10000;
+    out->rank_members = 1; // sorted sets have few members
+    out->tally_bytes = host->index % 2 ? 2048 : 1 << 20;
     out->sum_pieces = 1; // few keys: they share blocks
     if (settings->calls.applied) {
         out->watch = on_applied;

@@ -56,6 +56,7 @@ static const struct ranker_row {
     {BOARD_REMOVE, "zremrangebylex K L"},
     {BOARD_POP, "zpopmin K N"},
     {BOARD_POP, "zpopmax K N"},
+    {BOARD_POP, "zmpop 1 K max count N"},
     {BOARD_DELETE, "del K"},
 };
 
@@ -219,7 +220,8 @@ static void result_take(struct ranker *self, const struct redis_reply *reply)
 {
     struct board_op *op = self->op;
 
-    if (reply->count && (strstr(self->row->text, "zscan") || strstr(self->row->text, "zmscore")))
+    if (reply->count && (strstr(self->row->text, "zscan") || strstr(self->row->text, "zmscore") ||
+                         strstr(self->row->text, "zmpop")))
         reply = &reply->items[reply->count - 1];
     op->number = reply->type == TYPE_NULL ? -1 : reply->number;
     self->previous = -1;

@@ -37,7 +37,7 @@ read zcard z, zcount z 0 1, zlexcount z - +, zscore z m, zmscore z m, zrank z m,
 read zrange z 0 -1, zrevrange z 0 -1, zrangebyscore z 0 1, zrevrangebyscore z 1 0, zrandmember z
 read zrangebylex z - +, zrevrangebylex z + -
 write zadd z 1 m, zadd z NX 1 m, zrem z m, zremrangebyrank z 0 0, zremrangebyscore z 0 1, zremrangebylex z - +
-both zadd z GT 1 m, zadd z CH 1 m, zadd z INCR 1 m, zincrby z 1 m, zpopmin z, zpopmax z
+both zadd z GT 1 m, zadd z CH 1 m, zadd z INCR 1 m, zincrby z 1 m, zpopmin z, zpopmax z, zmpop 1 z MIN
 all flushall, slowlog get, slowlog len, slowlog reset'
 declare -A may=([nothing]='nobody none reader writer both' [login]='none reader writer both'
     [read]='reader both' [write]='writer both' [both]=both [all]='') listed=()

@@ -10,7 +10,7 @@ import sys
 SCORES = ["inf", "-inf", "+inf", "0.5", "-2.25", "1e3", "1700000000123"]
 INEXACT = ["0.1", "1e300", "-1e-300", "5e-324", "3.141592653589793"]
 INVALID = ["", "nan", "x", "1e999", "1 ", "(", "1.5", "limit"]
-OFFSETS = list(range(10))
+OFFSETS = [*range(10), 40, 130, 700]
 NAMES = ["", "\0", "a", "a\0", "a\0\0", "ab", "\xff", "\xff\xff", "m" * 300]
 SCRIPT = """local replies, at = {}, 1
 while ARGV[at] do
@@ -120,6 +120,13 @@ class Key:
                      *[w for c in commands for w in (len(c), *c)]]]
         if draw < 0.33:
             return [["zadd", self.name, *self.add(self.size)]]
+        if draw > 0.95:
+            names = random.sample(["none", "{t}none", self.name, other.name], random.randint(1, 3))
+            words = [len(names), *names, random.choice(["min", "MAX"]),
+                     *maybe("count", random.randint(0, 9)), *maybe("count", chance=0.05)]
+            if maybe(1, chance=0.2):
+                words[random.randrange(len(words))] = random.choice([*INVALID, 1, 9])
+            return [["zmpop", *words]]
         if draw < 0.35 and self.size < 100:
             return [["copy", self.name, "copy", "replace"], ["rename", "copy", self.name]]
         return commands

@@ -92,6 +92,9 @@ static void a_lagging_leader_sees_all_commits(void **state)
         expect(world, other, "zadd k 20 b 30 z", ":1\r\n");
         world_heal(world);
         world_run(world, SETTLE_US);
+        expect(world, away, "zrank k b", ":7\r\n");
+        expect(world, away, "zcount k 1 10", ":6\r\n");
+        expect(world, away, "zrangebyscore k 0 99 limit 7 1", "\nb\r\n");
         expect(world, away, "zcard k", ":9\r\n");
         expect(world, away, "zpopmin k", "d\r\n$1\r\n4\r\n");
         expect(world, away, "zincrby k 1 b", "21\r\n");

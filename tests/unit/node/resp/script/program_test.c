@@ -53,6 +53,12 @@ static const char *const forms[] = {"set K #",
                                     "zrange Z 0 -1 withscores",
                                     "zrevrangebyscore Z # #",
                                     "zrank Z #",
+                                    "zrevrank Z #",
+                                    "zrange Z 20 22",
+                                    "zrevrangebyscore Z # 0 limit 9 2",
+                                    "zlexcount Z [# (#",
+                                    "zrangebylex Z [# + limit 5 2",
+                                    "zmpop 2 Z A min count 2",
                                     "zcount Z # #",
                                     "zremrangebyrank Z 3 20"};
 

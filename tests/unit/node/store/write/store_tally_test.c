@@ -115,7 +115,7 @@ static void test_changes_are_followed(void **state)
     assert_int_equal(followed.members, anew.members);
     assert_int_equal(followed.digest, anew.digest);
     assert_int_equal(count_all(&kit, 2, 1).members, 10);
-    assert_int_equal(kit.store->writes->tallies.count, 1); // small ones are counted each time
+    assert_int_equal(kit.store->writes->tallies.by_half.count, 1); // small ones are not kept
     kit_done(&kit);
 }
 
@@ -159,23 +159,27 @@ static void test_erased(void **state)
     kit_done(&kit);
 }
 
-// Those that are asked for stay; the others make room.
+// The budget alone limits the groups, and the least recently used ones make room.
 static void test_many_groups(void **state)
 {
-    struct tally tally;
+    enum { GROUPS = 80 };
+    const struct tallies *tallies;
     struct kit kit;
 
     (void)state;
     kit_init(&kit, SEGMENT);
-    for (int group = 0; group <= TALLIES_MAX; group++)
-        fill(&kit, group, 70);
-    for (int group = 0; group < TALLIES_MAX; group++)
-        assert_int_equal(count_all(&kit, group, 1).members, 70);
-    assert_int_equal(count_on(&kit, TALLIES_MAX, 1, &tally), ERR_OVERLOADED);
-    kit.now_ms += 60000;
-    kit_turn(&kit);
-    assert_int_equal(count_all(&kit, TALLIES_MAX, 1).members, 70);
-    assert_int_equal(kit.store->writes->tallies.count, TALLIES_MAX);
+    tallies = &kit.store->writes->tallies;
+    for (int group = 0; group <= GROUPS; group++)
+        fill(&kit, 100 + group, 70);
+    for (int i = 0; i <= GROUPS; i++)
+        assert_int_equal(count_all(&kit, 100 + i % GROUPS, 1).members, 70);
+    kit.store->settings.tally_bytes = tallies->bytes;
+    assert_int_equal(count_all(&kit, 100 + GROUPS, 1).members, 70);
+    for (int group = 0; group <= GROUPS; group++) {
+        struct key key = key_of(&kit, 100 + group, 's', 0);
+
+        assert_int_equal(tallies_find(tallies, &key) == NULL, group == 1);
+    }
     kit_done(&kit);
 }
 

@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: Apache-2.0
+// Ranks against an array of scores, while members change and expire.
+#include "base/err.h"
+#include "node/data/sorted/score.h"
+#include "node/store/index/index_state.h"
+#include "node/store/write/write_state.h"
+#include "tests/lib/store_kit.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+enum { MEMBERS = 3000, SCORES = 4, ABSENT = -1, DEADLINE_MS = 1000 };
+
+static struct kit kit;
+static struct rng rng;
+static int scores[MEMBERS];
+static uint64_t stamp, wall_ms;
+
+static int draw(int below)
+{
+    return (int)rng_below(&rng, (uint64_t)below);
+}
+
+static struct key key_of(const char *name)
+{
+    struct key key;
+
+    assert_int_equal(key_make(0, KIT_SHARDS, slice_of_text("$redis.0"), slice_of_text(name), &key),
+                     0);
+    return key;
+}
+
+// Every third member expires. Some versions leave the previous one as a sibling.
+static void change(int member, int score)
+{
+    struct key key = key_of(arena_text(&kit.arena, "\1gz%05d", member));
+    const uint8_t value[] = {0, (uint8_t)('0' + score)};
+    struct version version = {.dot = store_mint(kit.store, key.shard),
+                              .stamp = ++stamp,
+                              .expires_ms = member % 3 ? 0 : DEADLINE_MS,
+                              .value = slice_of(value, sizeof value)};
+    struct delta delta = {.versions = &version,
+                          .count = score != ABSENT,
+                          .context = clock_in(&kit.arena),
+                          .dots = clock_in(&kit.arena)};
+    uint64_t position;
+
+    if (score == ABSENT || draw(4))
+        clock_copy(&delta.context, store_clock(kit.store, key.shard));
+    clock_add(&delta.context, version.dot);
+    clock_add(&delta.dots, version.dot);
+    assert_int_equal(store_apply(kit.store, &key, &delta, &kit.arena, &position), 0);
+    scores[member] = score;
+    kit_turn(&kit);
+}
+
+// Places number the members by name, or the pairs of a score and a member.
+static struct slice position_of(int place, bool by_score)
+{
+    const char *name = arena_text(&kit.arena, "z%05d", by_score ? place % MEMBERS : place);
+    int score = place / MEMBERS;
+
+    return by_score ? score_position(&kit.arena, score, slice_of_text(name + 1))
+                    : slice_of_text(name);
+}
+
+static bool is_taken(int place, bool by_score)
+{
+    int member = place % MEMBERS;
+
+    return (by_score ? scores[member] == place / MEMBERS : scores[member] != ABSENT) &&
+           (member % 3 || wall_ms < DEADLINE_MS);
+}
+
+// Returns false if the store is still counting.
+static bool question_check(bool by_score)
+{
+    int places = by_score ? SCORES * MEMBERS : MEMBERS;
+    int from = draw(places), to = from + 1 + draw(places - from);
+    const struct key key = key_of("\1g");
+    struct store_rank ask = {.key = &key, .wall_ms = wall_ms};
+    struct store_ranked got, wanted = {0};
+    int err;
+
+    ask.span = (struct key_span){position_of(from, by_score), position_of(to, by_score), draw(2)};
+    ask.limit = (uint64_t)draw(MEMBERS / 3);
+    err = store_rank(kit.store, &ask, &kit.arena, &got);
+    assert_true(kit.store->writes->tallies.bytes <= kit.store->settings.tally_bytes);
+    if (err == ERR_AGAIN)
+        return false;
+    assert_int_equal(err, 0);
+    for (int i = 0; i < to - from && !wanted.next.size; i++) {
+        int place = ask.span.reverse ? to - 1 - i : from + i;
+
+        if (is_taken(place, by_score) && wanted.count == ask.limit)
+            wanted.next = position_of(place, by_score);
+        else
+            wanted.count += is_taken(place, by_score);
+    }
+    assert_int_equal(got.count, wanted.count);
+    assert_true(slice_equal(got.next, wanted.next));
+    return true;
+}
+
+static void model_check(uint32_t rank_members, uint64_t tally_bytes)
+{
+    enum { ROUNDS = 300 };
+    int answers = 0;
+
+    kit.store->settings.rank_members = rank_members;
+    kit.store->settings.tally_bytes = tally_bytes;
+    for (int member = 0; member < MEMBERS; member++)
+        change(member, draw(SCORES));
+    assert_int_equal(kit_checkpoint(&kit), 0);
+    for (int round = 0; round < ROUNDS; round++) {
+        wall_ms = round / (ROUNDS / 3) == 1 ? DEADLINE_MS : 1; // the clock also goes back
+        answers += question_check(round < 10 || draw(2));
+        for (int i = 0; i < 10; i++)
+            change(draw(MEMBERS), draw(SCORES + 1) - 1);
+    }
+    assert_in_range(answers, ROUNDS - 12, ROUNDS - 4);
+}
+
+static void ranks_follow_changes(void **state)
+{
+    (void)state;
+    model_check(1, 1 << 20); // the sample is larger than one part
+}
+
+static void a_small_budget_makes_ranges_larger(void **state)
+{
+    (void)state;
+    model_check(4, 16 << 10);
+}
+
+// A rank that reads more than a thousand members returns ERR_AGAIN.
+static void appended_members_are_read_once(void **state)
+{
+    const struct key key = key_of("\1g");
+    const struct store_rank ask = {
+        0, &key, {slice_of_text("z"), slice_of_text("z9"), false}, MEMBERS, 1};
+    struct store_ranked got;
+
+    (void)state;
+    for (int member = 0; member < MEMBERS; member++) {
+        change(member, 0);
+        if (member == 100)
+            assert_int_equal(store_rank(kit.store, &ask, &kit.arena, &got), 0);
+    }
+    for (int call = 0; call < 4; call++)
+        assert_int_equal(store_rank(kit.store, &ask, &kit.arena, &got), call < 2 ? ERR_AGAIN : 0);
+    assert_int_equal(got.count, MEMBERS);
+    for (int member = 0; member < MEMBERS; member++)
+        change(member, ABSENT);
+    assert_in_range(kit.store->writes->tallies.bytes, 1, 1000);
+}
+
+static int setup(void **state)
+{
+    (void)state;
+    rng_init(&rng, 1);
+    kit_init(&kit, 1 << 20);
+    kit_crash(&kit, DISK_CRASH_TEAR);
+    kit.settings.indexed = true;
+    assert_int_equal(kit_open(&kit), 0);
+    for (; kit.store->index->state != INDEX_WHOLE; kit.now_ms += 5)
+        kit_turn(&kit);
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    kit_done(&kit);
+    return 0;
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(ranks_follow_changes, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_small_budget_makes_ranges_larger, setup, teardown),
+        cmocka_unit_test_setup_teardown(appended_members_are_read_once, setup, teardown),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
