@@ -6,7 +6,7 @@
 #   make bench PARTS=scale      short, some thirteen minutes
 #   BENCH=full make bench PARTS=scale  larger and longer: an hour
 # The steps are size, memory, shards, nodes, copysets, cores, values, beside, overload, checkpoint and sustained. Copysets
-# runs only if named, with the limits in PARTNERS, and sustained if SUSTAINED, its seconds, is given.
+# runs only if named, with the limits in PARTNERS and PUTS per run, and sustained if SUSTAINED, its seconds, is given.
 # KEYS, SIZES, SHARDS, NODES, VALUES, DURATION (seconds of a
 # measurement) and OVERLOAD (seconds) change what a part does; BENCH_DIR is where data goes.
 # IDLE, AFTER and CHECKPOINT are the seconds of those phases, and MEMORY sets --memory.
@@ -218,17 +218,19 @@ part_nodes() {
 put_cost() {
     local round costs=() cluster_init=(--shards 512 --partners "$2")
     local load=(--workload write --distribution uniform --keys 30000 --connections "$1" --depth 32
-        --timeout 20s --warm-up 0.5 --duration "$duration")
+        --timeout 20s --warm-up 0 --operations "${PUTS:-40000}")
     progress "$1 nodes, partners $2"
     bench_patience=60 cluster_start copysets "$1" --memory 64M --gossip-profile lan
     bench_await "$bench_bin/quorate" -e "$cluster_endpoints" cluster status || bench_fail 'the cluster is not healthy'
+    bench warm "${load[@]}"
     for round in 1 2 3; do
         bench put "${load[@]}"
         [ "$(got put failed)" = 0 ] || bench_fail 'some puts failed' "$bench_dir/put.json"
         costs+=("$(calc "$(got put watched_together.us_each)" %.1f)")
     done
     mapfile -t costs < <(printf '%s\n' "${costs[@]}" | sort -g)
-    row "$1" "${2/#0/none}" "${costs[1]}" "${costs[0]}-${costs[2]}" "$(calc "${costs[1]} / ${first_cost:=${costs[1]}}")"
+    first_cost=${first_cost:-${costs[1]}}
+    row "$1" "${2/#0/none}" "${costs[1]}" "${costs[0]}-${costs[2]}" "$(calc "${costs[1]} / $first_cost")"
     cluster_stop
 }
 
