@@ -15,7 +15,9 @@ CALL = "return(redis.call(unpack(ARGV)))"
 
 # T, H, S and Z are a string, hash, set and sorted set. F is a set of three, C a counter and K a
 # spare key. N is a number from the middle, which changes with each call. A part before ";" prepares
-# the call and is not measured. Redis takes constant or logarithmic time for these:
+# the call and is not measured. "smembers H" has the wrong type.
+#
+# Redis takes constant or logarithmic time for these:
 FLAT = f"""strlen T, getrange T 0 9, substr T 0 9, append T x, setrange T 5 x,
 copy T K;set K v, copy T K;setex K 99 v, copy T K;psetex K 99000 v, copy T K;mset K v, setnx T v,
 incr C, decr C, incrby C 2, decrby C 2, incrbyfloat C 1,
@@ -189,7 +191,7 @@ def delete(cluster: Cluster) -> None:
     for number, link in enumerate(cluster.links):
         costs.append(cluster.once(link, f"del {{t}}{number}"))
     cluster.settle()
-    row("Mean of the three nodes", statistics.mean(costs), (cluster.work_ms() - before) / len(costs))
+    row("Through each node", statistics.mean(costs), (cluster.work_ms() - before) / len(costs))
 
 
 def listing(cluster: Cluster) -> None:
@@ -217,9 +219,11 @@ def expired(cluster: Cluster) -> None:
     for name in 0, size:
         cluster.fill(f"sadd {{t}}S{name}", "n{}", 5)
         cluster.fill(f"zadd {{t}}Z{name}", "99999{0} n{0}", 5)
-    time.sleep(10)
-    compare(cluster, "Ten seconds after reuse", f"""zrange Z 0 0, zadd Z 99999 n;zpopmin Z, type S,
-            smembers S, eval {CALL} 1 S scard S""", (0, size))
+    # The first reads pass the deleted records, until that has caused a checkpoint.
+    for title in "First reads, by expired members", "Later reads":
+        time.sleep(10)
+        compare(cluster, title, f"""zrange Z 0 0, zadd Z 99999 n;zpopmin Z, type S, smembers S,
+                eval {CALL} 1 S scard S""", (0, size))
 
 
 PARTS = {part.__name__: part for part in (table, small, delete, listing, expired)}

@@ -133,14 +133,30 @@ static int distinct_scan(struct node *node, const struct key *key, const struct 
     return !err && (out->broken || out->has_corrupt) ? ERR_DAMAGED : err;
 }
 
+// A string that is too long to be a number merges like an empty one.
+static struct object object_shorten(struct node *node, struct object object)
+{
+    enum { NUMBER_SIZE_MAX = 32 };
+
+    if (object.count == 1 && typed_is_text(object.versions->value) &&
+        object.versions->value.size > NUMBER_SIZE_MAX) {
+        struct version *empty = arena_alloc(&node->arena, sizeof *empty);
+
+        *empty = *object.versions;
+        empty->value.size = 1;
+        object.versions = empty;
+    }
+    return object;
+}
+
 static void page_of_distinct(struct node *node, const struct store_page *from, struct page *page)
 {
     page->more = page->has_upto = from->more;
     memcpy(page->upto, from->reached, TREE_KEY_SIZE);
     page->items = arena_alloc(&node->arena, from->count * sizeof *page->items);
     for (const struct store_item *item = from->items; page->count < from->count; item++)
-        page->items[page->count++] =
-            (struct page_item){.bucket = item->bucket, .key = item->key, .object = item->object};
+        page->items[page->count++] = (struct page_item){
+            .bucket = item->bucket, .key = item->key, .object = object_shorten(node, item->object)};
 }
 
 // Attaches the expiry register of each set or hash in a page of a walk.

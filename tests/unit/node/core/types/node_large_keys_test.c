@@ -35,12 +35,9 @@ static void members_ask(struct world *world, struct request request, const char 
     }
 }
 
-static void members_add(struct world *world, const char *set, int count, uint64_t ttl_ms)
+static void members_add(struct world *world, const char *set, int count)
 {
-    struct request put = typed_put("", "", "");
-
-    put.write.ttl_ms = ttl_ms;
-    members_ask(world, put, set, 0, count);
+    members_ask(world, typed_put("", "", ""), set, 0, count);
 }
 
 // Expects the keys, each named by a letter. Returns the number of pages.
@@ -71,12 +68,14 @@ static int walk_expect(struct world *world, const char *expected)
 static void a_walk_sends_one_member_of_each_key(void **state)
 {
     struct world *world = world_of(3);
+    struct request string = typed_put("c", "", memset((char[1000]){0}, 'v', 999));
     struct request named = typed_request(METHOD_GROUP, "a", "");
 
     (void)state;
-    members_add(world, "a", 100, 0);
-    members_add(world, "b", 100, 0);
-    walk_expect(world, "ab");
+    members_add(world, "a", 100);
+    members_add(world, "b", 100);
+    assert_int_equal(query(world, 0, &string).err, 0);
+    walk_expect(world, "abc");
     assert_in_range(world_sent_bytes(world, MESSAGE_RANGED), 1, 600);
     named.list.distinct = true;
     assert_int_equal(query(world, 0, &named).err, ERR_INVALID);
@@ -90,14 +89,14 @@ static void a_lagging_replica_neither_hides_nor_revives_a_key(void **state)
     for (uint32_t lagging = 1; lagging < 3; lagging++) {
         struct world *world = world_of(3);
 
-        members_add(world, "a", 30, 0);
-        members_add(world, "b", 30, 0);
+        members_add(world, "a", 30);
+        members_add(world, "b", 30);
         world_set_mute(world, MESSAGE_SYNCED, true);
         world_cut(world, lagging, 0, true);
         world_cut(world, lagging, 3 - lagging, true);
         members_ask(world, typed_request(METHOD_DELETE, "", ""), "a", 1, 30);
         members_ask(world, typed_request(METHOD_DELETE, "", ""), "b", 0, 30);
-        members_add(world, "c", 3, 0);
+        members_add(world, "c", 3);
         world_heal(world);
         world_run(world, SECOND_US / 10);
         walk_expect(world, "ac");
@@ -111,13 +110,25 @@ static void a_walk_learns_to_skip_other_buckets(void **state)
     struct request other = query_put("", "v");
 
     (void)state;
-    members_add(world, "a", 3, 0);
-    members_add(world, "b", 3, 0);
+    members_add(world, "a", 3);
+    members_add(world, "b", 3);
     members_ask(world, other, "x", 0, 4200);
     assert_int_equal(walk_expect(world, "ab"), 2);
-    members_add(world, "c", 1, 0);
+    members_add(world, "c", 1);
     assert_int_equal(walk_expect(world, "abc"), 1);
     world_free(world);
+}
+
+// Writes the expiry register, as EXPIRE does.
+static void set_expire(struct world *world, uint64_t ttl_ms)
+{
+    struct request request = typed_request(METHOD_EXPIRE, "a", "s0");
+
+    request.set = EXPIRE_SET_TTL;
+    request.write.ttl_ms = ttl_ms;
+    request.write.follows_read = true;
+    request.lock = (struct lock_use){.id = 1, .mode = LOCK_EXCLUSIVE, .releases = true};
+    assert_true(query(world, 0, &request).reply->kv.found);
 }
 
 static uint64_t set_read_bytes(struct world *world, uint32_t node, uint32_t members)
@@ -136,12 +147,13 @@ static void a_write_purges_expired_members_while_an_owner_is_down(void **state)
     struct world *world = world_of(3);
 
     (void)state;
-    members_add(world, "a", 600, 2000);
+    members_add(world, "a", 600);
+    set_expire(world, 2000);
     world_crash(world, 2);
     world_tell_members(world, 2);
     world_run(world, 8 * SECOND_US);
     assert_true(set_read_bytes(world, 0, 0) > 10000);
-    members_add(world, "a", 5, 0);
+    members_add(world, "a", 5);
     world_run(world, 3 * SECOND_US);
     assert_in_range(set_read_bytes(world, 0, 5), 1, 600);
     world_restart(world, 2);
