@@ -32,6 +32,7 @@ enum {
     ASK_US = 20000000,
     ASK_AGAIN_US = 2000000, // without an answer
     ASK_SOON_US = 200000,   // the same while a write waits for one
+    ASK_MEMBER_US = 200000, // after a slow answer, for each member
     ANSWER_US_MAX = 1000000,
     WAIT_US = 1000000, // for the first answers, since the start or the last link
     OFF_MS = 5000,     // ahead or behind: reported
@@ -212,6 +213,16 @@ static void wake(struct node *node)
 
 // ---- answers ------------------------------------------------------------------------------------
 
+// A slow answer is followed by another question. If all members of a large, overloaded cluster
+// repeated theirs at the usual pace, that alone would keep it overloaded.
+static void repeat_delay(struct node *node, struct peer *peer)
+{
+    uint64_t wait_us = (uint64_t)members_count(node) * ASK_MEMBER_US;
+
+    if (wait_us > ASK_AGAIN_US && node->time->wall.by == WALL_BY_MEMBERS && !clocks_wait(node))
+        peer->clock_due_us = node->now_us + (wait_us < ASK_US ? wait_us : ASK_US);
+}
+
 void clocks_answered(struct node *node, uint64_t from, const struct message *message)
 {
     struct peer *peer = peer_find(node, from);
@@ -222,7 +233,10 @@ void clocks_answered(struct node *node, uint64_t from, const struct message *mes
         node->time->clock_heard = true;
         peer->has_old_reading &= message->op < node->resumed_us;
     }
-    if (late || message->op < node->resumed_us || !peer || !member_is(node, from))
+    if (message->op < node->resumed_us || !peer || !member_is(node, from))
+        return;
+    repeat_delay(node, peer);
+    if (late)
         return;
     speed_measure(&peer->speed, node->now_us, node->now_us - message->op);
     if (speed_is_known(&peer->speed))
