@@ -13,7 +13,7 @@ QUORATE_BIN=${QUORATE_BIN:-build/release/bin}
 # shellcheck source=tests/lib/resize.sh
 . tests/lib/resize.sh
 TMPDIR=$(mktemp -d -p "${BENCH_DIR:-${TMPDIR:-/tmp}}") || exit 1
-trap 'supervisors_end 2>/dev/null; rm -rf "$TMPDIR"' EXIT
+trap 'exec 2>/dev/null; supervisors_end; rm -rf "$TMPDIR"' EXIT
 
 sent() { awk '$1 == "lo:" { print $10 }' /proc/net/dev; }
 
@@ -21,7 +21,7 @@ measure() {
     local first bytes seconds
     stage "$@"
     first=$(epoch) bytes=$(sent) seconds=$SECONDS
-    commit
+    commit "$first"
     bytes=$(($(sent) - bytes)) seconds=$((SECONDS - seconds))
     echo "| $* | $(($(epoch) - first)) | $((bytes / (nodes * processes) / 1000)) | $seconds |"
 }

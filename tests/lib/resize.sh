@@ -8,6 +8,7 @@
 . tests/lib/says.sh
 # shellcheck source=tests/lib/processes.sh
 . tests/lib/processes.sh
+need curl
 
 if [[ ! ${SHAPE:=6x16} =~ ^([3-9]|[1-9][0-9]+)x([1-9][0-9]*)$ ]]; then
     echo "SHAPE=$SHAPE: expected NODESxPROCESSES with at least three nodes, such as 6x16" >&2
@@ -35,13 +36,23 @@ status_json() { "$QUORATE_BIN/quorate" cluster status --format json --timeout 20
 
 sees_all() { [ "$(status_json | grep -o "\"name\":\"n${spare}[.\"][0-9]*" | sort -u | wc -l)" = "$processes" ]; }
 
-epoch() { status_json | grep -o '"epoch":[0-9]*' | head -n 1 | cut -d : -f 2; }
+# The oldest one among the processes of n1.
+epoch() {
+    curl -sS --max-time 60 "http://$(address 1 http)/metrics" |
+        awk '/^quorate_epoch[{ ]/ { print $2 }' | sort -n | head -n 1
+}
 
 stage() { soon 0 cluster plan "$@" --timeout 20s; }
 
-# Carries out the staged plan, or ends the script.
+# On an overloaded machine, a commit can time out and still take effect.
+is_committed() { "$QUORATE_BIN/quorate" cluster plan commit --timeout 20s || is_past "$1"; }
+
+is_past() { [ "$(epoch)" -gt "$1" ]; }
+
+# commit EPOCH: carries out the plan that was staged in this epoch, or ends the script.
 commit() {
-    says 0 cluster plan commit --wait --timeout 20s
-    has '; done'
+    await 'the plan is committed' is_committed "$1"
+    await 'n1 has the plan' is_past "$1"
+    says 0 cluster plan show --wait --timeout 20s
     [ "$failures" = 0 ] || exit 1
 }

@@ -25,7 +25,7 @@ resize() {
     local first writes
     stage "$@"
     first=$(epoch) writes=$(wc -l <acknowledged)
-    commit
+    commit "$first"
     writes=$(($(wc -l <acknowledged) - writes))
     echo "note: $*: $(($(epoch) - first)) epochs, $writes writes, $(wc -l <errors) errors so far"
     [ "$writes" -gt 0 ] || fail "$*: no write was acknowledged: $(tail -n 3 errors)"
@@ -47,6 +47,9 @@ resize leave n2
 rm writing
 wait "${writers[@]}"
 stop 2
+says 0 cluster export --timeout 20s
+has "\"n$spare\""
+[[ $out != *\"n2\"* ]] || fail 'n2 is still a member'
 
 says 0 verify --wait 120s --timeout 20s
 has 'all equal'
