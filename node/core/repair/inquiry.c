@@ -8,7 +8,6 @@
 #include "node/core/repair/inquiry.h"
 
 #include "node/core/quorum/poll.h"
-#include "node/core/repair/rebuild.h"
 #include "node/core/repair/state.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
@@ -135,7 +134,8 @@ static struct inquiry *inquiry_new(struct node *node, uint32_t shard)
     clock_copy(&inquiry->dots, store_clock(node->store, shard));
     proposals_report(node, shard, node->settings.self.id, &proposed);
     clock_subtract(&inquiry->dots, &proposed);
-    rebuild_claims(node, shard, &inquiry->claims);
+    clock_copy(&inquiry->claims, store_clock(node->store, shard));
+    fill_clocks_join(node, shard, &inquiry->claims);
     inquiry->epoch = node->topology->epoch;
     inquiry->begun_us = node->now_us;
     inquiry->until_us = node->now_us + 2 * (uint64_t)AGAIN_US_MAX; // outlasts a caller's backoff

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Finds the writes of a corrupt replica that no other member has.
+// Finds the writes and keys of a corrupt replica that no other member has.
 #ifndef NODE_CORE_REPAIR_INQUIRY_H
 #define NODE_CORE_REPAIR_INQUIRY_H
 
