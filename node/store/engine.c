@@ -45,6 +45,7 @@ struct store_settings store_settings_default(void)
         .retry_ms = 1000,
         .recount_ms = 3600000,
         .sum_pieces = SUMS_PIECES_MAX,
+        .chunk_blocks = SUMS_CHUNK_BLOCKS,
         .index_folder = -1,
         .dictionary_bytes = 32000,
     };

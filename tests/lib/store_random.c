@@ -50,6 +50,7 @@ void random_open(struct world *world, uint64_t seed)
         world->settings.interval_ms = 3 + (uint32_t)(seed % 10);
     world->settings.dot_log_bytes = random_below(world, 2) ? 64 << 10 : 600;
     world->settings.sum_pieces = 1U << random_below(world, 4) * 2;
+    world->settings.chunk_blocks = 4;
     world->model = calloc(1, sizeof *world->model);
     model_init(world->model, 1U << random_below(world, 3), world->names);
     random_start(world);

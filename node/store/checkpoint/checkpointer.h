@@ -127,7 +127,6 @@ struct relax {
 
 // See compression.h. Sets of dictionary slots are bit masks.
 struct compression {
-    uint32_t format; // that the data directory is marked with; 0 until store_finalize
     bool is_enabled; // the data file may have compressed records
     bool is_behind;
     uint64_t opened_ms;   // store->now_ms at settings.wall_ms

@@ -314,13 +314,13 @@ void store_finalize(struct store *store, uint32_t format)
 {
     struct compression *state = &store->checkpointer->compression;
 
-    if (state->format >= format || store->now_ms < state->finalize_ms)
+    if (store->format >= format || store->now_ms < state->finalize_ms)
         return;
     if (store->mark_finalized && store->mark_finalized(store->owner, format) != 0) {
         state->finalize_ms = store->now_ms + store->settings.retry_ms;
         return;
     }
-    state->format = format;
+    store->format = format;
     if (state->is_enabled || !store->settings.compresses)
         return;
     state->is_enabled = true;

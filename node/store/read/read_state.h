@@ -5,18 +5,7 @@
 
 #include "node/store/read/absence.h"
 #include "node/store/read/lookup.h"
-
-// All keys with the same first bits, at most a byte. No block has keys of two shards.
-struct sum_piece {
-    struct sum_block *blocks;
-    uint32_t count;
-    uint8_t side; // which of each two sums is the tree's
-    bool known;   // the sums were taken; else what the tree says is believed
-    bool stored;  // in a record; else it never had a key
-    bool changed; // other than by a checkpoint: the record has others
-    bool next;    // the checkpoint under way has made new ones, on the other side
-    bool shrunk;  // it has lost keys since sums_merge
-};
+#include "node/store/read/piece.h"
 
 struct sums {
     struct sum_piece *pieces;
@@ -25,6 +14,7 @@ struct sums {
     bool ahead;      // another one is under way; nobody changes blocks until sums_adopt
     bool is_exact;   // see sums.h; belongs to the job while `ahead`
     bool was_exact;  // when the job began
+    bool is_chained; // each chunk gets its own record, which release 0.5 cannot read
 
     atomic_uint_fast64_t finished; // the last serial whose sums a job has finished with
 };

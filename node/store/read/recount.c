@@ -125,7 +125,7 @@ static bool part_find(struct store *store)
 {
     for (uint32_t i = 0; i < store->sums->count && !store->reads->recount.counting; i++) {
         if (!store->sums->pieces[i].known)
-            part_begin(store, store->sums->pieces[i].blocks[0].first);
+            part_begin(store, store->sums->pieces[i].chunks[0].first);
     }
     return store->reads->recount.counting;
 }

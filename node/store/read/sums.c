@@ -6,42 +6,37 @@
 #include "node/store/memory/state.h"
 #include "node/store/read/read_state.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
-// Makes room for so many blocks.
-static void piece_reserve(struct sum_piece *piece, uint32_t count)
-{
-    piece->blocks = memory_grow(piece->blocks, (count | 15) * sizeof *piece->blocks);
-}
+enum { CHAINED_FORMAT = 6 };
 
-struct sums *sums_new(uint32_t shards, uint32_t pieces)
+struct sums *sums_new(uint32_t shards, uint32_t pieces, uint32_t chunk_blocks)
 {
     struct sums *sums = memory_new(sizeof *sums);
     uint32_t each = shards > pieces ? shards / pieces : 1;
     uint32_t step = (UINT32_C(1) << 16) / (pieces * each); // of the first two bytes
+    struct sum_block *blocks = memory_new(each * sizeof *blocks);
 
     check(pieces > 0 && pieces <= SUMS_PIECES_MAX && (pieces & (pieces - 1)) == 0);
+    check(chunk_blocks >= 4);
     sums->count = pieces;
     sums->is_exact = true;
     sums->pieces = memory_new(pieces * sizeof *sums->pieces);
-    for (uint32_t i = 0; i < pieces * each; i++) {
-        struct sum_piece *piece = &sums->pieces[i / each];
-        uint32_t front = i * step;
-
-        if (i % each == 0)
-            piece_reserve(piece, each);
-        piece->known = true;
-        piece->blocks[piece->count++] =
-            (struct sum_block){.first = {(uint8_t)(front >> 8), (uint8_t)front}, .sizes = {1}};
+    for (uint32_t i = 0; i < pieces; i++) {
+        for (uint32_t at = 0, front = i * each * step; at < each; at++, front += step)
+            blocks[at] =
+                (struct sum_block){.first = {(uint8_t)(front >> 8), (uint8_t)front}, .sizes = {1}};
+        sums->pieces[i] = (struct sum_piece){.chunk_blocks = chunk_blocks, .number = (uint8_t)i};
+        piece_fill(&sums->pieces[i], blocks, each);
     }
+    free(blocks);
     return sums;
 }
 
 void sums_free(struct sums *sums)
 {
     for (uint32_t i = 0; sums && i < sums->count; i++)
-        free(sums->pieces[i].blocks);
+        piece_done(&sums->pieces[i]);
     if (sums)
         free(sums->pieces);
     free(sums);
@@ -57,23 +52,6 @@ static struct sum_piece *piece_of(struct sums *sums, const uint8_t *tree_key)
     return &sums->pieces[sums_piece_of(sums, tree_key)];
 }
 
-// The last block that does not begin behind the key.
-static uint32_t block_of(const struct sum_piece *piece, const uint8_t *tree_key)
-{
-    uint32_t low = 0;
-    uint32_t high = piece->count;
-
-    while (high - low > 1) {
-        uint32_t middle = low + (high - low) / 2;
-
-        if (memcmp(piece->blocks[middle].first, tree_key, TREE_KEY_SIZE) <= 0)
-            low = middle;
-        else
-            high = middle;
-    }
-    return low;
-}
-
 static bool block_may_have(const struct sum_block *block, int side, const uint8_t *tree_key)
 {
     return !block->sizes[side] || key_filter_may_have(&block->filter, tree_key_sum(tree_key));
@@ -84,20 +62,22 @@ static void block_read(const struct sums *sums, const uint8_t *tree_key, bool ne
                        struct sum_range *out)
 {
     const struct sum_piece *piece = &sums->pieces[sums_piece_of(sums, tree_key)];
-    uint32_t at = block_of(piece, tree_key);
-    int side = piece->side ^ (next && piece->next);
+    const struct sum_chunk *chunk = piece_find(piece, tree_key);
+    const struct sum_block *block = chunk_find(chunk, tree_key);
+    bool is_last = block + 1 == chunk->blocks + chunk->count;
+    int side = next && chunk->next ? SUM_NEXT : SUM_NOW;
 
-    memcpy(out->keys.first, piece->blocks[at].first, TREE_KEY_SIZE);
-    if (at + 1 < piece->count) {
-        memcpy(out->keys.last, piece->blocks[at + 1].first, TREE_KEY_SIZE);
+    memcpy(out->keys.first, block->first, TREE_KEY_SIZE);
+    if (!is_last || chunk + 1 < piece_end(piece)) {
+        memcpy(out->keys.last, is_last ? chunk[1].first : block[1].first, TREE_KEY_SIZE);
         key_down(out->keys.last);
     } else {
         memset(out->keys.last, 0xff, TREE_KEY_SIZE);
         out->keys.last[0] = (uint8_t)(tree_key[0] | (256 / sums->count - 1));
     }
-    out->sum = piece->blocks[at].sums[side];
-    out->is_sized = piece->blocks[at].sizes[side] > 0;
-    out->may_have = out->sum && block_may_have(&piece->blocks[at], side, tree_key);
+    out->sum = block->sums[side];
+    out->is_sized = block->sizes[side] > 0;
+    out->may_have = out->sum && block_may_have(block, side, tree_key);
     out->known = piece->known;
 }
 
@@ -109,93 +89,18 @@ void sums_find(const struct sums *sums, const uint8_t tree_key[TREE_KEY_SIZE],
 
 // ---------------------------------------------------------------- cutting
 
-static bool blocks_ascend(const struct sum_block *two)
-{
-    return memcmp(two[0].first, two[1].first, TREE_KEY_SIZE) < 0;
-}
-
-// Puts blocks in the place of `gone` others.
-static void blocks_put(struct sum_piece *piece, uint32_t at, uint32_t gone,
-                       const struct sum_block *blocks, uint32_t count)
-{
-    uint32_t behind = piece->count - at - gone;
-
-    if (count > gone)
-        piece_reserve(piece, piece->count - gone + count);
-    if (count != gone)
-        memmove(&piece->blocks[at + count], &piece->blocks[at + gone], behind * sizeof *blocks);
-    for (uint32_t i = 0; i < count; i++) {
-        struct sum_block *block = &piece->blocks[at + i];
-
-        *block = blocks[i];
-        block->sums[piece->side] = blocks[i].sums[0];
-        block->sizes[piece->side] = blocks[i].sizes[0];
-    }
-    piece->count = at + count + behind;
-    check(at == 0 || blocks_ascend(&piece->blocks[at - 1]));
-    check(behind == 0 || blocks_ascend(&piece->blocks[at + count - 1]));
-}
-
 void sums_cut(struct sums *sums, const struct sum_block *blocks, uint32_t count)
 {
-    struct sum_piece *piece = piece_of(sums, blocks[0].first);
-    uint32_t at = block_of(piece, blocks[0].first);
-    uint32_t sum = piece->blocks[at].sums[piece->side];
-
     check(!sums->ahead && count > 0);
-    check(memcmp(piece->blocks[at].first, blocks[0].first, TREE_KEY_SIZE) == 0);
-    for (uint32_t i = 0; i < count; i++)
-        sum -= blocks[i].sums[0];
-    blocks_put(piece, at, 1, blocks, count);
-    piece->changed |= sum != 0;
-    sums->is_exact &= sum == 0;
+    sums->is_exact &= piece_cut(piece_of(sums, blocks->first), blocks, count);
 }
 
 void sums_take(struct sums *sums, uint32_t piece, const struct sum_block *blocks, uint32_t count)
 {
-    struct sum_piece *into = &sums->pieces[piece];
-
-    check(!sums->ahead && count > 0);
-    blocks_put(into, 0, into->count, blocks, count);
-    into->known = true;
-    into->changed = true;
+    check(!sums->ahead);
+    piece_fill(&sums->pieces[piece], blocks, count);
+    sums->pieces[piece].changed = true;
     sums->is_exact = false;
-}
-
-// Returns false if the result might have too many keys.
-static bool block_absorb(struct sum_block *into, const struct sum_block *next, int side)
-{
-    int size =
-        into->sizes[side] && next->sizes[side] ? into->sizes[side] + next->sizes[side] - 1 : 0;
-
-    if (size ? size - 1 > SUMS_BLOCK_CUT : into->sums[side] && next->sums[side])
-        return false;
-    into->sums[side] += next->sums[side];
-    into->sizes[side] = (uint8_t)size;
-    if (next->sizes[side] > 1)
-        key_filter_join(&into->filter, &next->filter);
-    return true;
-}
-
-// The piece counts as changed, because the head names a broken block only by its first key.
-static void piece_merge(struct sum_piece *piece, uint32_t shards)
-{
-    struct sum_block *last = piece->blocks;
-    uint32_t count = 1;
-
-    for (uint32_t i = 1; i < piece->count; i++) {
-        const struct sum_block *next = &piece->blocks[i];
-
-        if (key_tree_shard(last->first, shards) == key_tree_shard(next->first, shards) &&
-            block_absorb(last, next, piece->side))
-            continue;
-        last = &piece->blocks[count++];
-        *last = *next;
-    }
-    piece->changed |= count < piece->count;
-    piece->shrunk = false;
-    piece->count = count;
-    piece_reserve(piece, count);
 }
 
 void sums_merge(struct sums *sums, uint32_t shards)
@@ -209,48 +114,28 @@ void sums_merge(struct sums *sums, uint32_t shards)
 
 // ---------------------------------------------------------------- a checkpoint
 
-// Both sides are equal at first.
-static void piece_next(struct sum_piece *piece)
+static void chunk_void(struct sum_piece *piece, struct sum_chunk *chunk,
+                       const struct key_range *shard)
 {
-    uint8_t other = !piece->side;
-
-    if (piece->next)
-        return;
-    piece->next = true;
-    for (uint32_t i = 0; i < piece->count; i++) {
-        piece->blocks[i].sums[other] = piece->blocks[i].sums[piece->side];
-        piece->blocks[i].sizes[other] = piece->blocks[i].sizes[piece->side];
+    piece_touch(piece, chunk);
+    for (struct sum_block *block = chunk_find(chunk, shard->first),
+                          *last = chunk_find(chunk, shard->last);
+         block <= last; block++) {
+        block->sums[SUM_NEXT] = 0;
+        block->sizes[SUM_NEXT] = 1;
     }
-}
-
-static void sums_next(struct sums *sums)
-{
-    for (uint32_t i = 0; i < sums->count; i++) {
-        struct sum_piece *piece = &sums->pieces[i];
-
-        piece->next = false;
-        if (piece->changed && piece->known)
-            piece_next(piece);
-    }
+    piece->shrunk = chunk->shrunk = true;
 }
 
 static void sums_next_void(struct sums *sums, const struct key_range *shard)
 {
-    uint32_t last = sums_piece_of(sums, shard->last);
+    for (struct sum_piece *piece = piece_of(sums, shard->first);
+         piece <= piece_of(sums, shard->last); piece++) {
+        const struct sum_chunk *last = piece_find(piece, shard->last);
 
-    for (uint32_t i = sums_piece_of(sums, shard->first); i <= last; i++) {
-        struct sum_piece *piece = &sums->pieces[i];
-
-        if (!piece->known)
-            continue;
-        piece_next(piece);
-        for (uint32_t at = block_of(piece, shard->first); at < piece->count; at++) {
-            if (memcmp(piece->blocks[at].first, shard->last, TREE_KEY_SIZE) > 0)
-                break;
-            piece->blocks[at].sums[!piece->side] = 0;
-            piece->blocks[at].sizes[!piece->side] = 1;
-        }
-        piece->shrunk = true;
+        for (struct sum_chunk *at = piece_find(piece, shard->first); piece->known && at <= last;
+             at++)
+            chunk_void(piece, at, shard);
     }
 }
 
@@ -259,22 +144,22 @@ static void sums_next_key(struct sums *sums, const uint8_t tree_key[TREE_KEY_SIZ
 {
     struct sum_piece *piece = piece_of(sums, tree_key);
     uint32_t sum = tree_key_sum(tree_key);
-    int side = !piece->side;
-    struct sum_block *block;
+    struct sum_chunk *chunk = piece_find(piece, tree_key);
+    struct sum_block *block = chunk_find(chunk, tree_key);
 
     if (!piece->known)
         return;
-    piece_next(piece);
-    block = &piece->blocks[block_of(piece, tree_key)];
-    block->sums[side] += gained ? sum : 0 - sum;
+    piece_touch(piece, chunk);
+    block->sums[SUM_NEXT] += gained ? sum : 0 - sum;
     if (!gained) {
-        if (block->sizes[side])
-            block->sizes[side] -= 1;
-        piece->shrunk = true;
-    } else if (block->sizes[side] > SUMS_BLOCK_MAX || block_may_have(block, side, tree_key)) {
-        block->sizes[side] = 0;
+        if (block->sizes[SUM_NEXT])
+            block->sizes[SUM_NEXT] -= 1;
+        piece->shrunk = chunk->shrunk = true;
+    } else if (block->sizes[SUM_NEXT] > SUMS_BLOCK_MAX ||
+               block_may_have(block, SUM_NEXT, tree_key)) {
+        block->sizes[SUM_NEXT] = 0;
     } else {
-        block->sizes[side] += 1;
+        block->sizes[SUM_NEXT] += 1;
         key_filter_add(&block->filter, sum);
     }
 }
@@ -284,71 +169,11 @@ void sums_adopt(struct sums *sums)
     if (!sums->ahead)
         return;
     for (uint32_t i = 0; i < sums->count; i++) {
-        struct sum_piece *piece = &sums->pieces[i];
-
-        check(piece->known || !piece->next);
-        piece->side ^= piece->next;
-        piece->changed &= !piece->next;
-        piece->stored |= piece->next;
-        piece->next = false;
+        if (sums->pieces[i].next)
+            piece_adopt(&sums->pieces[i], sums->is_chained);
     }
     sums->serial += 1;
     sums->ahead = false;
-}
-
-// ---------------------------------------------------------------- records
-
-// Blocks begin with keys that were cut short: zeros at the end are left out.
-static uint8_t first_size(const struct sum_block *block)
-{
-    uint8_t size = TREE_KEY_SIZE;
-
-    while (size > 0 && block->first[size - 1] == 0)
-        size -= 1;
-    return size;
-}
-
-static void piece_encode(const struct sums *sums, uint32_t piece, struct buffer *out)
-{
-    const struct sum_piece *from = &sums->pieces[piece];
-
-    for (uint32_t i = 0; i < from->count; i++) {
-        const struct sum_block *block = &from->blocks[i];
-        uint8_t size = first_size(block);
-
-        buffer_add_u8(out, size);
-        buffer_add(out, block->first, size);
-        buffer_add_u32(out, block->sums[!from->side]);
-    }
-}
-
-static bool piece_decode(struct sums *sums, uint32_t piece, struct slice body)
-{
-    struct reader reader = reader_of(body);
-    struct buffer blocks = {0};
-    uint32_t count = 0;
-    bool sound = body.size > 0;
-
-    while (reader_left(&reader) && sound) {
-        struct sum_block block = {0};
-        struct slice first = reader_slice(&reader, reader_u8(&reader));
-
-        sound = first.size <= TREE_KEY_SIZE;
-        if (sound && first.size)
-            memcpy(block.first, first.data, first.size);
-        block.sums[0] = reader_u32(&reader);
-        sound = sound && !reader.failed && sums_piece_of(sums, block.first) == piece;
-        buffer_add(&blocks, &block, sizeof block);
-        count += 1;
-    }
-    if (sound) {
-        sums_take(sums, piece, (const struct sum_block *)(void *)blocks.data, count);
-        sums->pieces[piece].changed = false;
-        sums->pieces[piece].stored = true;
-        sums->pieces[piece].shrunk = true;
-    }
-    buffer_done(&blocks);
-    return sound;
 }
 
 // ---------------------------------------------------------------- in the tree
@@ -359,7 +184,6 @@ static bool piece_decode(struct sums *sums, uint32_t piece, struct slice body)
 // A program that knows nothing of them passes them by, and what it then writes makes them wrong.
 // Then the position is another one; or it has only stripped records, which is not logged: where
 // that takes a record away there is one rest less.
-#define PIECE_NAME "sums:%02x"
 
 // This record exists while the sums are exact. It repeats the head's serial number and position, so
 // a commit by a release that does not know it makes it invalid.
@@ -388,6 +212,7 @@ void sums_gather(struct store *store, uint64_t position, struct sums_load *load)
         return;
     check(!store->sums->ahead);
     store->sums->ahead = true;
+    store->sums->is_chained |= store->format >= CHAINED_FORMAT;
     store->sums->is_exact &= key_set_count(&store->broken) == 0;
     store->sums->was_exact = store->sums->is_exact;
     record_begin(head);
@@ -423,23 +248,10 @@ bool sums_behind(const struct store *store)
 
 // ---------------------------------------------------------------- on the tree's thread
 
-static int piece_write(struct tree *tree, const struct sums *sums, uint32_t piece)
-{
-    struct buffer record = {0};
-    char name[16];
-    int err;
-
-    record_begin(&record);
-    piece_encode(sums, piece, &record);
-    snprintf(name, sizeof name, PIECE_NAME, piece & 0xff);
-    err = record_put(tree, TREE_META, slice_of_text(name), record.data, record.size);
-    buffer_done(&record);
-    return err;
-}
-
 static void voids_take(struct sums *sums, const struct sums_change *change)
 {
-    sums_next(sums);
+    for (uint32_t i = 0; i < sums->count; i++)
+        piece_begin(&sums->pieces[i]);
     for (size_t i = 0; i < change->void_count; i++)
         sums_next_void(sums, &change->voids[i].range);
 }
@@ -486,7 +298,7 @@ int sums_purge(struct tree *tree, struct sums *sums, const struct sums_change *c
     voids_take(sums, change);
     for (uint32_t i = 0; i < sums->count && !err; i++) {
         if (sums->pieces[i].next && sums->pieces[i].stored)
-            err = piece_write(tree, sums, i);
+            err = piece_write(&sums->pieces[i], tree, sums->is_chained);
     }
     return err;
 }
@@ -505,6 +317,19 @@ static uint64_t objects_take(struct sums *sums, const struct sums_change *change
     return records;
 }
 
+// Returns false if a block has not been verified.
+static bool chunk_count_keys(const struct sum_chunk *chunk, uint64_t *keys)
+{
+    for (uint32_t i = 0; i < chunk->count; i++) {
+        uint8_t size = chunk->blocks[i].sizes[chunk->next ? SUM_NEXT : SUM_NOW];
+
+        if (!size)
+            return false;
+        *keys += size - 1U;
+    }
+    return true;
+}
+
 // The number of keys in the new sums, or UINT64_MAX until every block has been verified.
 static uint64_t keys_count(const struct sums *sums)
 {
@@ -513,12 +338,9 @@ static uint64_t keys_count(const struct sums *sums)
     for (uint32_t i = 0; i < sums->count; i++) {
         const struct sum_piece *piece = &sums->pieces[i];
 
-        for (uint32_t at = 0; at < piece->count; at++) {
-            uint8_t size = piece->blocks[at].sizes[piece->side ^ piece->next];
-
-            if (!piece->known || !size)
+        for (const struct sum_chunk *chunk = piece->chunks; chunk < piece_end(piece); chunk++) {
+            if (!piece->known || !chunk_count_keys(chunk, &keys))
                 return UINT64_MAX;
-            keys += size - 1U;
         }
     }
     return keys;
@@ -594,7 +416,7 @@ int sums_write(struct tree *tree, struct sums *sums, const struct sums_change *c
 
         buffer_add_u8(head, !piece->known ? PIECE_UNKNOWN : stored ? PIECE_STORED : PIECE_EMPTY);
         if (piece->next)
-            err = piece_write(tree, sums, i);
+            err = piece_write(piece, tree, sums->is_chained);
     }
     atomic_store(&sums->finished, sums->serial + 1);
     return err ? err
@@ -668,27 +490,27 @@ static void broken_load(struct store *store, struct slice keys)
 // block adds up to this, so the others are asked before "nothing" is believed.
 static void piece_doubt(struct sum_piece *piece)
 {
-    for (uint32_t i = 0; i < piece->count; i++) {
-        piece->blocks[i].sums[piece->side] = UINT32_C(0x10575d05);
-        piece->blocks[i].sizes[piece->side] = 0;
+    for (struct sum_chunk *chunk = piece->chunks; chunk < piece_end(piece); chunk++) {
+        check(chunk->changed);
+        for (uint32_t i = 0; i < chunk->count; i++) {
+            chunk->blocks[i].sums[SUM_NOW] = UINT32_C(0x10575d05);
+            chunk->blocks[i].sizes[SUM_NOW] = 0;
+        }
     }
     piece->known = piece->changed = true;
 }
 
-static int piece_load(struct store *store, uint32_t piece, uint8_t stands)
+static int piece_load(struct store *store, struct sum_piece *piece, uint8_t stands)
 {
-    char name[16];
-    struct slice body;
     int err;
 
-    store->sums->pieces[piece].known = stands == PIECE_EMPTY;
+    piece->known = stands == PIECE_EMPTY;
     if (stands != PIECE_STORED)
         return 0;
-    snprintf(name, sizeof name, PIECE_NAME, piece & 0xff);
-    err = record_load(store, name, &body);
-    if (!err && !piece_decode(store->sums, piece, body))
-        piece_doubt(&store->sums->pieces[piece]);
-    return err;
+    err = piece_read(piece, store->tree, &store->sums->is_chained);
+    if (err == ERR_DAMAGED)
+        piece_doubt(piece);
+    return err == ERR_IO ? err : 0;
 }
 
 static int head_read(struct store *store, struct slice head)
@@ -704,7 +526,7 @@ static int head_read(struct store *store, struct slice head)
     if (reader_left(&reader) != store->sums->count)
         return 0;
     for (uint32_t i = 0; i < store->sums->count && !err; i++)
-        err = piece_load(store, i, reader_u8(&reader));
+        err = piece_load(store, &store->sums->pieces[i], reader_u8(&reader));
     broken_load(store, broken);
     if (!err)
         err = record_load(store, EXACT_NAME, &exact);
@@ -729,7 +551,11 @@ int sums_load(struct store *store)
     err = record_get(store->tree, TREE_META, slice_of_text(SUMS_HEAD_NAME), &head);
     for (uint32_t i = 0; i < store->sums->count && err == ERR_DAMAGED; i++)
         piece_doubt(&store->sums->pieces[i]);
-    if (err)
-        return err == ERR_IO ? err : 0; // else the tree is from before there were sums
-    return head_read(store, head);
+    if (!err)
+        err = head_read(store, head);
+    for (uint32_t i = 0; i < store->sums->count && err != ERR_IO; i++) {
+        if (!store->sums->pieces[i].stored)
+            err = piece_discard_records(&store->sums->pieces[i], store->tree);
+    }
+    return err == ERR_IO ? err : 0; // without a head, the tree is from before there were sums
 }

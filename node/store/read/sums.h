@@ -3,7 +3,8 @@
 // checksums; this is the one of what is not there. absence.c holds it against the tree.
 //
 //     the keys of the tree:    | 00.. ───────────────── | 01.. ── ...   pieces, 256 by default
-//     a piece:                 | 7 keys | 12 | 9 | 16 |                 blocks, cut where they grow
+//     a piece:                 | 70 blocks | 128 | 64 |                 chunks (piece.h)
+//     a chunk:                 | 7 keys | 12 | 9 | 16 |                 blocks, cut where they grow
 //
 // A sum changes when a key gets its first record or loses its last one, with the checkpoint that
 // carries it out. While one is under way there are two: what the tree has, and what it will have.
@@ -23,13 +24,14 @@
 
 enum {
     SUMS_PIECES_MAX = 256,
-    SUMS_BLOCK_MAX = 16, // keys: a larger block is cut when it has been added up
-    SUMS_BLOCK_CUT = 8,  // keys of each of the blocks that it becomes
+    SUMS_BLOCK_MAX = 16,     // keys: a larger block is cut when it has been added up
+    SUMS_BLOCK_CUT = 8,      // keys of each of the blocks that it becomes
+    SUMS_CHUNK_BLOCKS = 128, // by default, so that the record of a chunk fits into a page
 };
 
 struct sum_block {
     uint8_t first[TREE_KEY_SIZE]; // up to the next one's
-    uint32_t sums[2];
+    uint32_t sums[2];             // of the tree, and of the running checkpoint
     // These are only in memory, and are learned whenever the block is verified.
     uint8_t sizes[2];         // 1 + the number of keys in each sum; 0: unknown, as is the filter
     struct key_filter filter; // has every key in the sums
@@ -38,7 +40,7 @@ struct sum_block {
 struct sums;
 
 // Of an empty tree. `pieces` is a power of two up to SUMS_PIECES_MAX.
-struct sums *sums_new(uint32_t shards, uint32_t pieces);
+struct sums *sums_new(uint32_t shards, uint32_t pieces, uint32_t chunk_blocks);
 void sums_free(struct sums *sums); // accepts NULL
 
 // The piece that has a key.

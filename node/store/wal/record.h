@@ -77,7 +77,9 @@
 //                   "sums": u64 serial, u64 position, u64 records with a rest, u32 broken blocks,
 //                   their first tree keys, and of each piece a u8: 0: no sums, 1: no keys ever, 2:
 //                   "sums:" + two hex digits has its blocks: u8 size, first tree key without zeros
-//                   at its end, u32 sum. (Programs without sums pass these names by.)
+//                   at its end, u32 sum. (Programs without sums pass these names by.) From format 6
+//                   on, it may end with 0xff and a tree key: the next blocks are in the record
+//                   whose name has that key after the digits
 //                   "terms:" + eight hex digits of a shard: acceptor (data/term.h)
 //                   "index": u64 position, u64 id of the index that belongs to it, u64 its last run
 //                   "dictionary:" + a or b + a hex digit: u64 wall_ms when built, zstd dictionary

@@ -46,7 +46,7 @@ int shards_set(struct store *store, uint32_t shards, uint64_t position)
     if (!store->shards) {
         store->shards = shards;
         store->replicas = memory_new(shards * sizeof *store->replicas);
-        store->sums = sums_new(shards, store->settings.sum_pieces);
+        store->sums = sums_new(shards, store->settings.sum_pieces, store->settings.chunk_blocks);
     }
     while (store->shards < shards)
         shards_double(store);

@@ -339,6 +339,7 @@ static void settings_make(struct sim *sim, struct host *host, struct store_setti
     out->rank_members = 1; // sorted sets have few members
     out->tally_bytes = host->index % 2 ? 2048 : 1 << 20;
     out->sum_pieces = 1; // few keys: they share blocks
+    out->chunk_blocks = 4;
     if (settings->calls.applied) {
         out->watch = on_applied;
         out->watch_data = host;

@@ -226,6 +226,117 @@ static void scans_get_rid_of_deleted_records(void **state)
     kit_done(&kit);
 }
 
+// ---------------------------------------------------------------- how much is written
+
+enum { FORMAT_0_5 = 5, FORMAT_0_6 = 6, SMALL_CHUNK = 8 };
+
+static size_t sums_bytes;
+
+static bool is_of_piece(struct slice name)
+{
+    return name.size > 5 && memcmp(name.data, "sums:", 5) == 0;
+}
+
+static int put_counted(struct tree *tree, enum tree_table table, struct slice key,
+                       struct slice value)
+{
+    sums_bytes += table == TREE_META && is_of_piece(key) ? value.size : 0;
+    return plain->put(tree, table, key, value);
+}
+
+static void kit_begin_chunked(struct kit *kit, uint32_t format)
+{
+    static struct tree_calls counted;
+
+    kit_begin(kit, 0);
+    kit->settings.chunk_blocks = SMALL_CHUNK;
+    restart(kit);
+    store_finalize(kit->store, format);
+    write_and_checkpoint(kit, 0, KEYS - 1);
+    write_and_checkpoint(kit, KEYS - 1, KEYS); // saves the cuts of the first checkpoint
+    plain = kit->tree->calls;
+    counted = *plain;
+    counted.put = put_counted;
+    kit->tree->calls = &counted;
+}
+
+static size_t bytes_of_new_key(struct kit *kit, int number)
+{
+    sums_bytes = 0;
+    write_and_checkpoint(kit, number, number + 1);
+    return sums_bytes;
+}
+
+static uint32_t records_count(struct kit *kit, struct slice *out_last)
+{
+    struct slice record[2];
+    uint32_t count = 0;
+
+    *out_last = slice_of_text("sums:");
+    while (!plain->next(kit->tree, TREE_META, *out_last, record) && is_of_piece(record[0])) {
+        *out_last = arena_copy(&kit->arena, record[0]);
+        count += 1;
+    }
+    return count;
+}
+
+static void a_new_key_rewrites_one_chunk_after_finalization(void **state)
+{
+    struct slice last;
+    struct kit kit;
+
+    (void)state;
+    kit_begin_chunked(&kit, FORMAT_0_5);
+    assert_true(bytes_of_new_key(&kit, KEYS) > 2000);
+    assert_int_equal(records_count(&kit, &last), 1);
+    restart(&kit);
+    store_finalize(kit.store, FORMAT_0_6);
+    assert_true(bytes_of_new_key(&kit, KEYS + 1) > 2000);
+    assert_in_range(bytes_of_new_key(&kit, KEYS + 2), 1, 100);
+    restart(&kit); // the chain itself shows that the cluster is finalized
+    assert_in_range(bytes_of_new_key(&kit, KEYS + 3), 1, 100);
+    assert_blocks_are_small(&kit, KEYS + 4);
+    kit_done(&kit);
+}
+
+static void erased_shards_leave_no_chunks(void **state)
+{
+    uint64_t position;
+    struct slice last;
+    struct kit kit;
+
+    (void)state;
+    kit_begin_chunked(&kit, FORMAT_0_6);
+    assert_true(records_count(&kit, &last) > KEYS / SUMS_BLOCK_MAX / SMALL_CHUNK);
+    for (uint32_t shard = 0; shard < KIT_SHARDS; shard++) {
+        assert_int_equal(store_erase(kit.store, shard, &position), 0);
+        assert_int_equal(kit_checkpoint(&kit), 0);
+        restart(&kit);
+        (void)walks_of_scans(&kit);
+    }
+    write_and_checkpoint(&kit, 0, 1);
+    assert_in_range(records_count(&kit, &last), 1, 2);
+    kit_done(&kit);
+}
+
+static void a_corrupt_chunk_proves_no_absence(void **state)
+{
+    struct slice last;
+    struct kit kit;
+
+    (void)state;
+    kit_begin_chunked(&kit, FORMAT_0_6);
+    assert_true(records_count(&kit, &last) > 1);
+    assert_true(tree_memory_flip(kit.tree, TREE_META, last, 12));
+    restart(&kit);
+    assert_null(kit_get(&kit, "absent"));
+    assert_int_equal(kit.err, ERR_DAMAGED);
+    assert_string_equal(kit_get(&kit, "key2"), "key2");
+    assert_int_equal(kit_checkpoint(&kit), 0);
+    assert_int_equal(records_count(&kit, &last), 1);
+    kit_done(&kit);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -235,6 +346,9 @@ int main(void)
         cmocka_unit_test(overwrites_are_verified_until_all_keys_are_counted),
         cmocka_unit_test(overwrites_are_verified_while_a_stray_is_hidden),
         cmocka_unit_test(scans_get_rid_of_deleted_records),
+        cmocka_unit_test(a_new_key_rewrites_one_chunk_after_finalization),
+        cmocka_unit_test(erased_shards_leave_no_chunks),
+        cmocka_unit_test(a_corrupt_chunk_proves_no_absence),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
