@@ -205,6 +205,7 @@ static const struct field held_fields[] = {
     FIELD_ITEMS("keys", LIST, reply, keys.items, keys.count, &held_keys, SCAN_ITEMS_MAX),
     FIELD(BOOL, reply, more),
     FIELD(BIN, reply, after),
+    FIELD_AS("intact_epoch", SOME, reply, keys.epoch),
 };
 
 static const struct field name_fields[] = {

@@ -4,6 +4,11 @@
 #include "base/check.h"
 #include "client/lib/api.h"
 
+static uint64_t intact_epoch(const struct quorate_result *page)
+{
+    return ((const struct result_box *)page)->keys.keys.epoch;
+}
+
 static void page_turn(const struct key_merge *merge, struct key_list *list)
 {
     struct quorate_scan_options options = {.shard = merge->shard};
@@ -20,13 +25,15 @@ static void page_turn(const struct key_merge *merge, struct key_list *list)
         quorate_result_free(list->page);
         list->page = NULL;
     }
+    list->is_doubtful |= list->err || (list->page && intact_epoch(list->page) != merge->epoch);
 }
 
 void key_merge_init(struct key_merge *merge, const struct verify *verify, uint32_t shard)
 {
     const struct shard_copies *copies = &verify->table[shard];
 
-    *merge = (struct key_merge){.client = verify->client, .shard = shard, .count = copies->count};
+    *merge = (struct key_merge){
+        .client = verify->client, .shard = shard, .count = copies->count, .epoch = verify->epoch};
     merge->lists = memory_new((merge->count + 1) * sizeof *merge->lists);
     for (uint32_t i = 0; i < merge->count; i++) {
         merge->lists[i].member = verify->holders[copies->copies[i].holder].id;

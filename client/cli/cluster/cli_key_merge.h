@@ -12,11 +12,13 @@ struct key_list {
     int err;                         // why the list ended early
     struct quorate_result *page;     // NULL: the list has ended
     size_t at;
+    bool is_doubtful; // a page did not confirm the epoch, or that the replica has no corrupt key
 };
 
 struct key_merge {
     struct quorate_client *client;
     uint32_t shard, count;
+    uint64_t epoch;
     struct key_list *lists;           // in the order of the shard's copies
     const struct quorate_held *named; // an item of the current key that has its name, or NULL
 };

@@ -98,7 +98,8 @@ static bool replica_is_intact(struct verify *verify, uint64_t member, uint32_t s
 // One shard as they are numbered now. False when a list broke off or owners may have changed.
 //
 // A list omits corrupt keys, and may be the first to find them. Such a key is either still corrupt
-// after the list, or the node has rebuilt it since the list began.
+// after the list, or the node has rebuilt it since the list began. A status walks all shards, so
+// it is requested only if the pages leave a doubt, as those of release 0.5 always do.
 static bool shard_list(struct verify *verify, uint32_t shard, struct listing *names)
 {
     const struct shard_copies *copies = &verify->table[shard];
@@ -117,10 +118,15 @@ static bool shard_list(struct verify *verify, uint32_t shard, struct listing *na
         key_add(copies, &merge, names);
     for (uint32_t i = 0; i < copies->count; i++) {
         const struct copy *copy = &copies->copies[i];
-        struct node_state state =
-            merge.lists[i].err ? (struct node_state){0} : state_read(verify, copy);
-        bool is_intact = !state.corrupt || replica_is_intact(verify, merge.lists[i].member, shard);
+        struct node_state state;
+        bool is_intact;
 
+        if (!merge.lists[i].is_doubtful) {
+            whole += is_counted(copy);
+            continue;
+        }
+        state = merge.lists[i].err ? (struct node_state){0} : state_read(verify, copy);
+        is_intact = !state.corrupt || replica_is_intact(verify, merge.lists[i].member, shard);
         if (state.corrupt && is_intact)
             state = state_read(verify, copy);
         is_intact &= state.rebuilt == verify->holders[copy->holder].rebuilt;
@@ -130,8 +136,26 @@ static bool shard_list(struct verify *verify, uint32_t shard, struct listing *na
         names->has_corrupt |= state.is_unchanged && !is_intact;
     }
     free(merge.lists);
-    names->whole &= wanted > 0 && whole >= wanted;
+    names->whole &= whole >= wanted;
     return is_steady;
+}
+
+// Whether the look, which followed the start of the dump, found that no member has seen a write.
+static bool is_unwritten(const struct verify *verify, uint32_t shard)
+{
+    const struct shard_copies *copies = &verify->table[shard];
+
+    for (uint32_t i = 0; i < copies->count; i++) {
+        const struct copy *copy = &copies->copies[i];
+
+        if (!is_counted(copy) || copy->clock.count || copy->keys || copy->unknown)
+            return false;
+    }
+    for (uint32_t i = 0; i < verify->holder_count; i++) {
+        if (verify->holders[i].err)
+            return false;
+    }
+    return copies->count == verify->replicas;
 }
 
 static bool shards_list(struct verify *verify, uint32_t first, struct listing *names)
@@ -140,10 +164,10 @@ static bool shards_list(struct verify *verify, uint32_t first, struct listing *n
 
     names->bytes.size = names->count = 0;
     names->unnamed = 0;
-    names->whole = true;
+    names->whole = level_resolve(names->r, verify->replicas) > 0;
     names->has_corrupt = false;
     for (uint32_t shard = first; shard < verify->shards; shard += verify->first_shards)
-        is_steady &= shard_list(verify, shard, names);
+        is_steady &= is_unwritten(verify, shard) || shard_list(verify, shard, names);
     return is_steady;
 }
 

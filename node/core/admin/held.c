@@ -87,6 +87,7 @@ void held_request(struct node *node, const struct origin *origin, const struct r
                                                                    : SCAN_ITEMS_MAX,
                               .bytes_max = SCAN_BYTES_MAX};
     struct reply *reply = reply_new(node, METHOD_HELD);
+    struct store_shard replica;
     struct store_page page;
     int err;
 
@@ -101,6 +102,9 @@ void held_request(struct node *node, const struct origin *origin, const struct r
     reply->keys.count = page.count;
     for (uint32_t i = 0; i < page.count; i++)
         key_look(node, &page.items[i], &reply->keys.items[i]);
+    store_shard(node->store, scan.shard, &replica);
+    if (!replica.unknown && !page.broken && !page.has_corrupt)
+        reply->keys.epoch = node->topology->epoch;
     reply->more = page.more;
     if (page.count)
         reply->after = reply->keys.items[page.count - 1].tree_key;
