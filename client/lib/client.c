@@ -479,6 +479,8 @@ void client_done(struct quorate_client *client)
     topology_forget(client);
     free(client->levels);
     result_box_done(&client->box);
+    buffer_done(&client->feed_cursor);
+    buffer_done(&client->feed_handle);
     buffer_done(&client->complaint);
     secret_forget(&client->turn.user);
     secret_forget(&client->turn.password);

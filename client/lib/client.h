@@ -56,6 +56,8 @@ struct quorate_client {
     // clients of a command share it, so that a dump cannot continue in another cluster.
     uint64_t *pinned;
     uint64_t feed_site;        // the id of the site that last served a page of a feed; 0: none
+    struct buffer feed_cursor; // of that page
+    struct buffer feed_handle; // for that cursor; empty: there is none, or it was used
     struct operation *refresh; // asking for it now
     struct buffer complaint;   // of the last quorate_use_tls
 };

@@ -20,6 +20,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "client/lib/handle.h"
 #include "client/lib/region.h"
 #include "client/lib/types.h"
 #include "client/lib/why.h"
@@ -44,6 +45,7 @@ static void operation_free(struct operation *operation)
     }
     client->in_flight--;
     buffer_done(&operation->why);
+    buffer_done(&operation->handle);
     free(operation);
 }
 
@@ -233,6 +235,17 @@ static bool login_lost(struct operation *operation, const struct reply *reply, b
     return true;
 }
 
+// The node has dropped the handle. That is no failed attempt, so the same node gets the cursor.
+static bool handle_missed(struct operation *operation, const struct reply *reply)
+{
+    if (reply->err != ERR_NOT_FOUND || !operation->handle.size)
+        return false;
+    operation->attempts--;
+    operation->state = OPERATION_PAUSING;
+    alarm_set(&operation->client->turn, &operation->alarm, 0);
+    return true;
+}
+
 // Decodes into the box that the result will be shown from. A blocking call keeps the frame too.
 static int answer_decode(struct operation *operation, struct result_box *box, struct slice frame,
                          struct reply *out)
@@ -274,7 +287,9 @@ static void node_answered(struct operation *operation, const struct outcome *out
     struct result_box *box = operation_box(operation);
     struct reply reply;
 
-    if (answer_decode(operation, box, outcome->frame, &reply)) {
+    if (answer_decode(operation, box, outcome->frame, &reply) ||
+        (reply.method == METHOD_CHANGES && !reply.err &&
+         handle_take(operation, &box->arena, &reply))) {
         way_failed(operation, &nonsense);
         return;
     }
@@ -284,7 +299,8 @@ static void node_answered(struct operation *operation, const struct outcome *out
     site_learn(operation, &reply);
     if (operation->client->topology && reply.epoch > operation->client->topology->epoch)
         operation->client->outdated = true;
-    if (relay_failed(operation, &reply) || login_lost(operation, &reply, outcome->left))
+    if (relay_failed(operation, &reply) || login_lost(operation, &reply, outcome->left) ||
+        handle_missed(operation, &reply))
         return;
     if (reply.err) {
         node_refused(operation, &reply);
@@ -493,6 +509,8 @@ static void operation_try(struct operation *operation)
         operation->deadline_ms > now_ms ? (uint32_t)(operation->deadline_ms - now_ms) : 1;
     operation->state = OPERATION_ASKING;
     operation->asked_us = turn_now_us();
+    if (wish.is_feed)
+        handle_choose(operation);
     link_ask(site_link(operation->site), &operation->question, &operation->request);
     operation_wait(operation);
     if (is_timed(operation))

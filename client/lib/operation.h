@@ -36,6 +36,9 @@ struct operation {
     uint32_t unreached; // attempts that no node heard of
     uint32_t passed;    // of them, those that left a connection on its way
     uint32_t slow;      // and those that left a node which was only slow
+    // while the request has a handle in place of its cursor (handle.h)
+    struct slice cursor;
+    struct buffer handle;
     // the last failure
     struct failure failure;
     struct buffer why; // the sentence

@@ -44,12 +44,36 @@ function requestOf({ prefix, cursor, from, resync, part = [0, 1], marks }) {
     };
 }
 
+function patched(base, patch) {
+    const parts = [];
+    for (let at = 0; at < patch.length;) {
+        const [offset, kept, added] = [0, 4, 8].map((field) => patch.readUInt32LE(at + field));
+        at += 12 + added;
+        parts.push(base.subarray(offset, offset + kept), patch.subarray(at - added, at));
+    }
+    return Buffer.concat(parts);
+}
+
+// A handle stands for the cursor at the node that served the last page, which answers with a patch.
+async function askPage(cluster, name, request, handle) {
+    if (handle) {
+        try {
+            const page = await cluster.ask('changes', [name], { ...request, cursor: handle });
+            return { ...page, cursor: patched(request.cursor, page.cursor) };
+        } catch (error) {
+            if (error.code !== 'NOT_FOUND')
+                throw error;
+        }
+    }
+    return cluster.ask('changes', [name], request);
+}
+
 // Transient errors are retried, except for the first page.
-async function readPage(cluster, name, request, signal) {
-    for (;;) {
+async function readPage(cluster, name, { handle, ...request }, signal) {
+    for (let isFirst = true; ; isFirst = false) {
         try {
             signal.throwIfAborted();
-            return await cluster.ask('changes', [name], request);
+            return await askPage(cluster, name, request, isFirst && handle);
         } catch (error) {
             signal.throwIfAborted();
             if (!TRANSIENT.includes(error.code) || !request.waitMs || cluster.isClosed)
@@ -67,10 +91,11 @@ async function * watch(bucket, options, entryOf) {
     signal.addEventListener('abort', close);
     try {
         for (;;) {
-            const { events, cursor } = await readPage(cluster, bucket.name, request, signal);
+            const page = await readPage(cluster, bucket.name, request, signal);
+            const { events, cursor, handle } = page;
             for (const event of events)
                 yield eventOf(event, entryOf);
-            Object.assign(request, { cursor, waitMs: WAIT_MS });
+            Object.assign(request, { cursor, handle, waitMs: WAIT_MS });
             yield { kind: 'cursor', cursor };
         }
     } finally {

@@ -96,6 +96,7 @@ static void subsystems_new(struct node *node)
     repair_new(node);
     observe_new(node);
     kv_new(node);
+    feed_new(node);
     plan_new(node);
     gate_new(node);
 }
@@ -117,6 +118,7 @@ static void subsystems_done(struct node *node)
     repair_done(node);
     observe_done(node);
     kv_done(node);
+    feed_done(node);
     plan_done(node);
     gate_done(node);
 }
@@ -361,6 +363,7 @@ static void upkeep(struct node *node)
     fold_upkeep(node, batches_have_old_write(node));
     leftover_upkeep(node);
     observe_upkeep(node);
+    feed_upkeep(node);
     gate_upkeep(node);
     locks_upkeep(node);
     leases_upkeep(node);

@@ -142,6 +142,7 @@ static const struct field changes_fields[] = {
     FIELD_AS("cursor", BIN, reply, after),
     FIELD(BOOL, reply, more),
     FIELD_AS("time_ms", U64, reply, feed.time_ms),
+    FIELD_AS("handle", BIN, reply, feed.handle),
 };
 
 // The rows of event_fields that an event has, as bits.
@@ -161,7 +162,8 @@ static uint32_t event_rows(const struct feed_event *event)
 
 static void changes_write(const struct reply *reply, struct buffer *out)
 {
-    const struct shape others = {changes_fields + 1, 3, sizeof *reply};
+    const struct shape others = {changes_fields + 1, reply->feed.handle.size ? 4 : 3,
+                                 sizeof *reply};
 
     pack_map(out, 1 + others.count);
     write_name(out, "events");

@@ -64,7 +64,7 @@ BEGIN {
     state_of["node/core/shard/table.h"] = "node/core/shard node/core/repair"
     public("node/data/planner", "balance chain copysets labels next regional sample step")
     public("node/data/expiry", "backlog lifetime renewal")
-    public("node/data/feed", "cursor feed feed_ask feed_text")
+    public("node/data/feed", "cursor feed feed_ask feed_text patch")
     public("node/store", "engine")
     public("node/store/tree", "tree tree_lmdb tree_memory cache cache_memory lmdb_fault lmdb_version")
     public("node/store/wal", "disk disk_file disk_memory log record")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import struct
 from typing import Any, NamedTuple
 
 from quorate._cluster import Cluster
@@ -12,6 +13,7 @@ from quorate._words import Bytes, Duration, Entry, Merge, bytes_of, seconds
 
 WAIT = 5.0  # for an event, in one request
 RETRY = 0.25
+PATCH_STEP = struct.Struct("<III")
 TRANSIENT = {"UNAVAILABLE", "TIMEOUT", "OVERLOADED", "NO_CLUSTER", "NOT_SERVING", "SHUTDOWN",
              "CONNECT", "CLOSED", "DAMAGED", "PRECONDITION"}
 
@@ -70,6 +72,16 @@ def feed_options(prefix: Bytes, cursor: bytes | None, snapshot: bool, resync: bo
             "mark_ms": 0 if marks is None else max(round(seconds("marks", marks, 86400) * 1000), 1)}
 
 
+def patched(base: bytes, patch: bytes) -> bytes:
+    parts = []
+    at = 0
+    while at < len(patch):
+        offset, kept, added = PATCH_STEP.unpack_from(patch, at)
+        at += PATCH_STEP.size + added
+        parts += [base[offset:offset + kept], patch[at - added:at]]
+    return b"".join(parts)
+
+
 class Feed:
     """A feed has its own connections, because a request that waits for events would make a shared
     connection look stalled."""
@@ -81,6 +93,7 @@ class Feed:
         self._cluster = parent.branch()
         self._bucket = bucket
         self._options = options | {"wait_ms": 0}
+        self._handle = b""
         self._merge = merge
         parent.feeds.add(self._cluster)
 
@@ -90,20 +103,34 @@ class Feed:
             self._loop.call_soon_threadsafe(self._parent.feeds.discard, self._cluster)
             self._loop.call_soon_threadsafe(self._cluster.close)
 
+    async def _ask(self, timeout: float) -> Any:
+        """A handle stands for the cursor at the node that served the last page, which answers with
+        a patch."""
+        handle, self._handle = self._handle, b""
+        if handle:
+            try:
+                reply = await self._cluster.request(
+                    "changes", [self._bucket, self._options | {"cursor": handle}], timeout)
+                return reply | {"cursor": patched(self._options["cursor"], reply["cursor"])}
+            except Error as error:
+                if error.code != "NOT_FOUND":
+                    raise
+        return await self._cluster.request("changes", [self._bucket, self._options], timeout)
+
     async def page(self) -> list[Event]:
         """The next events, ending with a cursor. Transient errors are retried, except for the
         first page."""
         timeout = min(self._cluster.timeout + WAIT, 60)
         while True:
             try:
-                reply = await self._cluster.request("changes", [self._bucket, self._options],
-                                                    timeout)
+                reply = await self._ask(timeout)
                 break
             except Error as error:
                 if (error.code not in TRANSIENT or not self._options["wait_ms"]
                         or self._cluster.is_closed):
                     raise
             await asyncio.sleep(RETRY)
+        self._handle = reply.get("handle", b"")
         self._options |= {"cursor": reply["cursor"], "wait_ms": round(WAIT * 1000)}
         return [*(event_of(event, self._merge) for event in reply["events"]),
                 Event("cursor", cursor=reply["cursor"])]

@@ -5,6 +5,11 @@
 
 #include "node/core/runtime/machine.h"
 
+// bases.c
+void feed_new(struct node *node);
+void feed_upkeep(struct node *node);
+void feed_done(struct node *node);
+
 // changes.c: coordinates a `changes` request.
 void changes_request(struct node *node, const struct origin *origin, const struct request *request);
 
@@ -12,6 +17,6 @@ void changes_request(struct node *node, const struct origin *origin, const struc
 void source_asked(struct node *node, uint64_t from, const struct message *message);
 
 // Starts to load the pages that source_asked will read, and returns the store's ticket for them.
-uint64_t source_fetch(struct node *node, const struct message *message);
+uint64_t source_fetch(struct node *node, uint64_t from, const struct message *message);
 
 #endif

@@ -14,6 +14,8 @@
 #include "node/core/feed/api.h"
 
 #include "node/core/auth/api.h"
+#include "node/core/feed/bases.h"
+#include "node/core/feed/exchange.h"
 #include "node/core/feed/gap.h"
 #include "node/core/feed/goal.h"
 #include "node/core/feed/idle.h"
@@ -27,6 +29,7 @@
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/park.h"
 #include "node/core/runtime/peers.h"
+#include "node/core/runtime/release.h"
 #include "node/core/runtime/reply.h"
 
 enum {
@@ -38,6 +41,8 @@ enum {
     PLACE_COST = 512,                    // bytes: not sizeof, so that every build decides the same
     WAITING_SHARE = 2                    // waiting requests may take this part of those in flight
 };
+
+enum { HANDLE_TAG = 0xff, HANDLE_SIZE = 9 }; // the tag is no version of a cursor
 
 // ---- the reply ----------------------------------------------------------------------------------
 
@@ -54,6 +59,29 @@ static void changes_fail(struct node *node, struct changes *changes, int err, co
 {
     reply_error(node, &changes->op.origin, METHOD_CHANGES, err, text);
     op_end(node, &changes->op);
+}
+
+// Clients save cursors, so the relative form must wait until no node can return to release 0.5.
+static void cursor_give(struct node *node, const struct changes *changes, struct reply *reply)
+{
+    struct sections next = {0};
+    uint8_t handle[HANDLE_SIZE];
+
+    node->scratch.size = 0;
+    if (!cluster_finalized(node, RELEASE_0_6)) {
+        cursor_encode(&changes->cursor, &node->scratch);
+        reply->after = arena_copy(&node->arena, buffer_slice(&node->scratch));
+        return;
+    }
+    cursor_encode_relative(&changes->cursor, &next);
+    if (changes->base.bytes.size)
+        patch_make(&changes->base, &next, &node->scratch);
+    reply->after =
+        arena_copy(&node->arena, buffer_slice(node->scratch.size ? &node->scratch : &next.bytes));
+    handle[0] = HANDLE_TAG;
+    bytes_put_u64(handle + 1, bases_add(node, (struct base_name){.kind = BASE_CURSOR}, &next));
+    if (bytes_u64(handle + 1))
+        reply->feed.handle = arena_copy(&node->arena, slice_of(handle, sizeof handle));
 }
 
 static void changes_reply(struct node *node, struct op *op)
@@ -78,9 +106,7 @@ static void changes_reply(struct node *node, struct op *op)
     }
     if (!cursor->goal_ms)
         goal_drop(cursor);
-    node->scratch.size = 0;
-    cursor_encode(cursor, &node->scratch);
-    reply->after = arena_copy(&node->arena, buffer_slice(&node->scratch));
+    cursor_give(node, changes, reply);
     reply->more = has_more(changes);
     node->counts.feed_events += reply->feed.count;
     reply_send(node, &op->origin, reply);
@@ -327,6 +353,40 @@ static void changes_take(struct node *node, struct changes *changes, uint64_t fr
         steer_take(node, &changes->steers[answer->list[i].shard], &answer->list[i]);
 }
 
+// The owner has not examined its shards, so the next round asks for them again.
+static void base_missed(struct changes *changes, uint64_t from)
+{
+    changes->has_missed_base = true;
+    for (uint32_t shard = 0; shard < changes->cursor.shards; shard++) {
+        struct steer *steer = &changes->steers[shard];
+
+        if (steer->asked == from) {
+            steer->asked = 0;
+            steer->has_begun = false;
+        }
+    }
+}
+
+static void fed_take(struct node *node, struct changes *changes, uint64_t from,
+                     const struct message *message)
+{
+    struct feed_ask answer;
+    int err =
+        message->err ? message->err : exchange_answer_decode(node, from, message->payload, &answer);
+
+    if (err == ERR_NOT_FOUND)
+        base_missed(changes, from);
+    if (err || answer.shards != changes->cursor.shards ||
+        answer.wants_clocks != asks_for_clocks(changes->phase))
+        return;
+    if (changes->phase == PHASE_MAJORITY)
+        majority_take(node, changes, from, &answer);
+    else if (answer.wants_clocks)
+        goal_take(node, changes, from, &answer);
+    else
+        changes_take(node, changes, from, &answer);
+}
+
 // Ranks and shards are those of one topology, so a new one begins a new poll.
 static bool poll_is_outdated(struct node *node, struct changes *changes)
 {
@@ -354,7 +414,6 @@ static void changes_answered(struct node *node, struct op *op, uint64_t from,
                              const struct message *message)
 {
     struct changes *changes = (struct changes *)op;
-    struct feed_ask answer;
 
     if (changes->phase == PHASE_IDLE) {
         changes->has_caught_up = false;
@@ -364,18 +423,10 @@ static void changes_answered(struct node *node, struct op *op, uint64_t from,
     if (changes->phase == PHASE_PAUSE || poll_is_outdated(node, changes) ||
         !table_find(&changes->awaited, from))
         return;
-    if (changes->phase == PHASE_EPOCH) {
+    if (changes->phase == PHASE_EPOCH)
         changes->unconfirmed -= !message->err;
-    } else if (!message->err && !feed_ask_decode(message->payload, &node->arena, &answer) &&
-               answer.shards == changes->cursor.shards &&
-               answer.wants_clocks == asks_for_clocks(changes->phase)) {
-        if (changes->phase == PHASE_MAJORITY)
-            majority_take(node, changes, from, &answer);
-        else if (answer.wants_clocks)
-            goal_take(node, changes, from, &answer);
-        else
-            changes_take(node, changes, from, &answer);
-    }
+    else
+        fed_take(node, changes, from, message);
     changes_peer_gone(node, op, from);
 }
 
@@ -411,6 +462,7 @@ static void changes_done(struct node *node, struct op *op)
 
     node->counts.feed_waiting -= changes->request.feed.wait_ms > 0;
     arena_done(&changes->arena);
+    sections_done(&changes->base);
     buffer_done(&changes->events.bytes);
     table_done(&changes->awaited);
 }
@@ -434,6 +486,24 @@ static bool has_rule(const struct request *request)
     return !request->feed.raw && !bucket_is_typed(request->bucket);
 }
 
+static int cursor_take(struct node *node, struct changes *changes, struct slice given,
+                       const char **out_text)
+{
+    struct request request = changes->request;
+
+    if (given.size == HANDLE_SIZE && given.data[0] == HANDLE_TAG) {
+        changes->base =
+            bases_take(node, (struct base_name){BASE_CURSOR, 0, bytes_u64(given.data + 1)});
+        given = buffer_slice(&changes->base.bytes);
+        *out_text =
+            "changes: this node does not have the handle: repeat the request with the cursor";
+        if (!given.size)
+            return ERR_NOT_FOUND;
+    }
+    request.feed.cursor = given;
+    return start_cursor(node, &request, &changes->arena, &changes->cursor, out_text);
+}
+
 static void changes_begin(struct node *node, const struct origin *origin,
                           const struct request *request, const struct bucket_properties *properties)
 {
@@ -455,8 +525,8 @@ static void changes_begin(struct node *node, const struct origin *origin,
     changes->wait_end_us = node->now_us + (uint64_t)kept.feed.wait_ms * 1000;
     changes->pause_us = PAUSE_US_MIN;
     node->counts.feed_waiting += kept.feed.wait_ms > 0;
-    err = start_cursor(node, request, &changes->arena, &changes->cursor, &text);
-    op_account(node, &changes->op, changes->arena.total);
+    err = cursor_take(node, changes, request->feed.cursor, &text);
+    op_account(node, &changes->op, changes->arena.total + changes->base.bytes.size);
     if (err)
         changes_fail(node, changes, err, text);
     else if (kept.feed.wait_ms >= IDLE_HOLD_MS && idle_is_possible(node, &changes->cursor))

@@ -22,6 +22,7 @@ struct changes {
     bool is_local; // the bucket is read at the level `local`
     struct arena arena;
     struct cursor cursor;
+    struct sections base; // the client's cursor, if it has passed a handle
     struct steer *steers; // by shard
     struct events events;
     enum changes_phase phase;
@@ -36,6 +37,7 @@ struct changes {
     uint64_t pause_us;
     bool has_new_stall;     // the client's cursor does not have its start time yet
     bool has_failed_clocks; // a quorum has not answered; it is not asked again in this request
+    bool has_missed_base;   // all further questions have their places in full
     bool has_asked_epoch;
     uint32_t unconfirmed; // PHASE_EPOCH: the members that may have a newer topology
 };

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/core/feed/questions.h"
 
+#include "node/core/feed/exchange.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
@@ -28,9 +29,7 @@ static void member_ask(struct node *node, struct changes *changes, uint64_t memb
             ask->list[ask->count++] = (struct feed_shard){.shard = shard};
     }
     ask->events = arena_copy(&node->arena, buffer_slice(&node->scratch));
-    node->scratch.size = 0;
-    feed_ask_encode(ask, &node->scratch);
-    message.payload = arena_copy(&node->arena, buffer_slice(&node->scratch));
+    message.payload = exchange_question_encode(node, member, ask, !changes->has_missed_base);
     node_send(node, member, &message);
 }
 

@@ -3,6 +3,7 @@
 #include "node/core/feed/api.h"
 
 #include "node/core/conditional/api.h"
+#include "node/core/feed/exchange.h"
 #include "node/core/feed/follow.h"
 #include "node/core/feed/idle.h"
 #include "node/core/feed/provisional.h"
@@ -20,7 +21,8 @@ enum {
     SCAN_RECORDS = 4096, // examined for one question
     SCAN_BYTES = 8 << 20,
     SCAN_PAGE = 256,
-    SHARD_RECORDS = 8, // what a page costs even if it is empty
+    SHARD_RECORDS = 8,  // what a page costs even if it is empty
+    PLACE_BYTES = 4096, // for a shard's place, which source_fetch may have decoded as well
     SYNC_LOOK_US = 1000,
     SYNC_TIMEOUT_MS = 10000
 };
@@ -226,10 +228,11 @@ static void shard_fetch(struct giving *giving, struct feed_shard *shard, struct 
 // ---- the answer ---------------------------------------------------------------------------------
 
 // A replica may begin a resync only if it covers the clocks of a majority. Rule 2 enforces that.
-static int ask_read(struct node *node, const struct message *message, struct feed_ask *out)
+static int ask_read(struct node *node, uint64_t from, const struct message *message,
+                    struct feed_ask *out)
 {
     struct reader reader;
-    int err = feed_ask_decode(message->payload, &node->arena, out);
+    int err = exchange_question_decode(node, from, message->payload, out);
 
     if (err || !out->events.size)
         return err;
@@ -316,20 +319,27 @@ static const struct op_form unsynced_form = {
     .timed_out = op_end,
 };
 
-static void answer_send(struct node *node, uint64_t to, uint64_t asking, const struct feed_ask *ask)
+static void answer_send(struct node *node, uint64_t to, const struct message *question,
+                        const struct feed_ask *ask)
 {
     struct op *op = op_new(node, &unsynced_form, NULL, METHOD_CHANGES, SYNC_TIMEOUT_MS);
     struct unsynced *unsynced = (struct unsynced *)op;
 
     unsynced->to = to;
-    unsynced->asking = asking;
+    unsynced->asking = question->op;
     unsynced->position = store_end(node->store);
-    feed_ask_encode(ask, &op->bytes);
+    exchange_answer_encode(node, to, question->payload, ask, &op->bytes);
     op_account(node, op, op->bytes.size);
     if (wait_durable(node, unsynced->position))
         unsynced_look(node, op);
     else
         wait_new(node, WAIT_OP, unsynced->position)->op = op->id;
+}
+
+// With many shards, the decoded question alone can fill a step. A retry would fare no better.
+static bool step_is_crowded(const struct node *node, const struct feed_ask *ask)
+{
+    return memory_step_is_full(node) && node->arena.total > (size_t)ask->shards * PLACE_BYTES;
 }
 
 static int ask_refusal(const struct node *node, const struct feed_ask *ask)
@@ -340,7 +350,7 @@ static int ask_refusal(const struct node *node, const struct feed_ask *ask)
         topology->epoch < ask->epoch || (ask->wants_clocks && topology->epoch != ask->epoch))
         return ERR_STALE;
     if (node->wait_count >= WAITS_MAX || node->memory >= node->settings.memory_max ||
-        memory_step_is_full(node) ||
+        step_is_crowded(node, ask) ||
         ops_load(node) >= (size_t)node->settings.operations_max * OPS_PER_REQUEST)
         return ERR_OVERLOADED;
     return 0;
@@ -349,7 +359,7 @@ static int ask_refusal(const struct node *node, const struct feed_ask *ask)
 void source_asked(struct node *node, uint64_t from, const struct message *message)
 {
     struct giving giving = {.node = node};
-    int err = ask_read(node, message, &giving.ask);
+    int err = ask_read(node, from, message, &giving.ask);
 
     if (!err)
         err = ask_refusal(node, &giving.ask);
@@ -370,15 +380,15 @@ void source_asked(struct node *node, uint64_t from, const struct message *messag
         changes_give(&giving);
     giving.ask.epoch = node->topology->epoch;
     giving.ask.events = buffer_slice(&giving.events);
-    answer_send(node, from, message->op, &giving.ask);
+    answer_send(node, from, message, &giving.ask);
     buffer_done(&giving.events);
 }
 
-uint64_t source_fetch(struct node *node, const struct message *message)
+uint64_t source_fetch(struct node *node, uint64_t from, const struct message *message)
 {
     struct giving giving = {.node = node, .only_fetches = true};
 
-    if (!ask_read(node, message, &giving.ask) && !ask_refusal(node, &giving.ask) &&
+    if (!ask_read(node, from, message, &giving.ask) && !ask_refusal(node, &giving.ask) &&
         !giving.ask.wants_clocks)
         changes_give(&giving);
     return giving.ticket;

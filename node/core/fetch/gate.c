@@ -328,7 +328,7 @@ static uint64_t message_fetch(struct node *node, uint64_t from, const struct mes
     case MESSAGE_FILLED:
         return repair_fetch(node, from, message);
     case MESSAGE_FEED:
-        return source_fetch(node, message);
+        return source_fetch(node, from, message);
     default:
         return 0;
     }

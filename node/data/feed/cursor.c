@@ -12,7 +12,7 @@
 
 #include <assert.h>
 
-enum { VERSION = 1, SUM_SIZE = 8 };
+enum { VERSION_ABSOLUTE = 1, VERSION_RELATIVE = 2, SUM_SIZE = 8 };
 enum {
     HAS_AFTER = 1,
     HAS_SHOWN = 2,
@@ -74,8 +74,24 @@ static void resent_write(const struct cursor_resent *resent, struct buffer *out)
         buffer_add_u64(out, resent->keys[i]);
 }
 
-void cursor_place_encode(const struct cursor_place *place, struct buffer *out)
+// Returns the place that this one is relative to, and makes this one its successor.
+static const struct cursor_place *previous_swap(struct table *previous,
+                                                const struct cursor_place *place)
 {
+    static const struct cursor_place none;
+    const struct cursor_place *found;
+
+    if (!previous || place->state != CURSOR_LOG)
+        return &none;
+    found = table_find(previous, place->member);
+    table_set(previous, place->member, (void *)place);
+    return found ? found : &none;
+}
+
+void cursor_place_encode(const struct cursor_place *place, struct table *previous,
+                         struct buffer *out)
+{
+    const struct cursor_place *base = previous_swap(previous, place);
     unsigned flags = flags_of(place);
 
     buffer_add_u8(out, (uint8_t)place->state);
@@ -88,11 +104,11 @@ void cursor_place_encode(const struct cursor_place *place, struct buffer *out)
     buffer_add_u8(out, (uint8_t)flags);
     buffer_add_u64(out, place->member);
     buffer_add_varint(out, place->disk);
-    buffer_add_varint(out, place->hint);
+    buffer_add_varint(out, place->hint ^ base->hint);
     clock_encode(&place->done, out);
     if (flags & HAS_AFTER && place->state == CURSOR_LOG) {
         buffer_add_u64(out, (place->member & ~ERA_LIFE_BITS) | place->actor);
-        buffer_add_u64(out, place->position);
+        buffer_add_u64(out, place->position ^ base->position);
     } else if (flags & HAS_AFTER) {
         buffer_add(out, place->after, TREE_KEY_SIZE);
     }
@@ -130,14 +146,16 @@ static void resent_read(struct reader *reader, struct cursor_resent *out)
         out->keys[i] = reader_u64(reader);
 }
 
-static void progress_read(struct reader *reader, struct cursor_place *out)
+static void progress_read(struct reader *reader, struct table *previous, struct cursor_place *out)
 {
     unsigned flags = reader_u8(reader);
+    const struct cursor_place *base;
     struct slice after;
 
     out->member = reader_u64(reader);
+    base = previous_swap(previous, out);
     out->disk = reader_varint(reader);
-    out->hint = reader_varint(reader);
+    out->hint = reader_varint(reader) ^ base->hint;
     clock_read(reader, &out->done);
     after = reader_slice(reader, flags & HAS_AFTER ? TREE_KEY_SIZE : 0);
     out->has_after = after.size > 0 && out->state == CURSOR_SCAN;
@@ -145,7 +163,7 @@ static void progress_read(struct reader *reader, struct cursor_place *out)
         memcpy(out->after, after.data, TREE_KEY_SIZE);
     } else if (after.size && (bytes_u64(after.data) ^ out->member) <= ERA_LIFE_BITS) {
         out->actor = bytes_u64(after.data) & ERA_LIFE_BITS;
-        out->position = bytes_u64(after.data + sizeof out->actor);
+        out->position = bytes_u64(after.data + sizeof out->actor) ^ base->position;
     }
     if (flags & HAS_SHOWN)
         clock_read(reader, &out->shown);
@@ -166,7 +184,8 @@ static void progress_read(struct reader *reader, struct cursor_place *out)
     out->unsure = flags & HAS_UNSURE ? reader_u8(reader) : 0;
 }
 
-int cursor_place_decode(struct reader *reader, struct arena *arena, struct cursor_place *out)
+int cursor_place_decode(struct reader *reader, struct table *previous, struct arena *arena,
+                        struct cursor_place *out)
 {
     uint8_t state = reader_u8(reader);
     uint8_t reason = state == CURSOR_NEW ? reader_u8(reader) : 0;
@@ -178,7 +197,7 @@ int cursor_place_decode(struct reader *reader, struct arena *arena, struct curso
     if (state == CURSOR_NEW)
         out->stalled_ms = reader_varint(reader);
     if (state >= CURSOR_SCAN)
-        progress_read(reader, out);
+        progress_read(reader, previous, out);
     return reader->failed ? ERR_PROTOCOL : 0;
 }
 
@@ -216,21 +235,60 @@ bool cursor_provisional_next(struct reader *reader, struct cursor_provisional *o
     return !reader->failed;
 }
 
-void cursor_encode(const struct cursor *cursor, struct buffer *out)
+static void head_write(const struct cursor *cursor, uint8_t version, struct buffer *out)
 {
-    size_t begin = out->size;
-
-    buffer_add_u8(out, VERSION);
+    buffer_add_u8(out, version);
     buffer_add_u64(out, cursor->cluster);
     buffer_add_u64(out, cursor->filter);
     buffer_add_varint(out, cursor->epoch);
     buffer_add_varint(out, cursor->shards);
     buffer_add_varint(out, cursor->marked_ms);
     buffer_add_varint(out, cursor->goal_ms);
+}
+
+void cursor_encode(const struct cursor *cursor, struct buffer *out)
+{
+    size_t begin = out->size;
+
+    head_write(cursor, VERSION_ABSOLUTE, out);
     for (uint32_t shard = 0; shard < cursor->shards; shard++)
-        cursor_place_encode(&cursor->places[shard], out);
+        cursor_place_encode(&cursor->places[shard], NULL, out);
     buffer_add_slice(out, cursor->provisional);
     buffer_add_u64(out, hash_64(slice_of(out->data + begin, out->size - begin)));
+}
+
+void cursor_encode_relative(const struct cursor *cursor, struct sections *out)
+{
+    struct table previous = {0};
+
+    head_write(cursor, VERSION_RELATIVE, &out->bytes);
+    sections_end(out);
+    for (uint32_t shard = 0; shard < cursor->shards; shard++) {
+        cursor_place_encode(&cursor->places[shard], &previous, &out->bytes);
+        sections_end(out);
+    }
+    buffer_add_slice(&out->bytes, cursor->provisional);
+    sections_end(out);
+    buffer_add_u64(&out->bytes, hash_64(buffer_slice(&out->bytes)));
+    sections_end(out);
+    table_done(&previous);
+}
+
+static int places_read(struct reader *reader, struct table *previous, struct arena *arena,
+                       struct cursor *cursor)
+{
+    cursor->places = arena_alloc(arena, cursor->shards * sizeof *cursor->places);
+    for (uint32_t shard = 0; shard < cursor->shards; shard++) {
+        struct cursor_place *place = &cursor->places[shard];
+
+        if (cursor_place_decode(reader, previous, arena, place) || place->state == CURSOR_NOW)
+            return ERR_INVALID;
+        cursor->runs += place->done.count + place->shown.count + place->due.count +
+                        place->goal.count + place->resent.shown.count;
+        if (cursor->runs > cursor_runs_max(cursor->shards))
+            return ERR_INVALID;
+    }
+    return 0;
 }
 
 int cursor_decode(struct slice bytes, struct arena *arena, struct cursor *out)
@@ -238,9 +296,13 @@ int cursor_decode(struct slice bytes, struct arena *arena, struct cursor *out)
     struct slice body = slice_of(bytes.data, bytes.size > SUM_SIZE ? bytes.size - SUM_SIZE : 0);
     struct reader reader = reader_of(body);
     struct cursor cursor = {0};
+    struct table previous = {0};
+    uint8_t version = reader_u8(&reader);
     uint64_t shards;
+    int err;
 
-    if (reader_u8(&reader) != VERSION || hash_64(body) != bytes_u64(body.data + body.size))
+    if ((version != VERSION_ABSOLUTE && version != VERSION_RELATIVE) ||
+        hash_64(body) != bytes_u64(body.data + body.size))
         return ERR_INVALID;
     cursor.cluster = reader_u64(&reader);
     cursor.filter = reader_u64(&reader);
@@ -251,17 +313,10 @@ int cursor_decode(struct slice bytes, struct arena *arena, struct cursor *out)
     if (!shards || shards > SHARDS_MAX || shards & (shards - 1) || shards > reader_left(&reader))
         return ERR_INVALID;
     cursor.shards = (uint32_t)shards;
-    cursor.places = arena_alloc(arena, cursor.shards * sizeof *cursor.places);
-    for (uint32_t shard = 0; shard < cursor.shards; shard++) {
-        struct cursor_place *place = &cursor.places[shard];
-
-        if (cursor_place_decode(&reader, arena, place) || place->state == CURSOR_NOW)
-            return ERR_INVALID;
-        cursor.runs += place->done.count + place->shown.count + place->due.count +
-                       place->goal.count + place->resent.shown.count;
-        if (cursor.runs > cursor_runs_max(cursor.shards))
-            return ERR_INVALID;
-    }
+    err = places_read(&reader, version == VERSION_RELATIVE ? &previous : NULL, arena, &cursor);
+    table_done(&previous);
+    if (err)
+        return err;
     cursor.provisional = arena_copy(
         arena, slice_of(body.data + body.size - reader_left(&reader), reader_left(&reader)));
     for (struct cursor_provisional entry; cursor_provisional_next(&reader, &entry);)

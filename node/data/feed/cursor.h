@@ -4,7 +4,9 @@
 #ifndef NODE_DATA_FEED_CURSOR_H
 #define NODE_DATA_FEED_CURSOR_H
 
+#include "base/table.h"
 #include "node/data/feed/feed.h"
+#include "node/data/feed/patch.h"
 
 enum cursor_state {
     CURSOR_NONE, // the shard belongs to another part
@@ -80,8 +82,13 @@ struct cursor_place cursor_place_in(struct arena *arena, enum cursor_state state
 // A deep copy that reuses the memory of the clocks of `into`.
 void cursor_place_copy(struct cursor_place *into, const struct cursor_place *from);
 
-void cursor_place_encode(const struct cursor_place *place, struct buffer *out);
-int cursor_place_decode(struct reader *reader, struct arena *arena, struct cursor_place *out);
+// A page advances the log positions in all places. In the relative form, which release 0.5 cannot
+// read, they are XORed with those of the member's previous place, so that most bytes stay the same.
+// `previous` maps members to those places, and starts empty. It is NULL for the absolute form.
+void cursor_place_encode(const struct cursor_place *place, struct table *previous,
+                         struct buffer *out);
+int cursor_place_decode(struct reader *reader, struct table *previous, struct arena *arena,
+                        struct cursor_place *out);
 
 // Both halves of each shard inherit its place, until there are this many shards.
 void cursor_double(struct cursor *cursor, uint32_t shards, struct arena *arena);
@@ -89,6 +96,9 @@ void cursor_double(struct cursor *cursor, uint32_t shards, struct arena *arena);
 // Layout: u8 version (1), u64 cluster, u64 filter, varints epoch, shards, marked_ms and goal_ms,
 // the places, any provisional keys, and a u64 checksum of all that.
 void cursor_encode(const struct cursor *cursor, struct buffer *out);
+
+// The same as version 2, with relative places. `out` must be empty.
+void cursor_encode_relative(const struct cursor *cursor, struct sections *out);
 
 // Decoded clocks take far more memory than their bytes, so the runs of a cursor are limited.
 static inline uint64_t cursor_runs_max(uint32_t shards)

@@ -24,6 +24,13 @@ static struct slice sized_read(struct reader *reader, uint32_t size_max)
     return reader_slice(reader, number_read(reader, size_max));
 }
 
+static void shard_write(const struct feed_shard *shard, struct table *previous, struct buffer *out)
+{
+    buffer_add_varint(out, shard->shard);
+    buffer_add_u8(out, (uint8_t)shard->outcome);
+    cursor_place_encode(&shard->place, previous, out);
+}
+
 void feed_ask_encode(const struct feed_ask *ask, struct buffer *out)
 {
     buffer_add_u8(out, ask->wants_clocks);
@@ -34,12 +41,49 @@ void feed_ask_encode(const struct feed_ask *ask, struct buffer *out)
     buffer_add_varint(out, ask->keys_max);
     buffer_add_varint(out, ask->bytes_max);
     buffer_add_varint(out, ask->count);
-    for (uint32_t i = 0; i < ask->count; i++) {
-        buffer_add_varint(out, ask->list[i].shard);
-        buffer_add_u8(out, (uint8_t)ask->list[i].outcome);
-        cursor_place_encode(&ask->list[i].place, out);
-    }
+    for (uint32_t i = 0; i < ask->count; i++)
+        shard_write(&ask->list[i], NULL, out);
     buffer_add_slice(out, ask->events);
+}
+
+void feed_list_encode(const struct feed_ask *ask, struct sections *out)
+{
+    struct table previous = {0};
+
+    buffer_add_varint(&out->bytes, ask->count);
+    sections_end(out);
+    for (uint32_t i = 0; i < ask->count; i++) {
+        shard_write(&ask->list[i], &previous, &out->bytes);
+        sections_end(out);
+    }
+    table_done(&previous);
+}
+
+static int list_read(struct reader *reader, struct table *previous, struct arena *arena,
+                     struct feed_ask *ask)
+{
+    ask->count = number_read(reader, ask->shards);
+    if (reader->failed || ask->count > reader_left(reader) / SHARD_SIZE_MIN)
+        return ERR_PROTOCOL;
+    ask->list = arena_alloc(arena, ask->count * sizeof *ask->list);
+    for (uint32_t i = 0; i < ask->count; i++) {
+        ask->list[i].shard = number_read(reader, ask->shards - 1);
+        ask->list[i].outcome = (enum feed_outcome)number_read(reader, FED_LOST);
+        if (cursor_place_decode(reader, previous, arena, &ask->list[i].place) ||
+            (i > 0 && ask->list[i].shard <= ask->list[i - 1].shard))
+            return ERR_PROTOCOL;
+    }
+    return 0;
+}
+
+int feed_list_decode(struct slice bytes, struct arena *arena, struct feed_ask *ask)
+{
+    struct reader reader = reader_of(bytes);
+    struct table previous = {0};
+    int err = list_read(&reader, &previous, arena, ask);
+
+    table_done(&previous);
+    return err || !reader_finished(&reader) ? ERR_PROTOCOL : 0;
 }
 
 int feed_ask_decode(struct slice bytes, struct arena *arena, struct feed_ask *out)
@@ -54,17 +98,8 @@ int feed_ask_decode(struct slice bytes, struct arena *arena, struct feed_ask *ou
     ask.prefix = sized_read(&reader, KEY_SIZE_MAX);
     ask.keys_max = number_read(&reader, FEED_EVENTS_MAX);
     ask.bytes_max = number_read(&reader, UINT32_MAX);
-    ask.count = number_read(&reader, ask.shards);
-    if (reader.failed || ask.count > reader_left(&reader) / SHARD_SIZE_MIN)
+    if (list_read(&reader, NULL, arena, &ask))
         return ERR_PROTOCOL;
-    ask.list = arena_alloc(arena, ask.count * sizeof *ask.list);
-    for (uint32_t i = 0; i < ask.count; i++) {
-        ask.list[i].shard = number_read(&reader, ask.shards - 1);
-        ask.list[i].outcome = (enum feed_outcome)number_read(&reader, FED_LOST);
-        if (cursor_place_decode(&reader, arena, &ask.list[i].place) ||
-            (i > 0 && ask.list[i].shard <= ask.list[i - 1].shard))
-            return ERR_PROTOCOL;
-    }
     ask.events = reader_slice(&reader, reader_left(&reader));
     *out = ask;
     return 0;

@@ -49,6 +49,10 @@ void feed_ask_encode(const struct feed_ask *ask, struct buffer *out);
 // Slices point into the bytes. ERR_PROTOCOL if they are malformed; the events are not examined.
 int feed_ask_decode(struct slice bytes, struct arena *arena, struct feed_ask *out);
 
+// Only the count and the shards, with relative places. Decoding needs `ask->shards`.
+void feed_list_encode(const struct feed_ask *ask, struct sections *out);
+int feed_list_decode(struct slice bytes, struct arena *arena, struct feed_ask *ask);
+
 // An event as a replica reports it. FEED_MARK is no event: it names a key that had a provisional
 // version when the feed began.
 struct feed_record {

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "node/data/feed/feed_text.h"
+#include "node/data/feed/patch.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -31,6 +32,8 @@ struct watcher {
     bool roams, stalls, sleeps;
     bool always_resyncs; // otherwise only after a GAP
     bool is_finished;
+    struct buffer handle; // from the last page, until it is used
+    bool awaits_patch;
 };
 
 struct watchers {
@@ -87,7 +90,10 @@ static void ask(void *data, uint64_t index)
         watcher->home = (uint32_t)rng_below(&watcher->rng, sim_nodes(watchers->sim));
     if (watchers->phase == FINISHING)
         request.feed.wait_ms = 0;
-    request.feed.cursor = buffer_slice(&watcher->consumer.cursor);
+    watcher->awaits_patch = watcher->handle.size && !watcher->roams;
+    request.feed.cursor =
+        buffer_slice(watcher->awaits_patch ? &watcher->handle : &watcher->consumer.cursor);
+    watcher->handle.size = 0;
     watcher->number = NUMBERS + ++watchers->next_number * WATCHERS_MAX + index;
     sim_tell(watchers->sim, -1, "watcher %" PRIu64 " asks n%" PRIu32, index, watcher->home + 1);
     watched_asked(&watcher->consumer);
@@ -134,6 +140,20 @@ static void failure_take(struct watchers *watchers, struct watcher *watcher,
     retry(watchers, watcher);
 }
 
+static void page_take(struct watchers *watchers, struct watcher *watcher, const struct reply *reply)
+{
+    struct buffer cursor = {0};
+    struct reply full = *reply;
+
+    if (watcher->awaits_patch) {
+        check(patch_apply(buffer_slice(&watcher->consumer.cursor), reply->after, &cursor) == 0);
+        full.after = buffer_slice(&cursor);
+    }
+    watched_page(&watchers->watched, &watcher->consumer, &full);
+    buffer_add_slice(&watcher->handle, reply->feed.handle);
+    buffer_done(&cursor);
+}
+
 bool watchers_reply(struct watchers *watchers, uint64_t ticket, const struct reply *reply)
 {
     uint64_t number = ticket >> SIM_TICKET_METHOD_BITS;
@@ -146,10 +166,12 @@ bool watchers_reply(struct watchers *watchers, uint64_t ticket, const struct rep
     watcher = &watchers->list[number % WATCHERS_MAX];
     if (!reply || (watchers->phase == UNDER_FAULTS && one_in(watcher, 16))) { // the reply is lost
         retry(watchers, watcher);
+    } else if (reply->err == ERR_NOT_FOUND && watcher->awaits_patch) {
+        ask_after(watchers, watcher, 0);
     } else if (reply->err) {
         failure_take(watchers, watcher, reply);
     } else {
-        watched_page(&watchers->watched, &watcher->consumer, reply);
+        page_take(watchers, watcher, reply);
         watcher->consumer.request.feed.resync = watcher->always_resyncs;
         if (watchers->phase == FINISHING && !reply->more)
             watcher->is_finished = watched_is_final(&watchers->watched, &watcher->consumer);
@@ -229,8 +251,10 @@ void watchers_free(struct watchers *watchers)
 {
     if (!watchers)
         return;
-    for (uint32_t i = 0; i < watchers->count; i++)
+    for (uint32_t i = 0; i < watchers->count; i++) {
         consumer_done(&watchers->list[i].consumer);
+        buffer_done(&watchers->list[i].handle);
+    }
     watched_done(&watchers->watched);
     free(watchers);
 }
