@@ -24,6 +24,8 @@ groups:
         for: 1m
       - alert: QuorateExpiryBehind
         expr: quorate_expiry_lag_seconds > 300
+      - alert: QuoratePassBehind
+        expr: quorate_pass_lag_seconds > 6 * 3600
       - alert: QuorateDiskStalled
         expr: quorate_disk_stalled > 0
         for: 1m

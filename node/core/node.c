@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The machine's one entry: an event goes to whoever it concerns; what they decide becomes actions.
+#include "node/core/admin/background.h"
 #include "node/core/admin/census.h"
 #include "node/core/admin/plan.h"
 #include "node/core/admin/quota.h"
@@ -373,6 +374,7 @@ static void upkeep(struct node *node)
     shares_upkeep(node);
     quotas_upkeep(node);
     compaction_upkeep(node);
+    background_upkeep(node);
     hedge_renew(&node->get_hedge);
     hedge_renew(&node->put_hedge);
     horizons_advance(node);

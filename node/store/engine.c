@@ -10,6 +10,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "node/data/pacing/passes.h"
 #include "node/store/checkpoint/checkpoint.h"
 #include "node/store/checkpoint/compact.h"
 #include "node/store/checkpoint/compression.h"
@@ -90,6 +91,7 @@ static void store_free(struct store *store)
     write_state_done(store);
     read_state_done(store);
     free(store->replicas);
+    free(store->passes);
     log_done(&store->log);
     dot_log_done(&store->dot_log);
     key_set_done(&store->damaged_keys);
@@ -120,6 +122,8 @@ int store_open(const struct store_settings *settings, struct disk *disk, struct 
     store->actor = settings->actor;
     store->disk = disk;
     store->tree = tree;
+    store->passes = memory_new(sizeof *store->passes);
+    store->passes->period_ms = settings->recount_ms;
     read_state_init(store);
     index_state_init(store);
     feed_log_init(store);
@@ -174,6 +178,11 @@ void store_turn_end(struct store *store, uint64_t now_ms)
     log_submit(&store->log, now_ms);
     if (store->settings.interval_ms) // a write without a sync may have ended already
         (void)store_poll(store);
+}
+
+struct passes *store_passes(struct store *store)
+{
+    return store->passes;
 }
 
 int store_poll(struct store *store)

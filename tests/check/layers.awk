@@ -38,7 +38,7 @@ BEGIN {
 
     # Subsystems, lowest first: each may include those before it. The files directly in the folder
     # come last, except for its interface headers, which every subsystem may include.
-    subsystems("node/data", ". expiry sorted planner feed", "feed/feed expiry/lifetime expiry/renewal")
+    subsystems("node/data", ". expiry pacing sorted planner feed", "feed/feed expiry/lifetime expiry/renewal")
     subsystems("node/core", "runtime quorum time auth shard topology types overlay conditional repair " \
                "observe kv feed admin fetch .", "node event store")
     subsystems("node/store", "common tree wal memory read index feed write checkpoint .", "")
@@ -64,6 +64,7 @@ BEGIN {
     state_of["node/core/shard/table.h"] = "node/core/shard node/core/repair"
     public("node/data/planner", "balance chain copysets labels next regional sample step")
     public("node/data/expiry", "backlog lifetime renewal")
+    public("node/data/pacing", "passes")
     public("node/data/feed", "cursor feed feed_ask feed_text patch")
     public("node/store", "engine")
     public("node/store/tree", "tree tree_lmdb tree_memory cache cache_memory lmdb_fault lmdb_version")

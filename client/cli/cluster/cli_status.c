@@ -13,6 +13,7 @@
 #include "client/cli/cluster/cli_regions.h"
 #include "client/cli/security/cli_exposure.h"
 #include "node/data/expiry/backlog.h"
+#include "node/data/pacing/passes.h"
 #include "node/data/planner/sample.h"
 #include "node/report/cluster_json.h"
 
@@ -290,6 +291,16 @@ static void expiry_figures(const struct cluster_member *const *group, uint32_t c
     buffer_add_format(out, " (%" PRIu64 " s behind)", lag_ms / 1000);
 }
 
+static const char *pass_note(const struct cluster_report *report,
+                             const struct cluster_member *member)
+{
+    for (const struct pass_row *row = pass_rows; row < pass_rows + PASS_KINDS; row++) {
+        if (slice_is(member->status.lagging_pass, row->word))
+            return arena_text(report->arena, "%s is behind schedule: " PASS_LAG_ADVICE, row->text);
+    }
+    return NULL;
+}
+
 static const char *clock_note(const struct cluster_report *report,
                               const struct cluster_member *member)
 {
@@ -416,6 +427,7 @@ static void status_text(struct cli *cli, const struct survey *survey, const char
     notes_text(report, (struct note_kind){"config", config_note, NULL}, output);
     notes_text(report, (struct note_kind){"disk", disk_note, NULL}, output);
     notes_text(report, (struct note_kind){"expiry", expiry_note, expiry_figures}, output);
+    notes_text(report, (struct note_kind){"passes", pass_note, NULL}, output);
     notes_text(report, (struct note_kind){"repair", repair_note, repair_figures}, output);
     notes_text(report, (struct note_kind){"stalled", stalled_note, NULL}, output);
     if (report->backlog) {

@@ -14,16 +14,16 @@
 #include "node/core/quorum/deadlines.h"
 #include "node/core/shard/copies.h"
 #include "node/data/hash.h"
+#include "node/data/pacing/passes.h"
 
 #include <stdlib.h>
 
 enum {
     STEP_RECORDS = 1024,
-    STEP_US = 10000,
     FIRST_RECORDS = 8 * STEP_RECORDS,
     // Between passes. Unless a client sets `start`, passes run for a tenth of the time at most.
     PAUSE_US = 100000,
-    PAUSE_RECORD_US = 10 * STEP_US / STEP_RECORDS,
+    PAUSE_RECORD_US = 97,
     STALE_US = 60000000, // after its pause, a result is still preferred to an extrapolation
     RECOUNT_PAUSES = 10, // between passes for quotas, in addition to STALE_US
     TOTALS_MAX = 1 << 16 // buckets
@@ -42,6 +42,7 @@ struct census {
     struct pass last, running;
     bool has_last, is_running;
     bool is_awaited; // the request that started the pass has waited for its pages
+    uint32_t page_records;
     uint64_t due_us;
     uint64_t review_us; // when census_stored next considers a pass; 0: it was never called
     uint8_t after[TREE_KEY_SIZE]; // the running pass has read everything up to here
@@ -175,7 +176,7 @@ static struct store_scan scan_of(const struct census *census, uint32_t shard)
 {
     return (struct store_scan){.shard = shard,
                                .after = census->is_inside ? census->after : NULL,
-                               .items_max = STEP_RECORDS,
+                               .items_max = census->page_records,
                                .bytes_max = SCAN_BYTES_MAX};
 }
 
@@ -227,13 +228,16 @@ static void pass_end(struct node *node, struct census *census)
     census->running = (struct pass){0};
     census->has_last = true;
     census->is_running = false;
+    passes_end(store_passes(node->store), PASS_SIZES);
 }
 
-static void pass_step(struct node *node, struct census *census, uint32_t work_max)
+static void pass_step(struct node *node, struct census *census, struct pass_step step)
 {
     uint32_t shards = node->topology->shards, shard, work = 0;
+    uint64_t before = census->running.records;
 
-    while ((shard = shard_next(census, shards)) != UINT32_MAX && work < work_max) {
+    census->page_records = step.work < STEP_RECORDS ? step.work : STEP_RECORDS;
+    while ((shard = shard_next(census, shards)) != UINT32_MAX && work < step.work) {
         bool is_served = node_serves(node, shard);
 
         if (is_served && shard_waits(node, census, shard))
@@ -246,7 +250,9 @@ static void pass_step(struct node *node, struct census *census, uint32_t work_ma
         census->is_inside = false;
         key_shard_last(shard, shards, census->after);
     }
-    census->due_us = node->now_us + STEP_US;
+    passes_advance(store_passes(node->store), PASS_SIZES,
+                   (uint32_t)(census->running.records - before));
+    census->due_us = node->now_us + (uint64_t)step.interval_ms * 1000;
     if (shard == UINT32_MAX)
         pass_end(node, census);
 }
@@ -254,7 +260,8 @@ static void pass_step(struct node *node, struct census *census, uint32_t work_ma
 void census_tick(struct node *node)
 {
     if (node->now_us >= census_deadline(node))
-        pass_step(node, node->admin->census, STEP_RECORDS);
+        pass_step(node, node->admin->census,
+                  passes_next(store_passes(node->store), PASS_SIZES, node->now_us / 1000));
 }
 
 uint64_t census_deadline(const struct node *node)
@@ -289,6 +296,11 @@ static uint64_t served_digest(struct node *node)
 
 static void pass_begin(struct node *node, struct census *census, bool is_awaited)
 {
+    struct store_totals stored;
+
+    store_totals(node->store, &stored);
+    passes_begin(store_passes(node->store), PASS_SIZES, (struct pass_size){.work = stored.keys},
+                 node->now_us / 1000);
     pass_done(&census->running);
     census->is_running = true;
     census->has_after = census->is_inside = false;
@@ -297,7 +309,8 @@ static void pass_begin(struct node *node, struct census *census, bool is_awaited
     census->running.served = served_digest(node);
     census->running.is_followed = census->review_us != 0;
     census->is_awaited = is_awaited;
-    pass_step(node, census, FIRST_RECORDS);
+    pass_step(node, census,
+              (struct pass_step){FIRST_RECORDS, pass_rows[PASS_SIZES].gentle_ms, false});
     census->is_awaited = false;
 }
 

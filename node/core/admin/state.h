@@ -16,6 +16,8 @@ struct staged {
 
 struct admin_state {
     struct staged staged;
+    uint64_t requests; // served until the last upkeep (background.c)
+    uint64_t lag_warned_us;
     struct census *census; // admin/census.c; NULL: sizes were never asked for
     struct table meters;   // hash of a bucket's name -> struct meter (quota.c)
     uint64_t metered_us;   // their last upkeep

@@ -11,7 +11,9 @@
 #include "node/store/index/index_state.h"
 #include "node/store/memory/room.h"
 #include "node/store/read/absence.h"
+#include "node/store/read/count.h"
 #include "node/store/read/dictionaries.h"
+#include "node/store/read/fetch.h"
 #include "node/store/read/lookup.h"
 #include "node/store/read/walk.h"
 
@@ -19,7 +21,6 @@
 
 enum {
     PART_NAMES = 1 << 17,
-    STEP_RECORDS = 50, // read at a time: a few pages, which may come from the disk
     STEP_MS = 5,
     AWAY_MS = 600000, // after a full disk
     STALE_MAX = 4096,
@@ -115,6 +116,8 @@ static void away(struct store *store, uint64_t ms)
     index->state = INDEX_AWAY;
     index->purge = PURGE_NONE;
     index->check.is_running = false;
+    passes_end(store->passes, PASS_INDEX_CHECK);
+    passes_end(store->passes, PASS_INDEX);
     index_gaps_clear(&index->gaps);
     index_maps_clear(&index->maps);
     index->idle = false;
@@ -336,6 +339,7 @@ static void begin(struct store *store)
     index->last = PARTS_LAST;
     index->parts = 0;
     index->left = shard_range(0, 1);
+    count_begin_pass(store, PASS_INDEX);
 }
 
 // Takes the next object of the tree. ERR_NOT_FOUND at the end. A corrupt or hidden record has no
@@ -392,14 +396,20 @@ static void job_give(struct index *index, uint64_t first, uint64_t last)
         index_job_do(job);
 }
 
-// Until a part is full, or all is gathered.
+// Until a part is full, or all is gathered. Only a small step may block on the disk.
 static void part_gather(struct store *store)
 {
     struct index *index = store->index;
+    struct pass_step step = passes_next(store->passes, PASS_INDEX, store->now_ms);
+    bool may_read = step.work <= pass_rows[PASS_INDEX].gentle ||
+                    range_is_cached(store, &index->left, step.work);
+    uint32_t done = 0;
     int err = 0;
 
-    for (int i = 0; i < STEP_RECORDS && !err; i++)
+    for (; may_read && done < step.work && !err; done++)
         err = object_gather(store);
+    passes_advance(store->passes, PASS_INDEX, done);
+    index->due_ms = store->now_ms + step.interval_ms;
     arena_reset(&store->arena);
     if (err != ERR_NOT_FOUND && index->part.count < PART_NAMES)
         return;
@@ -477,6 +487,7 @@ static void job_end(struct store *store)
         away(store, job->err == ERR_DAMAGED ? 0 : AWAY_MS);
     if (index->state == INDEX_MADE && job->last == PARTS_LAST) {
         index->state = INDEX_WHOLE;
+        passes_end(store->passes, PASS_INDEX);
         store->checkpoint.requested = true;
     }
 }

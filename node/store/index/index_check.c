@@ -6,12 +6,13 @@
 #include "node/data/group.h"
 #include "node/data/sorted/score.h"
 #include "node/store/index/index_merge.h"
+#include "node/store/read/count.h"
 #include "node/store/read/fetch.h"
 #include "node/store/read/lookup.h"
 #include "node/store/read/walk.h"
 
 // Looking a name up takes a seek in every run, which costs as much as reading several records.
-enum { STEP_COST = 64, NAME_COST = 8, STEP_MS = 10 };
+enum { NAME_COST = 8 };
 
 static void name_check(struct store *store, struct slice name)
 {
@@ -24,7 +25,7 @@ static void name_check(struct store *store, struct slice name)
 }
 
 // Checks the next object and returns the cost.
-static int object_check(struct store *store)
+static uint32_t object_check(struct store *store)
 {
     struct index_check *check = &store->index->check;
     struct slice names[INDEX_NAMES];
@@ -50,19 +51,27 @@ static int object_check(struct store *store)
 void index_check_turn(struct store *store)
 {
     struct index_check *check = &store->index->check;
+    struct pass_step step;
+    uint32_t done = 0;
 
     if (index_check_due(store) > store->now_ms)
         return;
-    if (!check->is_running)
+    if (!check->is_running) {
         *check = (struct index_check){.is_running = true, .left = shard_range(0, 1)};
-    if (!range_is_cached(store, &check->left, STEP_COST)) {
-        check->due_ms = store->now_ms + STEP_MS;
-        return;
+        count_begin_pass(store, PASS_INDEX_CHECK);
     }
-    for (int cost = 0; cost < STEP_COST && check->is_running;)
-        cost += object_check(store);
-    arena_reset(&store->arena);
-    check->due_ms = store->now_ms + (check->is_running ? STEP_MS : store->settings.recount_ms);
+    step = passes_next(store->passes, PASS_INDEX_CHECK, store->now_ms);
+    if (range_is_cached(store, &check->left, step.work)) {
+        for (uint32_t cost = 0; cost < step.work && check->is_running; done++)
+            cost += object_check(store);
+        arena_reset(&store->arena);
+    }
+    passes_advance(store->passes, PASS_INDEX_CHECK, done);
+    check->due_ms = store->now_ms + step.interval_ms;
+    if (!check->is_running) {
+        passes_end(store->passes, PASS_INDEX_CHECK);
+        check->due_ms = store->passes->each[PASS_INDEX_CHECK].began_ms + store->settings.recount_ms;
+    }
 }
 
 uint64_t index_check_due(const struct store *store)

@@ -9,7 +9,7 @@
 #include "node/store/read/read_state.h"
 #include "node/store/read/walk.h"
 
-enum { STEP_RECORDS_MIN = 20, STEP_RECORDS_MAX = 200, STEP_GROWTH = 4, PAUSE_MS_MAX = 50 };
+enum { STEP_RECORDS_MIN = 20, STEP_GROWTH = 4, PAUSE_MS_MAX = 50 };
 
 struct replica *count_of_key(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE])
 {
@@ -74,8 +74,26 @@ void shard_recount(struct store *store, uint32_t shard)
 
 // ---------------------------------------------------------------- while nobody asks
 
+void count_begin_pass(struct store *store, enum pass_kind kind)
+{
+    struct pass_size size = {0};
+
+    for (uint32_t shard = 0; shard < store->shards; shard++) {
+        const struct replica *replica = &store->replicas[shard];
+
+        // The estimates of an uncounted replica can be negative.
+        if ((kind != PASS_COUNT || replica->uncounted) &&
+            !((replica->keys | replica->bytes) >> 63)) {
+            size.work += replica->keys;
+            size.bytes += replica->bytes;
+        }
+    }
+    passes_begin(store->passes, kind, size, store->now_ms);
+}
+
 void count_restart(struct store *store)
 {
+    passes_end(store->passes, PASS_COUNT);
     store->reads->count = (struct count){0};
 }
 
@@ -86,6 +104,8 @@ static void count_begin(struct store *store)
     for (uint32_t shard = 0; shard < store->shards; shard++) {
         if (!store->replicas[shard].uncounted)
             continue;
+        if (!store->passes->each[PASS_COUNT].is_running)
+            count_begin_pass(store, PASS_COUNT);
         *count = (struct count){.more = count->more,
                                 .running = true,
                                 .shard = shard,
@@ -93,6 +113,7 @@ static void count_begin(struct store *store)
         return;
     }
     count->over = true;
+    passes_end(store->passes, PASS_COUNT);
 }
 
 static void count_end(struct store *store)
@@ -114,7 +135,7 @@ static void count_pause(struct count *count, uint64_t now_ms)
 
     if (took_ms > 2)
         count->more /= 2;
-    else if (STEP_RECORDS_MIN + count->more + STEP_GROWTH <= STEP_RECORDS_MAX)
+    else
         count->more += STEP_GROWTH;
     count->stepped = false;
     count->due_ms = now_ms + (took_ms < PAUSE_MS_MAX / took_ms ? took_ms * took_ms : PAUSE_MS_MAX);
@@ -123,6 +144,7 @@ static void count_pause(struct count *count, uint64_t now_ms)
 void count_turn(struct store *store)
 {
     struct count *count = &store->reads->count;
+    uint32_t most, done = 0;
     int err = 0;
 
     if (count->over || !store->shards || store->now_ms < count->due_ms)
@@ -133,14 +155,19 @@ void count_turn(struct store *store)
     }
     if (!count->running)
         count_begin(store);
+    most = passes_next(store->passes, PASS_COUNT, store->now_ms).work;
+    if (STEP_RECORDS_MIN + count->more > most)
+        count->more = most - STEP_RECORDS_MIN;
     if (count->running && !range_is_cached(store, &count->left, STEP_RECORDS_MIN + count->more)) {
+        passes_advance(store->passes, PASS_COUNT, 0);
         count->due_ms = store->now_ms + 1;
         return;
     }
     count->stepped = true;
     count->due_ms = store->now_ms + 1;
-    for (uint32_t i = 0; i < STEP_RECORDS_MIN + count->more && count->running && !err; i++)
+    for (; done < STEP_RECORDS_MIN + count->more && count->running && !err; done++)
         err = record_count(store, &count->left, &count->so_far);
+    passes_advance(store->passes, PASS_COUNT, done);
     if (err == ERR_NOT_FOUND)
         count_end(store);
 }

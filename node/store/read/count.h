@@ -3,6 +3,7 @@
 #ifndef NODE_STORE_READ_COUNT_H
 #define NODE_STORE_READ_COUNT_H
 
+#include "node/data/pacing/passes.h"
 #include "node/store/memory/replica.h"
 
 struct store;
@@ -18,5 +19,8 @@ void shard_recount(struct store *store, uint32_t shard);
 
 // Where a change of the key counts as well, when it has been counted already; else NULL.
 struct replica *count_of_key(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE]);
+
+// Begins the schedule of a pass that reads every record.
+void count_begin_pass(struct store *store, enum pass_kind kind);
 
 #endif

@@ -17,7 +17,6 @@ void read_state_init(struct store *store)
 {
     store->reads = memory_new(sizeof *store->reads);
     store->dictionaries = memory_new(sizeof *store->dictionaries);
-    store->reads->recount.round = shard_range(0, 1);
 }
 
 void read_state_done(struct store *store)

@@ -15,7 +15,7 @@
 #include "node/store/read/read_state.h"
 
 // The pages of so many blocks may have to come from the disk, while requests wait.
-enum { PART_BLOCKS = 16, PART_MS = 2, ROUND_BLOCKS = 8, ROUND_MS = 10 };
+enum { PART_BLOCKS = 16, PART_MS = 2 };
 
 // The shard or the piece of a key, whichever is larger or smaller.
 static struct key_range range_around(const struct store *store, const uint8_t *tree_key,
@@ -132,22 +132,38 @@ static bool part_find(struct store *store)
 
 // ---------------------------------------------------------------- rounds
 
-// True at the end of a round.
-static bool round_step(struct store *store, int *err)
+static bool round_is_running(const struct store *store)
 {
-    struct key_range *left = &store->reads->recount.round;
+    return store->passes->each[PASS_SCRUB].is_running;
+}
 
-    if (fetch_range(store, left, ROUND_BLOCKS * SUMS_BLOCK_MAX, 0))
-        return false;
-    for (int i = 0; i < ROUND_BLOCKS && !*err && !range_is_empty(left); i++) {
-        *err = absence_look(store, left);
-        if (*err == ERR_DAMAGED)
-            *err = 0; // it is noted
-    }
+static void round_begin(struct store *store)
+{
+    struct pass_size size = {0};
+
+    for (uint32_t i = 0; i < store->sums->count; i++)
+        size.work += store->sums->pieces[i].count;
+    store->reads->recount.round = shard_range(0, 1);
+    passes_begin(store->passes, PASS_SCRUB, size, store->now_ms);
+}
+
+// Returns when the next step is due. A block that is corrupt has been noted, and one that cannot be
+// read is left to the next round.
+static uint64_t round_step(struct store *store)
+{
+    struct pass_step step = passes_next(store->passes, PASS_SCRUB, store->now_ms);
+    struct key_range *left = &store->reads->recount.round;
+    bool is_cached = !fetch_range(store, left, step.work * SUMS_BLOCK_MAX, 0);
+    uint32_t done = 0;
+    int err = 0;
+
+    for (; is_cached && done < step.work && err != ERR_IO && !range_is_empty(left); done++)
+        err = absence_look(store, left);
+    passes_advance(store->passes, PASS_SCRUB, done);
     if (!range_is_empty(left))
-        return false;
-    *left = shard_range(0, 1);
-    return true;
+        return store->now_ms + (err == ERR_IO ? store->settings.retry_ms : step.interval_ms);
+    passes_end(store->passes, PASS_SCRUB);
+    return store->passes->each[PASS_SCRUB].began_ms + store->settings.recount_ms;
 }
 
 // The counts of a tree with a spool are those of after it.
@@ -169,23 +185,42 @@ uint64_t recount_lacking(const struct store *store)
 void recount_turn(struct store *store)
 {
     struct recount *recount = &store->reads->recount;
-    uint64_t pause_ms = store->settings.recount_ms;
-    int err = 0;
 
-    if (!tree_stands(store) || store->now_ms < recount->due_ms)
+    if (store->now_ms < recount_due(store))
         return;
-    if (part_find(store)) {
-        err = part_step(store);
+    if (tree_stands(store) && part_find(store)) {
+        int err = part_step(store);
+
         if (!recount->counting && !part_find(store))
             store->checkpoint.requested = true; // which saves them
-        pause_ms = err ? pause_ms : PART_MS;
-    } else if (recount->due_ms && !round_step(store, &err)) {
-        pause_ms = err ? pause_ms : ROUND_MS;
+        recount->due_ms = store->now_ms + (err ? store->settings.recount_ms : PART_MS);
+    } else if (!recount->due_ms) {
+        recount->due_ms = store->now_ms + store->settings.recount_ms;
+    } else {
+        if (!round_is_running(store))
+            round_begin(store);
+        recount->due_ms = round_step(store);
     }
-    recount->due_ms = store->now_ms + pause_ms;
+}
+
+static bool sums_are_known(const struct store *store)
+{
+    for (uint32_t i = 0; i < store->sums->count; i++) {
+        if (!store->sums->pieces[i].known)
+            return false;
+    }
+    return true;
+}
+
+// A round avoids checkpoints while it can, because blocks do not learn their sizes during one.
+static bool round_is_urgent(const struct store *store)
+{
+    if (round_is_running(store))
+        return passes_next(store->passes, PASS_SCRUB, store->now_ms).is_hurried;
+    return store->sums && store->now_ms >= store->reads->recount.due_ms && sums_are_known(store);
 }
 
 uint64_t recount_due(const struct store *store)
 {
-    return tree_stands(store) ? store->reads->recount.due_ms : UINT64_MAX;
+    return tree_stands(store) || round_is_urgent(store) ? store->reads->recount.due_ms : UINT64_MAX;
 }

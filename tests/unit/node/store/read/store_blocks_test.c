@@ -337,6 +337,27 @@ static void a_corrupt_chunk_proves_no_absence(void **state)
     kit_done(&kit);
 }
 
+// At its gentle pace, the scrub would need four such periods.
+static void the_scrub_keeps_its_period_during_a_checkpoint(void **state)
+{
+    struct kit kit;
+
+    (void)state;
+    kit_begin_counted(&kit);
+    write_and_checkpoint(&kit, KEYS, KEYS + 1);
+    kit.settings.recount_ms = 100;
+    restart(&kit);
+    tree_memory_eager(kit.tree, false);
+    assert_int_equal(kit_put(&kit, "key0", slice_of_text("new")), 0);
+    store_checkpoint(kit.store);
+    walks = 0;
+    for (uint64_t end_ms = kit.now_ms + 200; kit.now_ms < end_ms;)
+        kit_turn(&kit);
+    assert_non_null(kit.store->frozen);
+    assert_in_range(walks, KEYS / SUMS_BLOCK_CUT, KEYS / SUMS_BLOCK_CUT + 20);
+    kit_done(&kit);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -349,6 +370,7 @@ int main(void)
         cmocka_unit_test(a_new_key_rewrites_one_chunk_after_finalization),
         cmocka_unit_test(erased_shards_leave_no_chunks),
         cmocka_unit_test(a_corrupt_chunk_proves_no_absence),
+        cmocka_unit_test(the_scrub_keeps_its_period_during_a_checkpoint),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/data/pacing/passes.h"
+
+enum {
+    HURRIED_MS = 2,
+    RECORD_BYTES = 1024, // that the steps in pass_rows allow for
+    WAITS_PER_HALVING = 16,
+    WAITS_MAX = 8 * WAITS_PER_HALVING
+};
+
+// With cached pages, a busy step takes about a tenth of HURRIED_MS, and an idle one about half.
+const struct pass_row pass_rows[PASS_KINDS] = {
+    [PASS_SCRUB] = {"scrub", "the scrub", 8, 10, 32, 192, false},
+    [PASS_INDEX] = {"index", "the rebuild of the key index", 50, 5, 128, 1024, true},
+    [PASS_INDEX_CHECK] = {"index-check", "the check of the key index", 64, 10, 256, 2048, false},
+    [PASS_COUNT] = {"count", "the count of keys after doubling", 200, 2, 400, 2048, true},
+    [PASS_SIZES] = {"sizes", "the count of bucket sizes", 1024, 10, 400, 2048, false},
+};
+
+void passes_begin(struct passes *passes, enum pass_kind kind, struct pass_size size,
+                  uint64_t now_ms)
+{
+    uint64_t total = size.work ? size.work : 1;
+
+    passes->each[kind] = (struct pass_progress){.is_running = true,
+                                                .began_ms = now_ms,
+                                                .total = total,
+                                                .weight = 1 + size.bytes / total / RECORD_BYTES};
+}
+
+// When a pass that takes the whole period would have come this far.
+static uint64_t earned_ms(const struct passes *passes, const struct pass_progress *pass)
+{
+    return pass->done < pass->total ? pass->done * passes->period_ms / pass->total
+                                    : passes->period_ms;
+}
+
+static uint64_t age_ms(const struct pass_progress *pass, uint64_t now_ms)
+{
+    return now_ms > pass->began_ms ? now_ms - pass->began_ms : 0;
+}
+
+// The schedule keeps a quarter of the period in reserve for busy times. Steps shrink while the disk
+// or the page cache cannot keep up with them.
+struct pass_step passes_next(const struct passes *passes, enum pass_kind kind, uint64_t now_ms)
+{
+    const struct pass_progress *pass = &passes->each[kind];
+    const struct pass_row *row = &pass_rows[kind];
+    uint64_t work = passes->is_idle ? row->idle : row->busy;
+    bool is_hurried = pass->is_running &&
+                      ((passes->is_idle && row->is_awaited) ||
+                       age_ms(pass, now_ms) > earned_ms(passes, pass) * 3 / 4 + row->gentle_ms);
+
+    work = is_hurried ? (work / pass->weight) >> (pass->waits / WAITS_PER_HALVING) : 0;
+    if (work * row->gentle_ms <= (uint64_t)row->gentle * HURRIED_MS)
+        return (struct pass_step){row->gentle, row->gentle_ms, is_hurried};
+    return (struct pass_step){(uint32_t)work, HURRIED_MS, true};
+}
+
+void passes_advance(struct passes *passes, enum pass_kind kind, uint32_t work)
+{
+    struct pass_progress *pass = &passes->each[kind];
+
+    pass->done += work;
+    pass->waits = work ? pass->waits / 2 : pass->waits + (pass->waits < WAITS_MAX);
+}
+
+void passes_end(struct passes *passes, enum pass_kind kind)
+{
+    passes->each[kind].is_running = false;
+}
+
+uint64_t passes_lag_ms(const struct passes *passes, enum pass_kind kind, uint64_t now_ms)
+{
+    const struct pass_progress *pass = &passes->each[kind];
+
+    if (!pass->is_running || age_ms(pass, now_ms) < earned_ms(passes, pass))
+        return 0;
+    return age_ms(pass, now_ms) - earned_ms(passes, pass);
+}

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+// Paces the passes that read all stored records. Each should end within one period. A pass takes
+// gentle steps while it is on schedule, and otherwise the largest that the node can spare.
+#ifndef NODE_DATA_PACING_PASSES_H
+#define NODE_DATA_PACING_PASSES_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum pass_kind { PASS_SCRUB, PASS_INDEX, PASS_INDEX_CHECK, PASS_COUNT, PASS_SIZES, PASS_KINDS };
+
+// Work is measured in blocks for the scrub, and otherwise in records.
+struct pass_row {
+    const char *word;           // in the status and the metrics
+    const char *text;           // for operators
+    uint32_t gentle, gentle_ms; // a step on schedule, and the interval between such steps
+    uint32_t busy, idle;        // a hurried step, while the node does or does not serve requests
+    bool is_awaited;            // requests need its result, so it always hurries on an idle node
+};
+
+extern const struct pass_row pass_rows[PASS_KINDS];
+
+#define PASS_LAG_ADVICE "too little CPU or disk time is spare; add processes or nodes"
+
+struct pass_progress {
+    bool is_running;
+    uint64_t began_ms;
+    uint64_t total, done; // `done` can exceed `total` if the data grows
+    uint64_t weight;      // large records divide the hurried steps by this
+    uint32_t waits;       // recent steps that had to wait for the disk
+};
+
+struct passes {
+    uint64_t period_ms;
+    bool is_idle; // the node serves next to no requests
+    struct pass_progress each[PASS_KINDS];
+};
+
+struct pass_size {
+    uint64_t work;
+    uint64_t bytes; // of the values that the pass reads
+};
+
+struct pass_step {
+    uint32_t work;
+    uint32_t interval_ms; // until the next step
+    bool is_hurried;
+};
+
+void passes_begin(struct passes *passes, enum pass_kind kind, struct pass_size size,
+                  uint64_t now_ms);
+struct pass_step passes_next(const struct passes *passes, enum pass_kind kind, uint64_t now_ms);
+
+// Records a step. A `work` of 0 means that its pages were not cached yet.
+void passes_advance(struct passes *passes, enum pass_kind kind, uint32_t work);
+void passes_end(struct passes *passes, enum pass_kind kind);
+
+// How far the pass is behind one that takes exactly the period; 0 if it does not run.
+uint64_t passes_lag_ms(const struct passes *passes, enum pass_kind kind, uint64_t now_ms);
+
+#endif
