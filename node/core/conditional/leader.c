@@ -602,13 +602,12 @@ static void batch_follow(struct node *node, struct op *op)
 
 static void terms_follow(struct node *node, enum term_phase phase)
 {
-    size_t count;
-    const uint64_t *ids = ops_of(node, OP_TERM, &count);
+    const struct buffer *ids = &node->conditional->elections;
 
-    for (size_t i = 0; i < count; i++) {
-        struct leading *leading = (struct leading *)op_find(node, ids[i]);
+    for (size_t at = 0; at < ids->size; at += sizeof(uint64_t)) {
+        struct leading *leading = (struct leading *)op_find(node, bytes_u64(ids->data + at));
 
-        if (leading->phase != phase)
+        if (!leading || leading->phase != phase)
             continue;
         if (phase == TERM_FAILED)
             poll_end(node, &leading->poll);
@@ -667,6 +666,7 @@ void leader_step(struct node *node)
         }
         state->turns.size = 0;
     }
+    state->elections.size = 0;
 }
 
 bool leader_take_corrupt(struct node *node, uint64_t *out_low)

@@ -89,7 +89,9 @@ static void phase_set(struct node *node, struct leading *leading, enum term_phas
     }
     leading->phase = phase;
     waiters_dismiss(node, &leading->poll.op);
-    node->conditional->terms_changed = true;
+    node->conditional->terms_changed |= phase != TERM_BEGINS; // batches wait on, as for TERM_ASKS
+    if (phase == TERM_BEGUN || phase == TERM_FAILED)
+        buffer_add_u64(&node->conditional->elections, leading->poll.op.id);
 }
 
 struct message term_message(struct node *node, struct leading *leading,
@@ -480,6 +482,7 @@ void terms_done(struct node *node)
 
     for (size_t at = 0; (line = table_next(&node->conditional->lines, &at));)
         free(line);
+    buffer_done(&node->conditional->elections);
     buffer_done(&node->conditional->turns);
     buffer_done(&node->conditional->corrupt);
     buffer_done(&node->conditional->provisional);
