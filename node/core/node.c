@@ -377,6 +377,8 @@ static void upkeep(struct node *node)
     background_upkeep(node);
     hedge_renew(&node->get_hedge);
     hedge_renew(&node->put_hedge);
+    if (repair_is_resting(node) && store_sweep_status(node->store)->state == SWEEP_IDLE)
+        return;
     horizons_advance(node);
     sweeper_upkeep(node);
 }

@@ -23,6 +23,8 @@
 
 #include <stdlib.h>
 
+enum { QUIET_TURNS = 20, SHARDS_PER_TURN = 512, REST_TURNS_MAX = 8 };
+
 // ---- the states ---------------------------------------------------------------------------------
 
 static void blocks_reset(struct repair *repair)
@@ -71,6 +73,7 @@ void repair_link(struct node *node, uint64_t peer, bool up)
     struct repair *repair = node->repair;
     struct replica_table *table = node->replicas;
 
+    repair->quiet_turns = 0;
     if (!repair_ready(node))
         return;
     for (uint32_t i = 0; i < PULLS_MAX && !up; i++) {
@@ -149,6 +152,27 @@ static void taking_turn(struct node *node)
         table->next_us = node->now_us;
 }
 
+bool repair_is_resting(const struct node *node)
+{
+    const struct repair *repair = node->repair;
+    uint32_t cycle = node->replicas->shards / SHARDS_PER_TURN;
+
+    return cycle && repair->quiet_turns > QUIET_TURNS &&
+           repair->quiet_turns % (cycle < REST_TURNS_MAX ? cycle : REST_TURNS_MAX);
+}
+
+// The end of the log is no sign of activity, because an idle node logs the time.
+static void quiet_count(struct node *node)
+{
+    struct repair *repair = node->repair;
+    uint64_t activity = node->put_us.count + node->counts.replica_writes +
+                        node->replicas->settled_position + node->topology_position;
+    bool is_quiet = activity == repair->activity && !node->replicas->offers_due;
+
+    repair->quiet_turns = is_quiet ? repair->quiet_turns + 1 : 0;
+    repair->activity = activity;
+}
+
 void repair_tick(struct node *node)
 {
     struct repair *repair = node->repair;
@@ -162,7 +186,8 @@ void repair_tick(struct node *node)
         return;
     table->next_us = node->now_us + OFFER_US;
     budget_follow(node);
-    if (!repair_ready(node))
+    quiet_count(node);
+    if (!repair_ready(node) || repair_is_resting(node))
         return;
     if (table->offers_due || node->now_us >= table->next_offer_us)
         offers_turn(node);
@@ -172,8 +197,10 @@ void repair_tick(struct node *node)
     damaged_turn(node);
     broken_turn(node);
     drain_turn(node);
-    if (anything_waits(node))
+    if (anything_waits(node)) {
         table->next_us = node->now_us + BUSY_US;
+        repair->quiet_turns = 0;
+    }
     if (table->next_offer_us > node->now_us && table->next_us > table->next_offer_us)
         table->next_us = table->next_offer_us;
 }
@@ -211,6 +238,7 @@ void repair_message(struct node *node, uint64_t from, const struct message *rece
     struct message found = shard_found(node, received);
     const struct message *message = &found;
 
+    node->repair->quiet_turns = 0;
     budget_follow(node);
     if (message->kind == MESSAGE_OFFER && !repair_ready(node)) {
         past_heard_early(node, from, message->offers->met);

@@ -85,6 +85,8 @@ struct blocks {
 };
 
 struct repair {
+    uint64_t quiet_turns;  // since the last write, message of repair or change of a link
+    uint64_t activity;     // at the last turn; see quiet_count
     uint32_t incomplete;   // shards that we own and cannot serve yet
     uint64_t there_us;     // since when all members have been there, guests or not; 0: they are not
     uint32_t cursor;       // next shard to look at for work

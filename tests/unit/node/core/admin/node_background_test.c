@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Background passes follow their period and the spare capacity, and a late one is reported.
+#include "node/core/repair/repair.h"
 #include "node/data/pacing/passes.h"
 #include "node/data/status.h"
 #include "tests/lib/query.h"
@@ -82,12 +83,48 @@ static void a_pass_without_progress_is_reported(void **state)
     world_free(world);
 }
 
+static int turns_at_rest(struct world *world)
+{
+    int count = 0;
+
+    for (int i = 0; i < 16; i++) {
+        world_run(world, 500000);
+        count += repair_is_resting(world_node(world, 0)->turn.node);
+    }
+    return count;
+}
+
+static void an_idle_node_with_many_shards_rests(void **state)
+{
+    struct world *world =
+        world_new(&(struct world_settings){.nodes = 2, .delay_us_max = 1, .finalizes = true});
+    struct request put = query_put("key", "value");
+    struct arena arena = {0};
+    struct store_view view;
+
+    (void)state;
+    assert_int_equal(world_init(world, 2048, 2), 0);
+    world_run(world, 15000000);
+    assert_int_equal(turns_at_rest(world), 12);
+    world_set_mute(world, MESSAGE_APPLY, true);
+    put.w = 1;
+    put.write.ttl_ms = 20000;
+    assert_int_equal(query(world, 0, &put).err, 0);
+    assert_int_equal(turns_at_rest(world), 0);
+    assert_int_equal(world_read(world, 1, "key", &arena, &view), 0);
+    assert_int_equal(view.object.count, 1);
+    assert_int_equal(status_after(world, 20000)->keys, 0);
+    arena_done(&arena);
+    world_free(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_period_and_the_load_set_the_pace),
         cmocka_unit_test(a_slow_disk_shrinks_the_steps),
         cmocka_unit_test(a_pass_without_progress_is_reported),
+        cmocka_unit_test(an_idle_node_with_many_shards_rests),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
