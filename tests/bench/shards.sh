@@ -36,6 +36,7 @@ cell() {
     local before note=''
     before=$("$1")
     "${@:3}" >"$bench_dir/output" 2>&1 || note=' (failed)' status=8
+    [ -z "$note" ] || tail -n 3 "$bench_dir/output" >&2
     printf ' %d%s |' $((($("$1") - before) / $2)) "$note"
 }
 
@@ -51,7 +52,7 @@ watched_puts() {
 
 shards_row() {
     cluster_init=(--shards "$1" --if-absent)
-    cluster_start "shards-$1" "${NODES:-3}" --memory 32M --redis 127.0.0.1:0 --http 127.0.0.1:0
+    cluster_start "shards-$1" "${NODES:-3}" --gossip-profile lan --memory 32M --redis 127.0.0.1:0 --http 127.0.0.1:0
     bench_await quorate cluster status || bench_fail 'the cluster is not healthy'
     seq -f '{"key":"k%.0f","value":"v"}' 1000 >"$bench_dir/keys.json"
     quorate load "$bench_dir/keys.json" >/dev/null 2>&1 || bench_fail 'the keys were not loaded'
