@@ -91,7 +91,7 @@ static bool may_answer(const struct node *node, const struct batch *batch, uint3
     if (!batch->is_typed)
         return !node->seals;
     return !cluster_has_regions(node) && !self_steps_aside(node, shard) &&
-           !first_owner_is_another(node, shard, RANKS_ALL);
+           !leader_is_another(node, shard, RANKS_ALL);
 }
 
 // Leaves the versions that a client sees. Returns false if the key holds another type.

@@ -82,12 +82,12 @@ void peer_link(struct node *node, const struct event *event)
     peer->clock_asked_us = peer->clock_heard_us = 0;
     if (event->up) {
         release_linked(node, peer);
-        shutdown_linked(peer);
         peer->life = event->life;
         peer->linked_epoch = event->epoch;
         peer->era_unknown = event->era_unknown;
         era_look(node);
-        users_linked(node, peer);     // before a record by which it could begin to serve
+        users_linked(node, peer); // before a record by which it could begin to serve
+        shutdown_linked(node, peer);
         offers_greet(node, peer->id); // before anything that it could answer
         forward_linked(node, peer);
         unsent_send(node, peer->id);

@@ -27,6 +27,7 @@
 #include "node/core/kv/replica.h"
 #include "node/core/kv/retract.h"
 #include "node/core/kv/shutdown.h"
+#include "node/core/kv/succession.h"
 #include "node/core/kv/sweeper.h"
 #include "node/core/members.h"
 #include "node/core/observe/api.h"
@@ -439,14 +440,17 @@ const struct actions *node_step(struct node *node, const struct event *event)
         op_tick(node);
         requests_resume(node);
         upkeep(node);
+        succession_tick(node);
         repair_tick(node);
         census_tick(node);
         sweeper_tick(node);
         purge_tick(node);
         break;
     }
-    if (node->owners_changed)
+    if (node->owners_changed) {
         acceptors_follow(node);
+        succession_topology(node);
+    }
     ops_renew(node);
     leader_step(node);
     for (uint64_t low; leader_take_corrupt(node, &low);)
@@ -481,6 +485,8 @@ uint64_t node_deadline(const struct node *node)
         due = sweeper_deadline(node);
     if (purge_deadline(node) < due)
         due = purge_deadline(node);
+    if (succession_deadline(node) < due)
+        due = succession_deadline(node);
     if (gate_deadline(node) < due)
         due = gate_deadline(node);
     return first && first->key < due ? first->key : due;

@@ -22,6 +22,7 @@
 #include "node/core/kv/behind.h"
 #include "node/core/kv/forward.h"
 #include "node/core/kv/relay.h"
+#include "node/core/kv/succession.h"
 #include "node/core/observe/api.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
@@ -161,7 +162,7 @@ static bool first_is_elsewhere(struct node *node, const struct request *request,
 {
     return bucket_is_typed(request->bucket) &&
            (method_writes(request->method) || request->lock.mode || asks_one(node, request)) &&
-           first_owner_is_another(node, key->shard, locality_of(node, request, key->shard).first);
+           leader_is_another(node, key->shard, locality_of(node, request, key->shard).first);
 }
 
 // The first owner that can leads the shard; one that was asked by another node is.
@@ -263,7 +264,8 @@ static void data_request(struct node *node, const struct origin *origin,
     if (err)
         reply_error(node, origin, request->method, err, text);
     else if ((request_is_program(request) && !program_admit(node, origin, request, key.shard)) ||
-             (cluster_has_regions(node) && !locality_admit(node, origin, request, key.shard)))
+             (cluster_has_regions(node) && !locality_admit(node, origin, request, key.shard)) ||
+             (request->lock.releases && succession_keep_order(node, origin, request, key.shard)))
         return;
     else if (coordinates(node, origin, request, &key))
         coordinate_when_cached(node, *origin, request, &key);

@@ -429,7 +429,7 @@ void scan_request(struct node *node, const struct origin *origin, const struct r
         return;
     // Whoever has just written to a typed bucket finds it there.
     first = origin->kind == ORIGIN_PEER || !bucket_is_typed(request.bucket) ||
-            !first_owner_is_another(node, key.shard, locality_of(node, &request, key.shard).first);
+            !leader_is_another(node, key.shard, locality_of(node, &request, key.shard).first);
     first = first && takeover_refusal(node, key.shard) == 0;
     if (first && scan_local(node, origin, &request, key.shard))
         return;

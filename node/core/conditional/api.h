@@ -47,6 +47,8 @@ bool leader_suits(const struct node *node, const struct request *request, uint32
 const struct request *leader_include(struct node *node, const struct request *request,
                                      uint32_t shard);
 
+bool task_holds_lock(const struct op *op); // of an OP_TASK
+
 // ---- term.c -------------------------------------------------------------------------------------
 
 // The number of operations that count against the node's limit. Terms do not count, because a node
@@ -59,7 +61,8 @@ size_t ops_load(const struct node *node);
 uint64_t line_of(const struct key *key);
 
 // The id of the key's last batch, or 0. An increment waits for that batch, which may replace the
-// value. Requests that are parked on it restart when it leaves the line.
+// value. Requests that are parked on it restart when it leaves the line. Batches that only wait
+// for a term do not count.
 uint64_t line_last(struct node *node, const struct key *key);
 
 #endif

@@ -116,6 +116,24 @@ bool batch_only_reads(const struct batch *batch)
     return !task;
 }
 
+void batch_withdraw(struct node *node, struct batch *batch)
+{
+    if (batch->dot.counter || term_leads(node, batch->poll.key.shard))
+        return;
+    for (struct task *task = batch_first(batch); task; task = task_next(task))
+        task_withdraw(node, task);
+    queue_wake(node, &batch->poll.op.waiters, 0, NULL);
+}
+
+void batch_restart_withdrawn(struct node *node, struct batch *batch)
+{
+    for (struct task *task = batch_first(batch), *next; task; task = next) {
+        next = task_next(task);
+        if (task->has_withdrawn)
+            task_restart(node, task);
+    }
+}
+
 // ---- lines --------------------------------------------------------------------------------------
 
 uint64_t line_of(const struct key *key)
@@ -186,8 +204,11 @@ bool line_is_first(const struct batch *batch)
 uint64_t line_last(struct node *node, const struct key *key)
 {
     const struct wait_queue *line = table_find(&node->conditional->lines, line_of(key));
+    const struct batch *first = line ? (struct batch *)queue_first(line) : NULL;
 
-    return line ? queue_last(line)->id : 0;
+    if (!first || !(first->dot.counter || first->is_recovered || term_leads(node, key->shard)))
+        return 0;
+    return queue_last(line)->id;
 }
 
 void room_offer(struct node *node, const struct wait_queue *waiting)

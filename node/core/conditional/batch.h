@@ -61,6 +61,12 @@ struct batch *batch_find_open(const struct node *node, const struct key *key, bo
 void batch_add(struct batch *batch, struct task *task);
 bool batch_only_reads(const struct batch *batch);
 
+// Lets plain writes pass a batch that waits for a term, unless its proposal may have been accepted.
+void batch_withdraw(struct node *node, struct batch *batch);
+
+// The term has begun, so the tasks that have withdrawn restart and queue for their locks again.
+void batch_restart_withdrawn(struct node *node, struct batch *batch);
+
 // ---- lines --------------------------------------------------------------------------------------
 
 void line_append(struct node *node, struct batch *batch);

@@ -347,7 +347,11 @@ static void batch_start(struct node *node, struct batch *batch)
         divided_slot_bars(node, batch))
         return;
     batch->term = leading->term;
-    batch_run(node, batch);
+    batch_restart_withdrawn(node, batch);
+    if (batch_first(batch))
+        batch_run(node, batch);
+    else
+        batch_end(node, batch);
 }
 
 void leader_start(struct node *node, const struct origin *origin, const struct request *request,
@@ -372,6 +376,8 @@ void leader_start(struct node *node, const struct origin *origin, const struct r
     }
     task = task_new(node, &task_form, origin, request, key);
     task_set_properties(node, task, properties);
+    if (!term_leads(node, key->shard))
+        task_withdraw(node, task);
     if (batch) {
         batch_add(batch, task);
         return;
@@ -584,6 +590,7 @@ static void batch_follow(struct node *node, struct op *op)
     bool has_failed = leading && leading->phase == TERM_FAILED;
     bool leads = batch_term(node, batch) && leading && leading->phase == TERM_LEADS;
 
+    batch_withdraw(node, batch);
     if (batch->state < BATCH_WAITS || (batch->state > BATCH_WAITS && leads) ||
         (batch->state == BATCH_APPLIES && !has_failed && !is_handed_over(node, batch)))
         return;

@@ -19,7 +19,7 @@ enum {
 // A partition may have broken the link, or may only have silenced it.
 static bool first_has_returned(const struct node *node, uint32_t shard)
 {
-    const struct peer *first = peer_find(node, first_owner(node, shard, UINT32_MAX));
+    const struct peer *first = peer_find(node, leader_among(node, shard, UINT32_MAX));
 
     return first && node_serves(node, shard) && !leader_is_self(node, shard) &&
            (node->now_us < life_since_us(node, first->id) + RETURN_US ||
@@ -45,7 +45,7 @@ bool moved_back_earlier(const struct node *node, const struct batch *batch)
 uint64_t moved_successor(const struct node *node, uint32_t shard)
 {
     return node->draining || self_steps_aside(node, shard) || first_has_returned(node, shard)
-               ? first_owner(node, shard, UINT32_MAX)
+               ? leader_among(node, shard, UINT32_MAX)
                : 0;
 }
 

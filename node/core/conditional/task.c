@@ -141,6 +141,25 @@ void task_set_properties(const struct node *node, struct task *task,
     task->owners_needed = needed > replicas_count(node) / 2 + 1 ? (uint8_t)needed : 0;
 }
 
+void task_withdraw(struct node *node, struct task *task)
+{
+    struct origin *origin = &task->poll.op.origin;
+    struct claim_event event = {origin->claim, !origin->is_applied, true, true};
+
+    check(!task->dot.counter);
+    if (!origin->claim || task_request(task)->is_continued ||
+        !bucket_class_of(task->poll.key.bucket)->is_lockable)
+        return;
+    buffer_add(&node->claim_events, &event, sizeof event);
+    origin->claim = 0;
+    task->has_withdrawn = true;
+}
+
+bool task_holds_lock(const struct op *op)
+{
+    return op->origin.claim || ((const struct task *)op)->claim;
+}
+
 // ---- held replies -------------------------------------------------------------------------------
 
 static void failure_send(struct node *node, struct task *task, int err, const char *text);

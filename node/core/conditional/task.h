@@ -16,6 +16,7 @@ struct task {
     struct dot dot;        // of its write in that proposal; counter 0: it has none
     uint64_t claim;        // see task_keep_claim
     uint8_t owners_needed; // by a program's consistency levels; 0: a majority
+    bool has_withdrawn;    // from its lock, so it must restart before it runs
 };
 
 // Returns 0, or why the request is invalid.
@@ -47,6 +48,10 @@ void task_keep_claim(struct task *task);
 
 // Discards the held reply and the dot, so that the task can be evaluated again.
 void task_reset(struct task *task);
+
+// Gives up the task's lock while it waits for a term, so that plain writes do not wait with it. A
+// command that has already read or written under the lock keeps it.
+void task_withdraw(struct node *node, struct task *task);
 
 // Ends a write whose client may have been told TIMEOUT, and returns whether it did. If that write
 // began now, it could undo the client's next one.

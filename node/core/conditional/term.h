@@ -55,6 +55,13 @@ struct leading {
 // The one of this shard; NULL: there is none.
 struct leading *term_find(const struct node *node, uint32_t shard);
 
+static inline bool term_leads(const struct node *node, uint32_t shard)
+{
+    const struct leading *leading = term_find(node, shard);
+
+    return leading && leading->phase == TERM_LEADS;
+}
+
 // Asks for promises. NULL: *out_err and *out_text say why that is in vain.
 struct leading *term_begin(struct node *node, uint32_t shard, int *out_err, const char **out_text);
 

@@ -639,7 +639,7 @@ static void key_fetched(struct node *node, const struct poll *poll, int err,
         return;
     fate = fate_latest(put, merged);
     if (fate_is_due(&put->key, merged, own, fate)) {
-        retract_send(node, first_owner(node, poll->key.shard, RANKS_ALL), &put->key, own->dot,
+        retract_send(node, leader_among(node, poll->key.shard, RANKS_ALL), &put->key, own->dot,
                      fate);
     } else {
         put->fate = (struct fate){0};

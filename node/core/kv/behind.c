@@ -36,6 +36,7 @@
 #include "node/core/kv/confirm.h"
 #include "node/core/kv/relay.h"
 #include "node/core/kv/state.h"
+#include "node/core/kv/transition.h"
 #include "node/core/quorum/answer.h"
 #include "node/core/quorum/levels.h"
 #include "node/core/quorum/read_repair.h"
@@ -72,6 +73,8 @@ enum line_state {
 // The requests for one key that wait for one read, in the order of their arrival.
 struct line {
     enum line_state state;
+    uint32_t shard;
+    bool is_typed;
     uint64_t started_us;
     struct internal_read read;
     struct wait_queue parked;
@@ -99,7 +102,7 @@ static bool may_have_more(const struct node *node, uint32_t shard, const struct 
                              !clock_covers(store_clock(node->store, shard), &other->offer.clock));
 }
 
-static bool may_be_behind(const struct node *node, uint32_t shard, struct locality locality)
+bool behind_others(const struct node *node, uint32_t shard, bool is_local)
 {
     const struct own_copy *own = own_copy_find(node, shard);
 
@@ -108,13 +111,22 @@ static bool may_be_behind(const struct node *node, uint32_t shard, struct locali
     for (uint32_t i = 0; i < own->other_count; i++) {
         const struct peer_copy *other = own->others[i];
 
-        if (other->owner && !other->heir &&
-            (locality.allowed == RANKS_ALL || !member_is_remote(node, other->node)) &&
+        if (other->owner && !other->heir && (!is_local || !member_is_remote(node, other->node)) &&
             may_have_more(node, shard, other))
             return true;
     }
+    return false;
+}
+
+static bool may_be_behind(const struct node *node, uint32_t shard, struct locality locality)
+{
+    const struct transition *transition = transition_find(node, shard);
+
+    if (behind_others(node, shard, locality.allowed != RANKS_ALL) ||
+        (transition && !clock_covers(store_clock(node->store, shard), &transition->inherited)))
+        return true;
     // Who asked us has given up on that one.
-    return first_owner_is_another(node, shard, locality.first);
+    return leader_is_another(node, shard, locality.first);
 }
 
 static void removal_refuse(struct node *node, const struct origin *origin, enum method method)
@@ -270,6 +282,8 @@ static struct line *line_start(struct node *node, const struct request *request,
     struct line *line = memory_new(sizeof *line);
 
     *line = (struct line){.state = LINE_STARTING, .started_us = node->now_us, .read = read};
+    line->shard = key->shard;
+    line->is_typed = bucket_is_typed(key->bucket);
     table_set(&node->kv->behind, line_name(key, read.is_local), line);
     if (!read.is_clock_only || !confirm_clock(node, request, key, line_confirmed))
         line_read(node, line, key);
@@ -527,6 +541,17 @@ bool behind_keep_order(struct node *node, const struct origin *origin,
     if (line)
         park_in(node, origin, request, &line->parked);
     return line != NULL;
+}
+
+void behind_visit(struct node *node,
+                  void (*visit)(struct node *, uint32_t shard, uint64_t since_us))
+{
+    const struct line *line;
+
+    for (size_t at = 0; (line = table_next(&node->kv->behind, &at));) {
+        if (line->is_typed)
+            visit(node, line->shard, line->started_us);
+    }
 }
 
 void behind_done(struct node *node)

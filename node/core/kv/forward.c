@@ -15,7 +15,10 @@
 #include "node/core/kv/read.h"
 #include "node/core/kv/relay.h"
 #include "node/core/kv/retract.h"
+#include "node/core/kv/shutdown.h"
 #include "node/core/kv/state.h"
+#include "node/core/kv/succession.h"
+#include "node/core/kv/transition.h"
 #include "node/core/quorum/guest.h"
 #include "node/core/quorum/poll.h"
 #include "node/core/quorum/poll_reply.h"
@@ -89,7 +92,7 @@ static void coordinate_in_turn(struct node *node, const struct origin *origin,
     if (origin->kind == ORIGIN_NONE && request_is_led(request) && !request->lock.is_bare)
         return;
     is_admitted = lock_admit(node, &holder, request, key, &time);
-    lock_set_ranks(node, &holder, locality_of(node, request, key->shard).first);
+    lock_set_scope(node, &holder, request, key->shard);
     if (!is_admitted)
         return;
     node->expiry_ms = time.expiry_ms;
@@ -109,6 +112,9 @@ void request_coordinate(struct node *node, const struct origin *origin,
                         const struct request *request, const struct key *key)
 {
     coordinator_note_bucket(node, key->bucket);
+    if ((!node->kv->knows_phase && shutdown_holds(node, origin, request, key->shard)) ||
+        (node->kv->transitions.count && !succession_admit(node, origin, request, key->shard)))
+        return;
     if (lock_applies(node, request))
         coordinate_in_turn(node, origin, request, key);
     else
@@ -213,6 +219,7 @@ void forward_start(struct node *node, const struct origin *origin, const struct 
 
         if (peer && peer->view.epoch < node->topology->epoch && node->topology->epoch > 1)
             cluster_differs(node, peer->id, true); // it may go by owners of the past
+        transition_notify(node, origin->peer, request, key->shard);
         reply_error(node, origin, request->method, ERR_NOT_SERVING,
                     "the chosen owner has no complete replica of the shard: try another node");
         return;
@@ -226,14 +233,27 @@ void forward_start(struct node *node, const struct origin *origin, const struct 
         forward_nobody(node, forward);
 }
 
-// The coordinator is shutting down. Its successor is chosen as for a new request, and may be this
-// node.
-static void forward_restart(struct node *node, struct forward *forward)
+// Whether a refusal is best answered by choosing the leader again, instead of by asking the next
+// owner. In a transition, this node or the one that refused is about to change its mind.
+static bool awaits_successor(const struct node *node, const struct forward *forward)
+{
+    const struct op *op = &forward->poll.op;
+    uint32_t shard = forward->poll.key.shard;
+
+    return transition_find(node, shard) && !forward->refusal &&
+           transition_concerns(node, &forward->request, shard) &&
+           (op_age_us(node, op) < op_time_us(op) / 4 || leader_is_self(node, shard));
+}
+
+// The coordinator's successor is chosen as for a new request, and may be this node.
+static void forward_restart(struct node *node, struct forward *forward, uint64_t pause_us)
 {
     struct op *op = &forward->poll.op;
     struct request request = request_again(node, op, &forward->request);
 
-    if (op->origin.kind != ORIGIN_NONE)
+    if (op->origin.kind != ORIGIN_NONE && pause_us)
+        park_for(node, &op->origin, &request, pause_us);
+    else if (op->origin.kind != ORIGIN_NONE)
         park_restart(node, &op->origin, &request);
     poll_end(node, &forward->poll);
 }
@@ -265,6 +285,9 @@ static void forward_resend(struct node *node, struct forward *forward, struct an
     if (lease_has_ended(node, &op->origin)) {
         reply_lease_ended(node, &op->origin, op->method);
         poll_end(node, &forward->poll);
+    } else if (forward->request.lock.id && forward->request.lock.releases &&
+               transition_find(node, forward->poll.key.shard)) {
+        forward_restart(node, forward, 0);           // see succession_keep_order
     } else if (node_reachable(node, answer->node)) { // our one-way link may have broken meanwhile
         forward_send(node, forward, answer);
     } else if (!forward_further(node, forward)) {
@@ -290,7 +313,11 @@ static void forward_answered(struct node *node, struct op *op, uint64_t from,
     if (message->reply->err && forward_awaited(forward))
         return;
     if (message->reply->err == ERR_NOT_SERVING && peer_phase_of(node, from) == PEER_STOPPING) {
-        forward_restart(node, forward);
+        forward_restart(node, forward, 0);
+        return;
+    }
+    if (message->reply->err == ERR_NOT_SERVING && awaits_successor(node, forward)) {
+        forward_restart(node, forward, 1 + op_age_us(node, op) / 8);
         return;
     }
     if (message->reply->err == ERR_NOT_SERVING && request_is_led(&forward->request) &&
@@ -456,6 +483,8 @@ bool forward_message(struct node *node, uint64_t from, const struct message *mes
         retract_asked(node, from, message);
     else if (message->kind == MESSAGE_RETRACTED)
         abandoned_named(node, from, message);
+    else if (message->kind == MESSAGE_SUCCESSION)
+        succession_message(node, from, message->payload);
     else
         return false;
     return true;
@@ -487,6 +516,7 @@ void kv_done(struct node *node)
     buffer_done(&node->kv->doubtful);
     table_done(&node->kv->reaping);
     locks_done(node);
+    transitions_done(node);
     at_hand_done(node);
     buffer_done(&node->kv->gathered);
     free(node->kv);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A Redis command may need several requests: it reads and then writes, or it writes several records
-// of one key. All writes of a key go to its first owner (first.c), so a readers-writer lock there
+// of one key. All writes of a key go to its leader (first.c), so a readers-writer lock there
 // makes such a command atomic.
 //
 //     exclusive   a command that writes in several requests
@@ -29,177 +29,27 @@
 
 #include "node/core/conditional/api.h"
 #include "node/core/kv/api.h"
+#include "node/core/kv/claim.h"
 #include "node/core/kv/lease.h"
+#include "node/core/kv/locality.h"
 #include "node/core/kv/state.h"
+#include "node/core/kv/transition.h"
 #include "node/core/runtime/operation.h"
-#include "node/core/runtime/owners.h"
 #include "node/core/runtime/park.h"
-#include "node/core/runtime/peers.h"
 #include "node/core/runtime/queue.h"
 #include "node/core/runtime/reply.h"
-#include "node/core/shard/first.h"
 #include "node/core/time/api.h"
 #include "node/data/hash.h"
 #include "node/data/program.h"
-#include "node/data/repair.h"
-#include "node/data/tally.h"
-
-#include <stdlib.h>
 
 enum {
-    // A claim expires this long, plus the round-trip time, after its last request was answered.
-    IDLE_US = 500000,
-    RECORD_IDLE_US = 3000000, // the same for a record, whose holder works on others meanwhile
     RECORD_WAIT_US = 2000000, // after which a request for a record's lock fails with ERR_CONFLICT
     URGENT_WAIT_US = 3500000, // the same for an urgent one, which must outlast the holder
     // A request's age before the first heartbeat; with UPKEEP_US, well below FORWARD_SILENT_US.
     HEARTBEAT_US = 50000,
     PROGRESS_US = 250000, // a lock set that has started a request this recently is making progress
     PROLONG_US = 1200000, // a request behind a lock set then gets more time if it has less left
-    HANDOVER_US = 2000000 // covers the requests that were in flight when a first owner changed
 };
-
-// One holder's place in the queue of a key.
-struct claim {
-    struct op op;
-    struct key_lock *lock;
-    uint64_t name; // in node->kv->claims; 0: the claim of a single request
-    uint64_t peer; // the holder's node; 0: this one
-    uint32_t shard;
-    uint32_t ranks; // of the owners among which its holder chooses the first
-    bool is_exclusive;
-    bool is_joint; // it counts as exclusive
-    bool is_of_record;
-    bool is_urgent;
-    bool is_granted;
-    bool is_released;  // it ends when `pending` reaches 0
-    uint32_t pending;  // requests that have been neither applied nor answered
-    uint32_t open;     // requests that have not been answered
-    uint64_t lease_us; // it does not expire before this time
-    struct lock_time time;
-    struct key deleted; // the first record that it deleted before its last request; unnamed: none
-    struct waiter turn; // until it is granted
-    // A lock set is a claim without a lock. Its members are not registered as operations.
-    struct claim *set; // of a member
-    struct claim *members;
-    uint32_t key_count, member_count; // all members but the last have been granted
-    uint64_t busy_until_us;           // see PROGRESS_US
-};
-
-struct key_lock {
-    uint64_t group;
-    uint32_t holders;
-    bool is_joint;      // so are its holders
-    uint32_t exclusive; // claims, granted or waiting
-    uint32_t sets;      // members of lock sets, granted or waiting
-    struct wait_queue waiting_shared;
-    struct wait_queue waiting_exclusive;
-};
-
-static const struct op_form claim_form; // at the end of this file
-
-// ---- the queue ----------------------------------------------------------------------------------
-
-static struct wait_queue *queue_of(const struct claim *claim)
-{
-    return claim->is_exclusive ? &claim->lock->waiting_exclusive : &claim->lock->waiting_shared;
-}
-
-// The claim that counts the requests and expires.
-static struct claim *holder_of(struct claim *claim)
-{
-    return claim && claim->set ? claim->set : claim;
-}
-
-static void claim_grant(struct node *node, struct claim *claim)
-{
-    queue_remove(&claim->turn);
-    claim->is_granted = true;
-    claim->lock->holders += 1;
-    claim->lock->is_joint = claim->is_joint;
-    queue_wake(node, &holder_of(claim)->op.waiters, 0, NULL);
-}
-
-static void joint_grant(struct node *node, struct key_lock *lock)
-{
-    for (struct claim *claim = (struct claim *)queue_first(&lock->waiting_exclusive), *next; claim;
-         claim = next) {
-        next = (struct claim *)queue_next(&claim->turn);
-        if (claim->is_joint)
-            claim_grant(node, claim);
-    }
-}
-
-// The oldest claim is next. If it is shared or joint, all claims of its kind are granted with it.
-static void lock_pass(struct node *node, struct key_lock *lock)
-{
-    struct claim *shared = (struct claim *)queue_first(&lock->waiting_shared);
-    struct claim *exclusive = (struct claim *)queue_first(&lock->waiting_exclusive);
-    bool is_next =
-        exclusive && (!shared || exclusive->is_urgent || exclusive->op.id < shared->op.id);
-
-    if (is_next && exclusive->is_joint && (!lock->holders || lock->is_joint))
-        joint_grant(node, lock);
-    if (lock->holders && lock->exclusive)
-        return;
-    if (is_next) {
-        claim_grant(node, exclusive);
-        return;
-    }
-    while ((shared = (struct claim *)queue_first(&lock->waiting_shared)))
-        claim_grant(node, shared);
-}
-
-static void claim_ended(struct node *node, struct op *op)
-{
-    struct claim *claim = (struct claim *)op;
-    struct key_lock *lock = claim->lock;
-
-    if (claim->name)
-        table_remove(&node->kv->claims, claim->name);
-    for (uint32_t i = 0; i < claim->member_count; i++)
-        claim_ended(node, &claim->members[i].op);
-    if (!lock)
-        return;
-    queue_remove(&claim->turn);
-    lock->holders -= claim->is_granted;
-    lock->exclusive -= claim->is_exclusive;
-    lock->sets -= claim->set != NULL;
-    lock_pass(node, lock);
-    if (lock->holders == 0)
-        free(table_remove(&node->kv->locks, lock->group));
-}
-
-static void claim_done(struct node *node, struct op *op)
-{
-    struct claim *claim = (struct claim *)op;
-
-    (void)node;
-    for (uint32_t i = 0; i < claim->member_count; i++)
-        buffer_done(&claim->members[i].op.bytes);
-    free(claim->members);
-}
-
-static struct key_lock *lock_of(struct node *node, uint64_t group)
-{
-    struct key_lock *lock = table_find(&node->kv->locks, group);
-
-    if (lock)
-        return lock;
-    lock = memory_new(sizeof *lock);
-    lock->group = group;
-    table_set(&node->kv->locks, group, lock);
-    return lock;
-}
-
-static void claim_enqueue(struct node *node, struct claim *claim, uint64_t group)
-{
-    claim->lock = lock_of(node, group);
-    (claim->is_urgent ? queue_prepend : queue_append)(queue_of(claim), &claim->turn, &claim->op);
-    claim->lock->exclusive += claim->is_exclusive;
-    claim->lock->sets += claim->set != NULL;
-    lock_pass(node, claim->lock);
-}
 
 static struct slice set_groups(const struct request *request)
 {
@@ -209,20 +59,14 @@ static struct slice set_groups(const struct request *request)
 static struct claim *claim_new(struct node *node, const struct request *request,
                                const struct key *key, uint64_t name)
 {
-    struct claim *claim = (struct claim *)op_new(node, &claim_form, NULL, request->method, 0);
+    struct claim *claim = claim_begin(node, key->shard, name);
 
     claim->is_of_record = bucket_class_of(key->bucket)->locks_records;
-    claim->name = name;
-    claim->shard = key->shard;
     claim->is_joint = request_is_program(request);
     claim->is_exclusive = request->lock.mode >= LOCK_EXCLUSIVE || claim->is_joint;
-    if (name)
-        table_set(&node->kv->claims, name, claim);
     claim->is_urgent = request->lock.is_urgent;
     if (request->lock.is_set || claim->is_joint) {
-        claim->key_count = (uint32_t)(set_groups(request).size / sizeof(uint64_t));
-        claim->members = memory_new(claim->key_count * sizeof *claim);
-        op_account(node, &claim->op, claim->key_count * (sizeof *claim + sizeof *claim->lock));
+        set_reserve(node, claim, (uint32_t)(set_groups(request).size / sizeof(uint64_t)));
     } else {
         claim_enqueue(node, claim, claim->is_of_record ? line_of(key) : key->low);
     }
@@ -231,10 +75,12 @@ static struct claim *claim_new(struct node *node, const struct request *request,
 
 // ---- requests -----------------------------------------------------------------------------------
 
-static uint64_t claim_name(const struct origin *origin, const struct request *request,
-                           uint64_t group)
+// A claim keeps its name when it moves to another leader.
+static uint64_t claim_name(const struct node *node, const struct origin *origin,
+                           const struct request *request, uint64_t group)
 {
-    uint64_t parts[] = {origin->peer, request->lock.id, group};
+    uint64_t parts[] = {origin->peer ? origin->peer : node->settings.self.id, request->lock.id,
+                        group};
 
     return request->lock.id ? hash_64(slice_of(parts, sizeof parts)) | 1 : 0;
 }
@@ -368,7 +214,7 @@ void locks_upkeep(struct node *node)
 void lock_keep(struct node *node, const struct origin *origin, const struct request *request,
                uint64_t group)
 {
-    uint64_t name = claim_name(origin, request, group);
+    uint64_t name = claim_name(node, origin, request, group);
     struct claim *claim = name ? holder_of(table_find(&node->kv->claims, name)) : NULL;
 
     if (origin->kind == ORIGIN_NONE || !bucket_class_of(request->bucket)->is_lockable)
@@ -384,21 +230,11 @@ bool lock_applies(const struct node *node, const struct request *request)
            request_write(request)->condition || request_is_program(request);
 }
 
-static const char record_is_locked[] = "other requests are using the record: nothing was done";
-
-static void claim_overdue(struct node *node, struct op *op)
-{
-    if (((struct claim *)op)->is_granted)
-        return;
-    queue_wake(node, &op->waiters, ERR_CONFLICT, record_is_locked);
-    op_end(node, op);
-}
-
 // Finds or creates the claim of a request that has just arrived. NULL if it gets none.
 static struct claim *record_claim(struct node *node, struct origin *origin,
                                   const struct request *request, const struct key *key)
 {
-    uint64_t name = claim_name(origin, request, line_of(key));
+    uint64_t name = claim_name(node, origin, request, line_of(key));
     struct claim *claim = name ? table_find(&node->kv->claims, name) : NULL;
     bool is_taken = table_find(&node->kv->locks, line_of(key));
     bool acquires = request->method == METHOD_GET
@@ -455,20 +291,13 @@ static bool set_extend(struct node *node, struct claim *set, const struct origin
         if (set->member_count == set->key_count || at >= groups.size)
             return true;
         group = bytes_u64(groups.data + at);
-        name = set->is_joint ? 0 : claim_name(origin, request, group);
+        name = set->is_joint ? 0 : claim_name(node, origin, request, group);
         set->member_count += 1;
         // Two keys can have one hash, and the set must not wait for itself.
         member->is_granted = table_find(&node->kv->claims, name);
         if (member->is_granted)
             continue;
-        *member = (struct claim){.op.id = node->next_op++,
-                                 .name = name,
-                                 .is_exclusive = set->is_exclusive,
-                                 .is_joint = set->is_joint,
-                                 .set = set};
-        if (name)
-            table_set(&node->kv->claims, name, member);
-        claim_enqueue(node, member, group);
+        member_enqueue(node, set, name, group);
     }
     return false;
 }
@@ -477,7 +306,7 @@ static bool set_extend(struct node *node, struct claim *set, const struct origin
 static void set_admit(struct node *node, struct origin *origin, const struct request *request,
                       const struct key *key)
 {
-    uint64_t name = claim_name(origin, request, ~key->low);
+    uint64_t name = claim_name(node, origin, request, ~key->low);
     struct claim *set = table_find(&node->kv->claims, name);
     bool acquires = request->write.value.size;
 
@@ -503,7 +332,7 @@ static bool is_joint(const struct node *node, const struct origin *origin,
     const struct claim *claim = (struct claim *)op_find(node, origin->claim);
 
     return claim ? claim->is_joint
-                 : !table_find(&node->kv->claims, claim_name(origin, request, key->low));
+                 : !table_find(&node->kv->claims, claim_name(node, origin, request, key->low));
 }
 
 static bool joint_admit(struct node *node, struct origin *origin, const struct request *request,
@@ -546,14 +375,14 @@ bool lock_admit(struct node *node, struct origin *origin, const struct request *
     if (!claim && !needs_claim(node, request, key))
         return true;
     if (!claim) {
-        name = claim_name(origin, request, key->low);
+        name = claim_name(node, origin, request, key->low);
         claim = name ? table_find(&node->kv->claims, name) : NULL;
         if (!claim && !only_releases)
             claim = claim_new(node, request, key, name);
         if (claim)
             claim_enter(node, holder_of(claim), origin, request);
     } else if (claim->members) {
-        claim = table_find(&node->kv->claims, claim_name(origin, request, key->low));
+        claim = table_find(&node->kv->claims, claim_name(node, origin, request, key->low));
         check(claim && claim->set);
     }
     if (only_releases || (claim->is_granted && request->lock.is_bare)) {
@@ -573,12 +402,15 @@ bool lock_admit(struct node *node, struct origin *origin, const struct request *
     return true;
 }
 
-void lock_set_ranks(struct node *node, const struct origin *origin, uint32_t ranks)
+void lock_set_scope(struct node *node, const struct origin *origin, const struct request *request,
+                    uint32_t shard)
 {
     struct claim *claim = (struct claim *)op_find(node, origin->claim);
 
-    if (claim)
-        claim->ranks = ranks;
+    if (!claim)
+        return;
+    claim->ranks = locality_of(node, request, shard).first;
+    claim->is_portable = transition_concerns(node, request, shard);
 }
 
 void lock_applied(struct node *node, struct origin *origin)
@@ -588,227 +420,3 @@ void lock_applied(struct node *node, struct origin *origin)
     origin->is_applied = true;
     buffer_add(&node->claim_events, &event, sizeof event);
 }
-
-static struct clock answer_context(struct node *node, const struct poll *poll, uint32_t rank)
-{
-    struct reader reader = reader_of(buffer_slice(&poll->answers[rank].object));
-    struct tallied tallied;
-    struct object object;
-    struct page page;
-
-    if (poll->counts) {
-        check(tallied_decode(&reader, &node->arena, &tallied) == 0);
-        return tallied.clock;
-    }
-    if (poll->range.items_max) {
-        check(page_decode(&reader, &node->arena, &page) == 0);
-        return page.context;
-    }
-    check(object_decode(&reader, &node->arena, &object) == 0);
-    return object.rest;
-}
-
-// Only the local replica certainly has the previous holder's writes, and its answer counts once
-// they are durable. A quorum that has all writes of this node need not wait for a stalled disk,
-// or for the remaining parts of an ordered read without an index.
-bool lock_awaits_local(struct node *node, const struct poll *poll)
-{
-    int own = poll->op.origin.claim ? poll_rank(poll, node->settings.self.id) : -1;
-    struct clock unseen;
-
-    if (own < 0 || poll->answers[own].state != ANSWER_WAITING)
-        return false;
-    if (poll->answers[own].busy && !(poll->range.question.size && poll->answers[own].object.size))
-        return false;
-    unseen = answer_context(node, poll, (uint32_t)own);
-    for (uint32_t rank = 0; rank < poll->answer_count; rank++) {
-        if (poll->answers[rank].state == ANSWER_OK) {
-            struct clock seen = answer_context(node, poll, rank);
-
-            clock_subtract(&unseen, &seen);
-        }
-    }
-    return clock_last(&unseen, store_mint(node->store, poll->key.shard).actor) > 0;
-}
-
-// Plain writes do not wait for a shared lock, and a replica can apply them out of order, such as
-// while it fetches a record from disk. A new read finds them all in the local replica.
-bool lock_read_has_gap(struct node *node, const struct poll *poll)
-{
-    enum { REPEAT_SHARE = 4 }; // of the read's time, after which it accepts a gap
-    int own = poll->op.origin.claim ? poll_rank(poll, node->settings.self.id) : -1;
-    struct clock seen, later = clock_in(&node->arena);
-    struct run run;
-
-    if (own < 0 || !poll->key.key.size || poll->range.lists_gone ||
-        !poll->answers[own].object.size || poll->answers[own].err ||
-        op_age_us(node, &poll->op) >= op_time_us(&poll->op) / REPEAT_SHARE)
-        return false;
-    seen = answer_context(node, poll, (uint32_t)own);
-    run.actor = store_mint(node->store, poll->key.shard).actor;
-    run.first = clock_last(&seen, run.actor) + 1;
-    if (clock_last(store_clock(node->store, poll->key.shard), run.actor) <= run.first)
-        return false; // a gap needs two later writes
-    for (uint32_t rank = 0; rank < poll->answer_count; rank++) {
-        if (rank != (uint32_t)own && poll->answers[rank].state == ANSWER_OK) {
-            struct clock other = answer_context(node, poll, rank);
-
-            clock_join(&seen, &other);
-        }
-    }
-    run.last = clock_last(&seen, run.actor);
-    if (run.last > run.first)
-        clock_add_run(&later, run);
-    return !clock_covers(&seen, &later);
-}
-
-static bool claim_has_moved(const struct node *node, const struct claim *claim)
-{
-    return node->now_us < node->kv->handover_end_us &&
-           first_owner_is_another(node, claim->shard, claim->ranks);
-}
-
-static void claim_review(struct node *node, struct claim *claim)
-{
-    uint64_t due_us = node->now_us + (claim->is_of_record ? RECORD_IDLE_US : IDLE_US) +
-                      (claim->peer ? peer_distance_us(node, claim->peer) : 0);
-
-    if (claim->pending == 0 && (claim->is_released || claim_has_moved(node, claim)))
-        op_end(node, &claim->op);
-    else if (claim->open == 0)
-        op_expire_at(node, &claim->op, due_us > claim->lease_us ? due_us : claim->lease_us);
-}
-
-void locks_hand_over(struct node *node)
-{
-    size_t count;
-    const uint64_t *ids = ops_of(node, OP_LOCK, &count);
-
-    node->kv->handover_end_us = node->now_us + HANDOVER_US;
-    for (size_t i = 0; i < count; i++) {
-        struct claim *claim = (struct claim *)op_find(node, ids[i]);
-
-        if (claim_has_moved(node, claim))
-            claim_review(node, claim);
-    }
-}
-
-bool locks_step(struct node *node)
-{
-    if (node->claim_events.size == 0)
-        return false;
-    for (size_t at = 0; at < node->claim_events.size; at += sizeof(struct claim_event)) {
-        struct claim_event event;
-        struct claim *claim;
-
-        memcpy(&event, node->claim_events.data + at, sizeof event);
-        claim = (struct claim *)op_find(node, event.claim);
-        if (!claim)
-            continue;
-        check(claim->pending >= event.was_pending && claim->open >= event.is_answered);
-        claim->pending -= event.was_pending;
-        claim->open -= event.is_answered;
-        claim_review(node, claim);
-    }
-    node->claim_events.size = 0;
-    return true;
-}
-
-static void lock_peer_gone(struct node *node, struct op *op, uint64_t peer)
-{
-    struct claim *claim = (struct claim *)op;
-
-    if (claim->peer != peer)
-        return;
-    claim->is_released = true;
-    claim_review(node, claim);
-}
-
-void locks_done(struct node *node)
-{
-    struct key_lock *lock;
-    size_t at = 0;
-
-    while ((lock = table_next(&node->kv->locks, &at)))
-        free(lock);
-    table_done(&node->kv->locks);
-    table_done(&node->kv->claims);
-}
-
-// ---- walks --------------------------------------------------------------------------------------
-
-static void item_place(const struct node *node, const struct page_item *item,
-                       uint8_t out[TREE_KEY_SIZE])
-{
-    struct key key;
-
-    check(key_locate(node, item->bucket, item->key, &key) == 0);
-    key_tree(&key, out);
-}
-
-// `page->items` has room for one more item. A full page loses its last item and ends earlier.
-static void page_insert(const struct node *node, struct page *page, const struct key *key,
-                        const uint8_t place[TREE_KEY_SIZE])
-{
-    uint32_t low = 0, high = page->count;
-    uint8_t other[TREE_KEY_SIZE];
-
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-
-        item_place(node, &page->items[middle], other);
-        if (memcmp(other, place, TREE_KEY_SIZE) == 0)
-            return;
-        if (memcmp(other, place, TREE_KEY_SIZE) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    memmove(&page->items[low + 1], &page->items[low], (page->count - low) * sizeof *page->items);
-    page->items[low] = (struct page_item){.bucket = key->bucket, .key = key->key};
-    if (page->count < PAGE_ITEMS_MAX) {
-        page->count += 1;
-        return;
-    }
-    page->more = page->has_upto = true;
-    item_place(node, &page->items[page->count - 1], page->upto);
-}
-
-void locks_list_deleted(struct node *node, const struct poll *poll, struct buffer *encoded)
-{
-    struct reader reader = reader_of(arena_copy(&node->arena, buffer_slice(encoded)));
-    struct page_item *items;
-    const struct claim *claim;
-    struct page page;
-    size_t at = 0;
-
-    check(page_decode(&reader, &node->arena, &page) == 0);
-    items = arena_alloc(&node->arena, (page.count + node->kv->claims.count + 1) * sizeof *items);
-    for (uint32_t i = 0; i < page.count; i++)
-        items[i] = page.items[i];
-    page.items = items;
-    while ((claim = table_next(&node->kv->claims, &at))) {
-        const struct key *key = &claim->deleted;
-        uint8_t place[TREE_KEY_SIZE];
-
-        if (!slice_equal(key->bucket, poll->key.bucket) ||
-            key_shard(key, node->topology->shards) != poll->key.shard)
-            continue;
-        key_tree(key, place);
-        if ((!poll->range.has_after || memcmp(place, poll->range.after, TREE_KEY_SIZE) > 0) &&
-            (!page.has_upto || memcmp(place, page.upto, TREE_KEY_SIZE) <= 0))
-            page_insert(node, &page, key, place);
-    }
-    encoded->size = 0;
-    page_encode(&page, encoded);
-}
-
-static const struct op_form claim_form = {
-    .kind = OP_LOCK,
-    .size = sizeof(struct claim),
-    .ended = claim_ended,
-    .done = claim_done,
-    .peer_gone = lock_peer_gone,
-    .look = claim_overdue,
-    .timed_out = op_end,
-};

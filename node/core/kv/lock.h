@@ -20,8 +20,9 @@ bool lock_applies(const struct node *node, const struct request *request);
 bool lock_admit(struct node *node, struct origin *origin, const struct request *request,
                 const struct key *key, struct lock_time *time);
 
-// After lock_admit: the ranks among which the request chooses its first owner, for locks_hand_over.
-void lock_set_ranks(struct node *node, const struct origin *origin, uint32_t ranks);
+// After lock_admit: records how the request's claim follows a change of leader.
+void lock_set_scope(struct node *node, const struct origin *origin, const struct request *request,
+                    uint32_t shard);
 
 // The local replica has applied the write of this origin, so the next holder will see it.
 void lock_applied(struct node *node, struct origin *origin);
@@ -48,8 +49,8 @@ void locks_list_deleted(struct node *node, const struct poll *poll, struct buffe
 // Once this node serves Redis keys, sends heartbeats to the nodes whose requests wait here.
 void locks_upkeep(struct node *node);
 
-// A graceful restart has changed first owners. The holder of a lock that has moved sends its
-// release to the new first owner, so for a while this node does not wait for that release.
+// Leaders have changed. The holder of a lock sends its release to the new leader, so for a while
+// this node does not wait for that release, unless succession.c will move the lock.
 void locks_hand_over(struct node *node);
 
 void locks_done(struct node *node);

@@ -120,7 +120,7 @@ static uint64_t sweep_limit(const struct node *node, uint32_t shard)
     if (shard >= node->topology->shards || node->expiry_ms < CHECK_MS ||
         !owners_are_ready(node, shard))
         return 0;
-    return node->expiry_ms - (first_owner_is_another(node, shard, RANKS_ALL) ? CHECK_MS : 0);
+    return node->expiry_ms - (leader_is_another(node, shard, RANKS_ALL) ? CHECK_MS : 0);
 }
 
 void reap_upkeep(struct node *node)
@@ -145,7 +145,7 @@ static bool may_reap(const struct node *node, const struct store_lapsed *lapsed)
            node->memory <= node->settings.memory_max / LOAD_SHARE &&
            !table_find(&node->kv->reaping, lapsed->key.high) && owners_are_ready(node, shard) &&
            (lapsed->deadline_ms + OVERDUE_MS < node->expiry_ms ||
-            !first_owner_is_another(node, shard, RANKS_ALL));
+            !leader_is_another(node, shard, RANKS_ALL));
 }
 
 uint32_t reap_start(struct node *node)

@@ -8,6 +8,7 @@
 #include "node/core/kv/lease.h"
 #include "node/core/kv/locality.h"
 #include "node/core/kv/state.h"
+#include "node/core/kv/transition.h"
 #include "node/core/quorum/nearest.h"
 #include "node/core/quorum/poll.h"
 #include "node/core/quorum/pool.h"
@@ -86,14 +87,15 @@ static uint32_t first_ranks(const struct node *node, const struct forward *forwa
     return ranks;
 }
 
-// In typed buckets, unless it has refused already.
+// The leader, if the request needs it and it has not refused already.
 static struct answer *forward_first(const struct node *node, struct forward *forward)
 {
     struct poll *poll = &forward->poll;
-    bool typed = bucket_is_typed(forward->request.bucket) && !request_is_led(&forward->request);
-    int rank = typed
-                   ? poll_rank(poll, first_owner(node, poll->key.shard, first_ranks(node, forward)))
-                   : -1;
+    bool is_ordered = bucket_is_typed(forward->request.bucket) || request_is_led(&forward->request);
+    int rank =
+        is_ordered
+            ? poll_rank(poll, leader_among(node, poll->key.shard, first_ranks(node, forward)))
+            : -1;
 
     if (rank < 0 || poll->answers[rank].state != ANSWER_UNASKED ||
         poll->answers[rank].node == node->settings.self.id)
@@ -161,6 +163,8 @@ void forward_send(struct node *node, struct forward *forward, struct answer *ans
     request->timeout_ms = forward_timeout_ms(node, forward);
     message.request = request;
     message.lease_end_us = lease_grant(node, forward, answer->node);
+    if (node->kv->transitions.count)
+        transition_notify(node, answer->node, request, forward->poll.key.shard);
     node_send(node, answer->node, &message);
     op_look_at(node, &forward->poll.op, node->now_us + FORWARD_LOOK_US);
 }

@@ -7,17 +7,22 @@
 //          │◀───────── drained ─────────────┤ once its forwarded requests are answered
 //     leaves the gossip pool, exits, restarts
 //          │◀───────── drained ─────────────┤ repeated while the peer avoids this node
-//          ├─────────── resume ────────────▶│ once this node has its own links
+//          ├─────────── resume ────────────▶│ once this node has its own links, and has caught up
 //
 // The node keeps serving as a replica throughout. Both sides repeat their message at each upkeep,
-// so a message that is lost or late only causes a delay.
+// so a message that is lost or late only causes a delay. Each change of phase begins a transition
+// of the node's shards (transition.h).
 #include "node/core/kv/shutdown.h"
 
+#include "node/core/kv/behind.h"
+#include "node/core/kv/claim.h"
 #include "node/core/kv/lock.h"
 #include "node/core/kv/relay.h"
 #include "node/core/kv/state.h"
+#include "node/core/kv/transition.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
+#include "node/core/runtime/park.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/send.h"
 #include "node/core/shard/greeted.h"
@@ -34,6 +39,7 @@ enum {
 void node_drain(struct node *node)
 {
     node->draining = true;
+    transitions_begin(node, node->settings.self.id);
     node->next_upkeep_us = node->now_us;
 }
 
@@ -54,7 +60,7 @@ bool node_is_drained(const struct node *node)
         if (awaits_peer(node, peer))
             return false;
     }
-    return node->client_ops == 0;
+    return node->client_ops == 0 && !claims_await_export(node);
 }
 
 static bool lacks_majority(const struct node *node)
@@ -88,22 +94,62 @@ static bool can_coordinate(const struct node *node)
     return true;
 }
 
-// All peers are told at once, so that they agree on each shard's leader and first owner.
-static void resume_send(struct node *node)
+// A Redis write takes the key's type and expiry from the leader's own replica. The substitutes
+// therefore keep leading for a while, unless another node is about to stop.
+static bool awaits_writes(const struct node *node)
 {
     const struct peer *peer;
 
+    if (!node->is_restarting || !node->kv->catches_up ||
+        node->now_us - node->started_us >= LINKS_US_MAX)
+        return false;
+    for (size_t at = 0; (peer = table_next(&node->peers, &at));) {
+        if (peer->phase == PEER_STOPPING)
+            return false;
+    }
+    for (uint32_t shard = 0; shard < node->topology->shards; shard++) {
+        if (behind_others(node, shard, false))
+            return true;
+    }
+    return false;
+}
+
+// All peers are told at once, so that they agree on each shard's leader.
+static void resume_try(struct node *node)
+{
+    const struct peer *peer;
+
+    if (node->is_restarting)
+        transitions_begin(node, 0);
+    if (node->draining || !can_coordinate(node) || awaits_writes(node))
+        return;
+    node->is_restarting = false;
+    node->kv->has_resumed = true;
     for (size_t at = 0; (peer = table_next(&node->peers, &at));) {
         if (node_reachable(node, peer->id))
             node_send(node, peer->id, &(struct message){.kind = MESSAGE_RESUME});
     }
 }
 
+bool shutdown_holds(struct node *node, const struct origin *origin, const struct request *request,
+                    uint32_t shard)
+{
+    enum { PAUSE_US = 10000 };
+
+    node->kv->knows_phase = node->is_restarting || !greeted_listens(node) ||
+                            node->now_us - node->started_us >= SILENT_US;
+    if (node->kv->knows_phase || origin->kind != ORIGIN_CLIENT ||
+        !transition_concerns(node, request, shard))
+        return false;
+    park_for(node, origin, request, PAUSE_US);
+    return true;
+}
+
 // ---- its peers ----------------------------------------------------------------------------------
 
 static void drained_send(struct node *node, uint64_t to)
 {
-    struct message message = {.kind = MESSAGE_DRAINED};
+    struct message message = {.kind = MESSAGE_DRAINED, .op = node->kv->serves_locks};
     struct op *op;
 
     for (size_t at = 0; !message.err && (op = table_next(&node->ops, &at));) {
@@ -113,11 +159,13 @@ static void drained_send(struct node *node, uint64_t to)
     node_send(node, to, &message);
 }
 
-void shutdown_linked(struct peer *peer)
+void shutdown_linked(struct node *node, struct peer *peer)
 {
     peer->has_drained = false;
-    if (peer->phase != PEER_RUNNING)
-        peer->phase = PEER_RESTARTING;
+    if (peer->phase == PEER_RUNNING)
+        return;
+    peer->phase = PEER_RESTARTING;
+    drained_send(node, peer->id);
 }
 
 // ---- both sides ---------------------------------------------------------------------------------
@@ -128,27 +176,39 @@ void shutdown_message(struct node *node, uint64_t from, const struct message *me
 
     if (message->kind == MESSAGE_DRAINED && member_is(node, from) && !node_reachable(node, from))
         node->kv->unlinked_until_us = node->now_us + SILENT_US;
+    if (message->kind == MESSAGE_DRAINED && !node->draining) {
+        node->is_restarting = !node->kv->has_resumed;
+        node->kv->catches_up |= message->op != 0;
+        resume_try(node);
+        return;
+    }
     if (!peer)
         return;
-    if (message->kind == MESSAGE_DRAIN) {
-        peer->phase = PEER_STOPPING;
-        drained_send(node, from);
-    } else if (message->kind == MESSAGE_RESUME) {
-        peer->phase = PEER_RUNNING;
-        locks_hand_over(node);
-    } else if (node->draining) {
+    if (message->kind == MESSAGE_DRAINED) {
         peer->has_drained = !message->err;
-    } else if (can_coordinate(node)) {
-        resume_send(node);
+        return;
     }
+    transitions_begin(node, from);
+    peer->phase = message->kind == MESSAGE_DRAIN ? PEER_STOPPING : PEER_RUNNING;
+    if (peer->phase == PEER_STOPPING)
+        drained_send(node, from);
+    else
+        locks_hand_over(node);
+    if (node->is_restarting)
+        resume_try(node);
 }
 
 void shutdown_upkeep(struct node *node)
 {
     struct peer *peer;
 
-    if (node->draining)
+    transitions_upkeep(node);
+    if (node->draining) {
+        transitions_begin(node, node->settings.self.id);
         locks_hand_over(node);
+    } else if (node->is_restarting) {
+        resume_try(node);
+    }
     for (size_t at = 0; (peer = table_next(&node->peers, &at));) {
         if (peer->phase != PEER_RUNNING && node_reachable(node, peer->id))
             drained_send(node, peer->id);

@@ -10,7 +10,12 @@
 void shutdown_message(struct node *node, uint64_t from, const struct message *message);
 
 // A link to the peer has come up.
-void shutdown_linked(struct peer *peer);
+void shutdown_linked(struct node *node, struct peer *peer);
+
+// A node that has just started does not know yet whether substitutes lead its shards. Parks a
+// request that depends on that, and returns whether it has done so.
+bool shutdown_holds(struct node *node, const struct origin *origin, const struct request *request,
+                    uint32_t shard);
 
 // Sends the periodic messages of both sides.
 void shutdown_upkeep(struct node *node);

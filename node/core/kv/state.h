@@ -38,7 +38,7 @@ struct kv_state {
     uint64_t chosen_among;    // the sum of the ids of the owners that it was chosen from
     struct table behind;      // key -> struct line: the writes that wait for its read (behind.c)
     struct table reaping;     // the records whose groups are being read (reap.c)
-    struct table locks;       // group -> struct key_lock (lock.c)
+    struct table locks;       // group -> struct key_lock (claim.c)
     struct table claims;      // command and group -> struct claim
     uint64_t handover_end_us; // see locks_hand_over
     bool serves_locks;        // it has coordinated a request in a lockable bucket
@@ -59,6 +59,14 @@ struct kv_state {
     uint64_t doubtful_position; // of the log, at which its last save is durable
 
     uint64_t unlinked_until_us; // until when a member without a link counts as running (shutdown.c)
+    bool knows_phase;           // its peers have had the time to say that they avoid it
+    bool has_resumed;           // this process has told its peers to forward requests again
+    bool catches_up;            // it fetches the writes that it has missed before it does so
+
+    struct table transitions;   // shard -> struct transition
+    struct topology *followed;  // the last topology that transition.c has seen
+    uint64_t ticket;            // the highest that succession.c has seen
+    uint64_t succession_due_us; // 0: no node waits for a grant
 };
 
 #endif

@@ -100,7 +100,9 @@ enum peer_phase peer_phase_of(const struct node *node, uint64_t id)
     const struct peer *peer = peer_find(node, id);
 
     if (id == node->settings.self.id)
-        return node->draining ? PEER_STOPPING : PEER_RUNNING;
+        return node->draining        ? PEER_STOPPING
+               : node->is_restarting ? PEER_RESTARTING
+                                     : PEER_RUNNING;
     return peer ? peer->phase : PEER_RUNNING;
 }
 

@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-// In typed buckets a write covers all that its coordinator has seen, and most programs write
-// without having read. So the writes of a key have one coordinator, as long as nobody fails: the
-// writes of one client cover each other whatever nodes it asks, and skewed clocks decide nothing.
-// Reads that ask one replica ask the same one. It is an order of preference, and no promise: during
-// a partition each side has a first owner.
+// The leader of a shard is the first of its fittest owners. It proposes conditional writes, holds
+// the locks, and coordinates typed writes and the reads that ask one replica. A typed write covers
+// all that its coordinator has seen, so a client's writes replace each other in order.
+//
+// Each node applies this rule to its own view, so each side of a partition has a leader. Terms make
+// that safe for conditional writes, and kv/succession.c prevents it during planned changes.
 #include "node/core/shard/first.h"
 
 #include "node/core/runtime/disk_watch.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
+#include "node/core/runtime/release.h"
 #include "node/core/shard/copies.h"
 
 bool owner_steps_aside(const struct node *node, uint32_t shard, uint64_t id)
@@ -37,56 +39,59 @@ enum peer_phase owner_phase(const struct node *node, uint32_t shard, uint64_t id
     return phase == PEER_RUNNING && owner_steps_aside(node, shard, id) ? PEER_RESTARTING : phase;
 }
 
-static bool owner_is_there(const struct node *node, uint32_t shard, uint64_t id)
-{
-    if (owner_phase(node, shard, id) != PEER_RUNNING)
-        return false;
-    if (id == node->settings.self.id)
-        return node_holds(node, shard);
-    return node_reachable(node, id) && !peer_is_avoided(node, id) &&
-           owner_is_complete(node, shard, id);
-}
+enum fitness {
+    FITNESS_NONE,
+    FITNESS_COMPLETE, // it can order plain writes, but awaits a handoff watermark
+    FITNESS_SERVING,  // it has that, which only the shard's owners know so far
+    FITNESS_SETTLED
+};
 
-uint64_t first_owner(const struct node *node, uint32_t shard, uint32_t ranks)
+static enum fitness fitness_of(const struct node *node, uint32_t shard, uint64_t id)
 {
-    uint64_t owners[REPLICAS_MAX];
-    uint32_t count = owners_list(node, shard, owners);
+    bool is_self = id == node->settings.self.id;
 
-    for (uint32_t rank = 0; rank < count; rank++) {
-        if (ranks >> rank & 1 && !member_is_dead(node, owners[rank]) &&
-            owner_is_there(node, shard, owners[rank]))
-            return owners[rank];
+    if (owner_phase(node, shard, id) != PEER_RUNNING ||
+        (!is_self &&
+         (member_is_dead(node, id) || !node_reachable(node, id) || peer_is_avoided(node, id))))
+        return FITNESS_NONE;
+    if (!(is_self ? node_serves(node, shard) : owner_serves(node, shard, id))) {
+        bool is_complete = is_self ? node_holds(node, shard) : owner_is_complete(node, shard, id);
+
+        return is_complete ? FITNESS_COMPLETE : FITNESS_NONE;
     }
-    return 0;
+    if (node->topology->handover_count && cluster_runs(node, RELEASE_0_6) &&
+        owner_takes_over(node, shard, id))
+        return FITNESS_SERVING;
+    return FITNESS_SETTLED;
 }
 
-bool first_owner_is_another(const struct node *node, uint32_t shard, uint32_t ranks)
+uint64_t leader_among(const struct node *node, uint32_t shard, uint32_t ranks)
 {
-    uint64_t first = first_owner(node, shard, ranks);
+    uint64_t owners[REPLICAS_MAX], leader = 0;
+    uint32_t count = owners_list(node, shard, owners);
+    enum fitness best = FITNESS_NONE;
+
+    for (uint32_t rank = 0; rank < count && best != FITNESS_SETTLED; rank++) {
+        enum fitness fitness =
+            ranks >> rank & 1 ? fitness_of(node, shard, owners[rank]) : FITNESS_NONE;
+
+        if (fitness > best) {
+            best = fitness;
+            leader = owners[rank];
+        }
+    }
+    return leader;
+}
+
+bool leader_is_another(const struct node *node, uint32_t shard, uint32_t ranks)
+{
+    uint64_t first = leader_among(node, shard, ranks);
 
     return first && first != node->settings.self.id;
 }
 
-// ---- who leads ----------------------------------------------------------------------------------
-
-static bool may_lead(const struct node *node, uint32_t shard, uint64_t owner)
-{
-    return node_reachable(node, owner) && !member_is_dead(node, owner) &&
-           !peer_is_avoided(node, owner) && owner_phase(node, shard, owner) == PEER_RUNNING &&
-           owner_serves(node, shard, owner);
-}
-
 bool leader_is_self(const struct node *node, uint32_t shard)
 {
-    uint64_t owners[REPLICAS_MAX];
-    uint32_t count = owners_list(node, shard, owners);
-
-    if (!node_serves(node, shard) ||
-        owner_phase(node, shard, node->settings.self.id) != PEER_RUNNING)
-        return false;
-    for (uint32_t i = 0; i < count && owners[i] != node->settings.self.id; i++) {
-        if (may_lead(node, shard, owners[i]))
-            return false;
-    }
-    return true;
+    return node_serves(node, shard) &&
+           leader_among(node, shard, RANKS_ALL) == node->settings.self.id;
 }

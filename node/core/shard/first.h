@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The first owner: one coordinator for a key while nobody fails.
+// The rule that says which owner orders the requests of a shard.
 #ifndef NODE_CORE_SHARD_FIRST_H
 #define NODE_CORE_SHARD_FIRST_H
 
@@ -17,13 +17,13 @@ static inline bool self_steps_aside(const struct node *node, uint32_t shard)
 // The node's phase for this shard. One that steps aside is a last resort, as after a restart.
 enum peer_phase owner_phase(const struct node *node, uint32_t shard, uint64_t id);
 
-// The first owner among these ranks of the shard that is there and complete; 0: there is none.
-uint64_t first_owner(const struct node *node, uint32_t shard, uint32_t ranks);
+// The leader among these ranks of the shard: RANKS_ALL, or a region's at `local`. 0: there is none.
+uint64_t leader_among(const struct node *node, uint32_t shard, uint32_t ranks);
 
 // There is one, and it is not this node.
-bool first_owner_is_another(const struct node *node, uint32_t shard, uint32_t ranks);
+bool leader_is_another(const struct node *node, uint32_t shard, uint32_t ranks);
 
-// Whether this node is to lead the shard: the first owner that can.
+// Whether this node is the leader among all ranks, and can begin a term.
 bool leader_is_self(const struct node *node, uint32_t shard);
 
 #endif

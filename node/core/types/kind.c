@@ -117,7 +117,7 @@ void kind_tell(struct node *node, const struct key *key, const struct object *me
 
     if (bucket_class_of(key->bucket)->has_kinds &&
         !clock_covers(store_clock(node->store, key->shard), &merged->rest) &&
-        first_owner_is_another(node, key->shard, RANKS_ALL))
+        leader_is_another(node, key->shard, RANKS_ALL))
         reply->kv.doubted_key = arena_copy(&node->arena, key->key);
     if (!neighbour.found || neighbour.kind == group_kind_of(key->key))
         return;

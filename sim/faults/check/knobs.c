@@ -59,6 +59,7 @@ static const struct {
     [KNOB_EVERYWHERE] = {3, {0, 1, 1}},
     [KNOB_SPEED_UP] = {8, {0, 1, 1, 1, 1, 1, 1, 1}},
     [KNOB_ROLLING] = {4, {0, 0, 1, 2}},
+    [KNOB_MAINTENANCE] = {8, {0, 0, 0, 0, 0, 0, 0, 3}},
     [KNOB_OPEN] = {5, {0, 0, 0, 1, 2}},
     [KNOB_WATCHERS] = {8, {0, 0, 0, 0, 0, 1, 2, 3}},
     [KNOB_FEED_KIB] = {6, {1, 4, 64, 16384, 16384, 16384}},
@@ -441,7 +442,7 @@ static void clients_choose(struct knobs *knobs, uint64_t seed, const struct knob
                                       KNOB_COMPRESS_MS,      KNOB_FINALIZED,  KNOB_RETRIERS,
                                       KNOB_FAULT_LONG_PAUSE, KNOB_FAULT_LATE, KNOB_FAULT_HANG,
                                       KNOB_REDIS_SORTED,     KNOB_REDIS_TAGS, KNOB_FAULT_SUSPEND,
-                                      KNOB_FAULT_PROPOSER,   KNOB_COPYSETS};
+                                      KNOB_FAULT_PROPOSER,   KNOB_COPYSETS,   KNOB_MAINTENANCE};
     bool mixes = (!set->is[KNOB_MIX] || set->to[KNOB_MIX]) && !set->to[KNOB_BOOTSTRAP];
     struct knobs chosen;
 

@@ -94,6 +94,7 @@
     X(FOLD_RUNS, "fold-runs", 0, 64, "retired actors that trigger a clock compaction")             \
     X(SPEED_UP, "speed-up", 0, 1, "1: slow machines speed up while a healed quorum must serve")    \
     X(ROLLING, "rolling", 0, 100, "graceful restarts of a healthy cluster under load")             \
+    X(MAINTENANCE, "maintenance", 0, 100, "restarts and plans in an extra check of Redis results") \
     X(THIN_KIB, "thin-kib", 0, 4096, "KiB/s of the slow links in an extra check of catch-up")      \
     X(LOSS, "loss", 0, 500000, "lost messages per million")                                        \
     X(DUPLICATE, "duplicate", 0, 500000, "duplicated messages per million")                        \

@@ -2,6 +2,7 @@
 #include "sim/faults/check/liveness.h"
 
 #include "base/check.h"
+#include "node/core/runtime/machine.h"
 #include "node/data/region.h"
 #include "node/store/engine.h"
 #include "sim/cluster/world/host.h"
@@ -284,6 +285,9 @@ static void restart_under_load(struct running *run, uint32_t node)
            sim_step(run->sim, until_us))
         continue;
     pass(run, MARGIN_US);
+    while (host_node(run->sim, node) && host_node(run->sim, node)->is_restarting &&
+           sim_now_us(run->sim) < until_us)
+        pass(run, MARGIN_US);
     run->users->stopped = true;
     frontend_enter(run->frontend, FRONTEND_ROLLED);
     frontend_restrict(run->frontend, UINT64_MAX);

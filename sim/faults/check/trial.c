@@ -15,6 +15,7 @@
 #include "sim/faults/checker/gauge.h"
 #include "sim/faults/checker/judge.h"
 #include "sim/faults/checker/placed.h"
+#include "sim/faults/redis/maintenance.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -486,6 +487,9 @@ void trial_run(const struct trial *trial, struct trial_result *out)
     }
     if (run.knobs.at[KNOB_THIN_KIB])
         thin_check(trial->seed, run.knobs.at[KNOB_THIN_KIB] << 10, &run.verdict);
+    run.verdict.incidents = NULL;
+    if (run.knobs.at[KNOB_MAINTENANCE])
+        maintenance_check(trial->seed, (uint32_t)run.knobs.at[KNOB_MAINTENANCE], &run.verdict);
     result_fill(&run, out);
     run_done(&run);
 }

@@ -29,7 +29,7 @@ static bool sees_owners(const struct node *node, uint32_t shard)
     for (uint32_t rank = 0; rank < count; rank++) {
         const struct peer *peer = peer_find(node, owners[rank]);
 
-        if (!first_owner(node, shard, 1u << rank) ||
+        if (!leader_among(node, shard, 1u << rank) ||
             (peer && peer->changed_us + RECENT_US > node->now_us))
             return false;
     }

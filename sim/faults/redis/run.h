@@ -46,22 +46,24 @@ struct redis_run {
     uint64_t unverified; // a bit for each member that has not yet shown strict defaults
 };
 
-// Whether no fault has occurred since that time. The topology may have changed.
+// Whether no fault has occurred since that time. Maintenance is not a fault.
 static inline bool redis_is_faultless(const struct redis_run *run, uint64_t since_us)
 {
     const struct frontend_setup *setup = &run->frontend->setup;
+    bool is_rolling = run->phase == FRONTEND_ROLLING || run->phase == FRONTEND_ROLLED;
 
     return setup->keeps_up && since_us >= run->phase_began_us &&
-           (run->phase == FRONTEND_HEALTHY ||
+           (run->phase == FRONTEND_HEALTHY || (is_rolling && setup->has_succession) ||
             (run->phase == FRONTEND_FAULTS && !setup->has_faults));
 }
 
 // Whether each key has kept its lock since that time. A command can lose the lock when a node is
-// overloaded or the key's first owner changes.
+// overloaded or the key's leader changes without a succession.
 static inline bool redis_is_steady(const struct redis_run *run, uint64_t since_us)
 {
     return redis_is_faultless(run, since_us) && run->ports.overloaded_us < since_us &&
-           (run->phase == FRONTEND_HEALTHY || !run->frontend->setup.has_moves);
+           (run->phase == FRONTEND_HEALTHY || !run->frontend->setup.has_moves ||
+            run->frontend->setup.has_succession);
 }
 
 // Whether commands have been atomic since that time. At `local`, each region has its own locks.

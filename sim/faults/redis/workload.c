@@ -163,7 +163,8 @@ static void enter(void *data, enum frontend_phase phase)
     struct redis_run *run = data;
 
     run->phase = phase;
-    run->phase_began_us = redis_now_us(run);
+    if (phase != FRONTEND_ROLLED)
+        run->phase_began_us = redis_now_us(run);
     if (phase == FRONTEND_PREPARE && !run->frontend->setup.has_faults) {
         run->busy += 1;
         sim_call(run->frontend->setup.sim, redis_now_us(run) + WARM_UP_US, start_clients, run,

@@ -118,6 +118,47 @@ static void test_cancelled_requests_release(void **state)
     ask_ok(world, owner(world, 1), removal);
 }
 
+static void test_plain_writes_do_not_wait_for_a_term(void **state)
+{
+    struct world *world = *state;
+    struct request put = locked(typed_put("k", "", "1"), 7, true);
+    struct request add = typed_request(METHOD_ADD, "k", "");
+    uint64_t ticket;
+
+    world_set_mute(world, MESSAGE_LED, true);
+    put.write.condition = CONDITION_ABSENT;
+    ticket = world_request(world, owner(world, 1), &put);
+    world_run(world, MOMENT_US);
+    ask_ok(world, owner(world, 2), add);
+    ask_ok(world, owner(world, 2), typed_put("k", "", "2"));
+    ask_ok(world, owner(world, 2), locked(typed_put("k", "", "3"), 8, true));
+    assert_false(world_reply(world, ticket).came);
+    world_set_mute(world, MESSAGE_LED, false);
+    assert_int_equal(world_wait(world, ticket).err, ERR_PRECONDITION);
+}
+
+static void test_lock_moves_to_the_next_leader(void **state)
+{
+    struct world *world = *state;
+    struct request plain = typed_put("h", "hc", "3");
+    uint32_t first = owner(world, 0), second = owner(world, 1), third = owner(world, 2);
+    struct node *stopping = host_node(world_node(world, 0)->sim, first);
+    uint64_t ticket;
+
+    ask_ok(world, third, locked(typed_put("h", "ha", "1"), 7, false));
+    node_drain(stopping);
+    world_run(world, 250000);
+    assert_false(node_is_drained(stopping));
+    ticket = world_request(world, second, &plain);
+    ask_ok(world, third, locked(typed_put("h", "hb", "2"), 7, false));
+    world_run(world, 250000);
+    assert_true(node_is_drained(stopping));
+    assert_false(world_reply(world, ticket).came);
+    ask_ok(world, third, locked(typed_put("h", "hb", "2"), 7, true));
+    world_run(world, MOMENT_US);
+    assert_true(world_reply(world, ticket).came);
+}
+
 // The second owner forwards a put, which waits for the lock of command 7, and then cancels all its
 // requests, as it does on a new link. Returns the put's ticket.
 static uint64_t put_and_cancel(struct world *world)
@@ -738,6 +779,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_same_id_of_another_node_waits, begin, end),
         cmocka_unit_test_setup_teardown(test_waiters_do_not_keep_the_holder_out, begin, end),
         cmocka_unit_test_setup_teardown(test_cancelled_requests_release, begin, end),
+        cmocka_unit_test_setup_teardown(test_plain_writes_do_not_wait_for_a_term, begin, end),
+        cmocka_unit_test_setup_teardown(test_lock_moves_to_the_next_leader, begin, end),
         cmocka_unit_test_setup_teardown(test_cancelled_put_follows_a_later_delete, begin, end),
         cmocka_unit_test_setup_teardown(test_cancelled_put_is_not_forwarded_again, begin, end),
         cmocka_unit_test_setup_teardown(test_owner_without_a_link_back_is_passed_over, begin, end),

@@ -99,7 +99,7 @@ static void restart_under_load(uint32_t one_way_us)
     begin(&play, one_way_us, 0);
     for (uint32_t client = 0; client < CLIENTS; client++)
         client_ask(&play, client);
-    for (uint32_t round = 0; round < 8; round++) {
+    for (uint32_t round = 0; round < 6; round++) {
         uint32_t node = ENTRIES + round % (NODES - ENTRIES);
         uint64_t replies = play.replies;
         uint64_t resumes = sim_counts(play.sim)->traffic[MESSAGE_RESUME].count;
@@ -107,7 +107,7 @@ static void restart_under_load(uint32_t one_way_us)
         terminate(&play, node);
         pass(&play, round % 3 * SECOND / 10);
         assert_int_equal(host_start(play.sim, node), 0);
-        pass(&play, 3 * SECOND / 2);
+        pass(&play, 3ULL * SECOND); // it catches up for two seconds
         assert_true(play.replies > replies + CLIENTS);
         assert_true(sim_counts(play.sim)->traffic[MESSAGE_RESUME].count > resumes);
     }

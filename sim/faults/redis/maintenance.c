@@ -1,0 +1,352 @@
+// SPDX-License-Identifier: Apache-2.0
+// Clients at every node contend for two keys. Each command on a counter adds one and returns the
+// total, so the replies must be distinct, follow real time and leave no gap. Each HSET gives all
+// fields of a hash one value, so a read must not show two.
+#include "sim/faults/redis/maintenance.h"
+
+#include "base/check.h"
+#include "node/core/runtime/machine.h"
+#include "node/data/planner/sample.h"
+#include "sim/cluster/world/host.h"
+#include "sim/cluster/world/net.h"
+#include "sim/faults/redis/client.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+enum { KEYS = 2, CALLERS = 12, SHARDS = 4, SECOND_US = 1000000, PATIENCE_US = 60 * SECOND_US };
+enum { BURST_US = 60000, REST_US = 300000 }; // clients are busy only around a change of leader
+
+// The commands of a key. `@` stands for its name, and `#` for a unique number.
+static const char *const mixes[][2] = {
+    {"INCR @", "INCR @"},
+    {"HINCRBY @ n 1", "HINCRBY @ n 1"},
+    {"INCR @", "INCRBYFLOAT @ 1"},
+    {"INCR @", "EVAL return(redis.call('incr',KEYS[1])) 1 @"},
+    {"HINCRBY @ n 1", "EVAL return(redis.call('hincrby',KEYS[1],'n',1)) 1 @"},
+    {"HSET @ a # b # c #", "HVALS @"},
+    {"MSET {@}a # {@}b # {@}c #", "MGET {@}a {@}b {@}c"}};
+
+enum { MIXES = sizeof mixes / sizeof *mixes, COUNTER_MIXES = 5 };
+
+struct contended {
+    uint32_t mix;
+    uint64_t started, highest;
+    struct clock totals; // as the dots of one actor
+};
+
+struct caller {
+    struct maintenance *run;
+    struct redis_client client;
+    struct contended *key;
+    const char *command;
+    uint64_t floor; // the highest total that had been returned when the command began
+    uint64_t sent_us;
+};
+
+struct maintenance {
+    struct sim *sim;
+    struct rng rng;
+    struct verdict *verdict;
+    struct redis_ports ports;
+    struct contended keys[KEYS];
+    struct caller callers[CALLERS];
+    uint32_t apart_us[SIM_NODES_MAX * SIM_NODES_MAX];
+    uint64_t closed; // a bit for each node whose clients send nothing
+    uint64_t burst_end_us;
+    uint64_t plans;
+    bool is_planning;
+    const char *change;
+};
+
+// ---- clients ------------------------------------------------------------------------------------
+
+static void caller_send(struct caller *caller)
+{
+    struct maintenance *run = caller->run;
+    struct buffer words = {0};
+
+    caller->command = mixes[caller->key->mix][rng_below(&run->rng, 2)];
+    caller->floor = caller->key->highest;
+    caller->sent_us = sim_now_us(run->sim);
+    caller->key->started += 1;
+    for (const char *at = caller->command; *at; at++) {
+        if (*at == '@')
+            buffer_add_format(&words, "k%d", (int)(caller->key - run->keys));
+        else if (*at == '#')
+            buffer_add_format(&words, "%" PRIu64, caller->key->started);
+        else
+            buffer_add_u8(&words, (uint8_t)*at);
+    }
+    (void)redis_client_add(&caller->client, buffer_slice(&words));
+    redis_client_send(&caller->client, PATIENCE_US);
+    buffer_done(&words);
+}
+
+static void caller_turn(void *data, uint64_t number)
+{
+    enum { THINK_US = 10000 };
+    struct caller *caller = data;
+    struct maintenance *run = caller->run;
+    uint64_t now_us = sim_now_us(run->sim);
+
+    if (!caller->client.count && !(run->closed >> caller->client.node & 1) &&
+        (now_us < run->burst_end_us || now_us - caller->sent_us > REST_US))
+        caller_send(caller);
+    sim_call(run->sim, now_us + 1 + rng_below(&run->rng, THINK_US), caller_turn, caller, number);
+}
+
+static const char *total_check(struct caller *caller, const struct redis_reply *reply)
+{
+    struct contended *key = caller->key;
+    struct dot total = {1, reply->type == TYPE_NUMBER
+                               ? (uint64_t)reply->number
+                               : strtoull((const char *)reply->text.data, NULL, 10)};
+
+    if (total.counter <= caller->floor || clock_contains(&key->totals, total))
+        return "repeats a total";
+    (void)clock_add(&key->totals, total);
+    if (total.counter > key->highest)
+        key->highest = total.counter;
+    return total.counter > key->started ? "skips a total" : NULL;
+}
+
+static const char *reply_check(struct caller *caller, const struct redis_reply *reply)
+{
+    if (reply->type <= TYPE_NULL)
+        return "fails";
+    if (caller->key->mix < COUNTER_MIXES)
+        return total_check(caller, reply);
+    for (uint32_t i = 1; i < reply->count; i++) {
+        if (!slice_equal(reply->items[0].raw, reply->items[i].raw))
+            return "shows a part of a write";
+    }
+    return NULL;
+}
+
+static void caller_reply(void *data, uint32_t at, const struct redis_reply *reply)
+{
+    struct caller *caller = data;
+    const char *wrong = reply_check(caller, reply);
+
+    (void)at;
+    if (wrong)
+        verdict_add(caller->run->verdict, VERDICT_REDIS,
+                    "maintenance (%s): at %" PRIu64 " us, %s at n%" PRIu32 " %s %.*s",
+                    caller->run->change, sim_now_us(caller->run->sim), caller->command,
+                    caller->client.node + 1, wrong, (int)reply->text.size,
+                    reply->text.size ? (const char *)reply->text.data : "");
+}
+
+// Lets the clients of these nodes finish their commands and disconnect.
+static void callers_close(struct maintenance *run, uint64_t nodes)
+{
+    run->closed = nodes;
+    for (struct caller *caller = run->callers; caller < run->callers + CALLERS; caller++) {
+        if (!(nodes >> caller->client.node & 1))
+            continue;
+        while (caller->client.count)
+            (void)sim_step(run->sim, UINT64_MAX);
+        redis_client_disconnect(&caller->client);
+    }
+}
+
+// ---- the operator -------------------------------------------------------------------------------
+
+static void pass(struct maintenance *run, uint64_t us)
+{
+    sim_run(run->sim, sim_now_us(run->sim) + us);
+}
+
+static void burst(struct maintenance *run)
+{
+    run->burst_end_us = sim_now_us(run->sim) + BURST_US;
+}
+
+static bool is_settled(const struct maintenance *run)
+{
+    for (uint32_t i = 0; i < sim_nodes(run->sim); i++) {
+        const struct node *node = host_node(run->sim, i);
+
+        if (node->is_restarting || !node->topology || node->topology->handover_count)
+            return false;
+    }
+    return !run->is_planning && net_is_linked(run->sim);
+}
+
+static void settle(struct maintenance *run)
+{
+    uint64_t until_us = sim_now_us(run->sim) + PATIENCE_US;
+
+    do
+        pass(run, REST_US);
+    while (!is_settled(run) && sim_now_us(run->sim) < until_us);
+    if (!is_settled(run))
+        verdict_add(run->verdict, VERDICT_STATE, "maintenance (%s) does not end", run->change);
+    pass(run, BURST_US + rng_below(&run->rng, SECOND_US));
+}
+
+// The node's own clients return as soon as it can reach its peers.
+static void restart(struct maintenance *run, uint32_t node)
+{
+    uint64_t until_us = sim_now_us(run->sim) + PATIENCE_US;
+
+    run->change = "a stop";
+    callers_close(run, UINT64_C(1) << node);
+    burst(run);
+    pass(run, BURST_US / 2);
+    host_terminate(run->sim, node);
+    while (host_state(run->sim, node) != HOST_DOWN)
+        check(sim_step(run->sim, until_us));
+    pass(run, rng_below(&run->rng, UINT64_C(4) * SECOND_US));
+    run->change = "a start";
+    check(host_start(run->sim, node) == 0);
+    while (!net_is_linked(run->sim))
+        check(sim_step(run->sim, until_us));
+    run->closed = 0;
+    burst(run);
+}
+
+static void plan_commit(struct maintenance *run, uint32_t node)
+{
+    const struct topology *topology = node_topology(host_node(run->sim, node));
+    const struct member *member = host_member(run->sim, node);
+    uint32_t loads[SHARDS], via = 0;
+    struct buffer steps = {0};
+    struct request request;
+
+    if (topology_member(topology, member->id) < 0) {
+        run->change = "a join";
+        buffer_add_format(&steps, "join %s", member->name);
+    } else if (topology->member_count > topology->replicas && rng_below(&run->rng, 3)) {
+        run->change = "a leave";
+        buffer_add_format(&steps, "leave %s", member->name);
+    } else {
+        run->change = "a balance";
+        for (uint32_t shard = 0; shard < SHARDS; shard++)
+            loads[shard] = 100000 / (1 + (uint32_t)rng_below(&run->rng, 20));
+        sample_write_step(&(struct load_sample){.loads = loads, .first_percent = 90}, topology,
+                          &steps);
+    }
+    while (topology_member(topology, host_member(run->sim, via)->id) < 0)
+        via += 1;
+    request_init(&request, METHOD_PLAN);
+    request.plan.action = PLAN_COMMIT;
+    request.plan.steps = buffer_slice(&steps);
+    run->is_planning = true;
+    sim_ask(run->sim, via, sim_ticket(++run->plans, METHOD_PLAN), &request);
+    buffer_done(&steps);
+}
+
+// ---- the world ----------------------------------------------------------------------------------
+
+static void on_reply(void *data, uint64_t ticket, const struct reply *reply)
+{
+    struct maintenance *run = data;
+
+    if (ticket & SIM_TICKET_LOCAL)
+        frontend_reply(run->ports.frontend, ticket, reply);
+    else
+        run->is_planning = false;
+}
+
+static void on_message(void *data, uint32_t from, uint32_t to, const struct message *message)
+{
+    (void)from;
+    (void)to;
+    if (message->kind == MESSAGE_PROMISE || message->kind == MESSAGE_ACCEPT ||
+        message->kind == MESSAGE_RESUME)
+        burst(data);
+}
+
+static bool on_resume(void *data, uint32_t node)
+{
+    struct maintenance *run = data;
+
+    return run->ports.frontend && redis_ports_resume(&run->ports, node);
+}
+
+static void on_closed(void *data, uint32_t node)
+{
+    struct maintenance *run = data;
+
+    frontend_closed(run->ports.frontend, node);
+    redis_ports_crashed(&run->ports, node);
+}
+
+static void *nothing_create(struct frontend *frontend)
+{
+    (void)frontend;
+    return NULL;
+}
+
+// Links have different delays, so that nodes learn of a change at different times.
+static void cluster_make(struct maintenance *run, uint64_t seed)
+{
+    static const struct frontend_workload workload = {.create = nothing_create, .destroy = free};
+    struct sim_settings settings;
+
+    sim_settings_init(&settings);
+    settings.seed = seed;
+    settings.nodes = 3 + (uint32_t)rng_below(&run->rng, 4);
+    settings.founders = settings.nodes - (settings.nodes > 3 && rng_below(&run->rng, 2));
+    for (uint32_t i = 0; i < settings.nodes * settings.nodes; i++)
+        run->apart_us[i] = 100U << rng_below(&run->rng, 7);
+    settings.apart_us = run->apart_us;
+    settings.memtable_bytes = 8 << 20;
+    settings.finalizes = rng_below(&run->rng, 4);
+    settings.data = run;
+    settings.calls = (struct sim_calls){.reply = on_reply,
+                                        .local_reply = on_reply,
+                                        .message = on_message,
+                                        .resume = on_resume,
+                                        .closed = on_closed};
+    run->sim = sim_new(&settings);
+    run->ports.frontend = frontend_new(
+        &(struct frontend_setup){.sim = run->sim, .verdict = run->verdict, .seed = seed}, &workload,
+        NULL);
+    check(sim_init(run->sim, SHARDS, 3) == 0);
+    if (settings.founders < settings.nodes)
+        check(host_start(run->sim, settings.founders) == 0);
+    settle(run);
+}
+
+void maintenance_check(uint64_t seed, uint32_t changes, struct verdict *verdict)
+{
+    struct maintenance *run = memory_new(sizeof *run);
+
+    check(!verdict->incidents); // they belong to another cluster
+    run->verdict = verdict;
+    run->change = "none";
+    rng_init(&run->rng, rng_mix(seed) ^ 0x3a17);
+    cluster_make(run, seed);
+    for (uint32_t i = 0; i < KEYS; i++)
+        run->keys[i].mix = (uint32_t)rng_below(&run->rng, MIXES);
+    for (uint32_t i = 0; i < CALLERS; i++) {
+        struct caller *caller = &run->callers[i];
+
+        *caller = (struct caller){.run = run, .key = &run->keys[i % KEYS]};
+        caller->client = (struct redis_client){.ports = &run->ports,
+                                               .node = i / KEYS % sim_nodes(run->sim),
+                                               .reply = caller_reply,
+                                               .data = caller};
+        rng_init(&caller->client.rng, rng_u64(&run->rng));
+        caller_turn(caller, 0);
+    }
+    for (uint32_t i = 0; i < changes && !verdict_count(verdict); i++) {
+        uint32_t node = (uint32_t)rng_below(&run->rng, sim_nodes(run->sim));
+
+        (sim_nodes(run->sim) > 3 && rng_below(&run->rng, 2) ? plan_commit : restart)(run, node);
+        settle(run);
+    }
+    callers_close(run, UINT64_MAX);
+    sim_free(run->sim);
+    frontend_free(run->ports.frontend);
+    redis_ports_done(&run->ports);
+    for (uint32_t i = 0; i < CALLERS; i++)
+        redis_client_done(&run->callers[i].client);
+    for (uint32_t i = 0; i < KEYS; i++)
+        clock_done(&run->keys[i].totals);
+    free(run);
+}
