@@ -2,6 +2,7 @@
 // For LD_PRELOAD: delays the syncs of a process while the file that SLOW_DISK names exists. That
 // file holds the milliseconds for each sync, and may continue with a space and a part of the paths
 // to which the delay applies. A sync ends early when the file is removed.
+// While the file that SYNC_COUNT names exists, each sync appends a byte to it.
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -34,10 +35,21 @@ static long delay_ms(int file)
     return ms;
 }
 
+static void count_sync(void)
+{
+    const char *name = getenv("SYNC_COUNT");
+    int counter = name ? open(name, O_WRONLY | O_APPEND | O_CLOEXEC) : -1;
+
+    if (counter >= 0 && (write(counter, ".", 1) != 1 || close(counter)))
+        abort();
+}
+
 static void delay(int file)
 {
-    for (long waited_ms = 0; waited_ms < delay_ms(file); waited_ms += STEP_MS)
-        usleep(STEP_MS * 1000);
+    count_sync();
+    for (long waited_ms = 0, left_ms; (left_ms = delay_ms(file) - waited_ms) > 0;
+         waited_ms += STEP_MS)
+        usleep((useconds_t)(left_ms < STEP_MS ? left_ms : STEP_MS) * 1000);
 }
 
 static int sync_late(const char *name, int file)

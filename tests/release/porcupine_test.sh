@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# Porcupine checks histories of native conditional writes, a DynamoDB item and a Redis lock. Three
-# nodes of release 0.5 are upgraded, downgraded, upgraded and finalized, and then each is killed,
-# paused and partitioned. Clients share their node's namespace, so the minority gets requests too.
+# Porcupine checks histories of native conditional writes, a DynamoDB item, a Redis lock, and Redis
+# scripts, watched blocks and pops. Three nodes of release 0.5 are upgraded, downgraded, upgraded and
+# finalized. Each is then killed, paused and partitioned, and loses a link. Finally all replicas move
+# while those faults recur. Clients share their node's namespace, so the minority gets requests too.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/netns.sh
@@ -12,7 +13,7 @@ PATH=$PWD/build/tools/bin:$PATH
 need go curl
 /usr/bin/python3 -c 'import botocore, redis' 2>/dev/null ||
     net_skip 'needs python3-botocore and python3-redis (make release-check installs them)'
-net_begin 3
+net_begin 6
 # shellcheck source=tests/lib/released.sh
 . tests/lib/released.sh
 released_build c328ad15 quorate-node quorate
@@ -59,6 +60,48 @@ roll() {
     done
 }
 
+# The faults. Each takes the number of a node.
+crash() {
+    kill -KILL "${net_pids[$1]}" || exit 1
+    wait "${net_pids[$1]}" 2>/dev/null
+    start "$1" "$new"
+}
+
+# pause N [COMMAND]: the command runs before the node resumes.
+pause() {
+    kill -STOP "${net_pids[$1]}" || exit 1
+    sleep 1.5
+    "${2:-:}"
+    kill -CONT "${net_pids[$1]}"
+}
+
+# The node's packets to the next one go to a hardware address that no host has.
+lose_link() {
+    local entry=("10.77.0.$(($1 % 3 + 1))" dev e0)
+    net_in "$1" ip neigh replace "${entry[@]}" lladdr 02:00:00:00:00:01 || exit 1
+    sleep 3
+    "${2:-:}"
+    net_in "$1" ip neigh del "${entry[@]}"
+}
+
+# admin N ARGUMENT...
+admin() {
+    net_wait "${*:2}" 120 net_in "$1" "$new/quorate" -e "10.77.0.$1:7400" "${@:2}"
+}
+
+# replace N FAULT: all replicas of node N move to a new node, and the fault hits N meanwhile. Its
+# clients stay, and it forwards their requests.
+replace() {
+    local heir=$(($1 + 3)) member=$(($1 == 1 ? 2 : 4))
+    echo "replacing node $1 under the fault $2"
+    start $heir "$new"
+    admin $member cluster plan replace "n$1" "n$heir"
+    admin $member cluster plan commit
+    "$2" "$1"
+    admin $member cluster plan show --wait
+    serves "$1"
+}
+
 # rejects MESSAGE: the checker must fail on standard input.
 rejects() {
     local output
@@ -77,7 +120,7 @@ for api in "${apis[@]}"; do : >"$TMPDIR/$api.history"; done
 for n in 1 2 3; do
     PYTHONPATH=client/python ip netns exec "$net_prefix$n" \
         /usr/bin/python3 -B tests/release/porcupine/record.py 10.77.0.$n &
-    net_pids[n + 3]=$!
+    net_pids[n + 6]=$!
 done
 for n in 1 2 3; do serves $n; done
 roll TERM "$new"
@@ -89,11 +132,10 @@ touch "$TMPDIR/finalized" # from now on, scripts, watched blocks and pops are li
 apis+=(programs)
 roll KILL "$new"
 for n in 1 2 3; do
-    echo "pausing and then partitioning node $n"
-    kill -STOP "${net_pids[n]}" || exit 1
-    sleep 1.5
-    progresses
-    kill -CONT "${net_pids[n]}"
+    echo "node $n is paused, loses a link and is partitioned"
+    pause $n progresses
+    serves $n
+    lose_link $n progresses
     serves $n
     net_move b1 $n || exit 1
     sleep $((n == 3 ? 7 : 2)) # gossip needs about six seconds to declare a node dead
@@ -101,9 +143,12 @@ for n in 1 2 3; do
     net_move b0 $n
     serves $n
 done
+replace 1 lose_link
+replace 2 crash
+replace 3 pause
 touch "$TMPDIR/stop"
 bad=0
-for n in 4 5 6; do
+for n in 7 8 9; do
     wait "${net_pids[n]}" || bad=1
     unset "net_pids[n]"
 done

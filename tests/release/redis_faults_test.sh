@@ -1,0 +1,22 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+#
+# The guarantees and costs of Redis scripts, blocks, pops and increments, on three and on five real
+# nodes: through graceful restarts, rebalancing, kills, pauses and a lost link, and without a
+# majority. Prints each figure beside its limit. Takes about nine minutes, and needs root.
+#
+#     NODES='3 5'  RESTARTS=26  KILLS=6  LINK_SECONDS=30
+#     PARTS='minority costs restarts rebalancing kills pauses link'
+set -u
+cd "$(dirname "$0")/../.." || exit 1
+# shellcheck source=tests/lib/netns.sh
+. tests/lib/netns.sh
+/usr/bin/python3 -c 'import redis' 2>/dev/null ||
+    net_skip 'needs python3-redis (make release-check installs it)'
+net_begin 6 c
+"${CC:-cc}" -D_GNU_SOURCE -shared -fPIC -o "$TMPDIR/slow_disk.so" tests/bench/slow_disk.c || exit 1
+bad=0
+for nodes in ${NODES:-3 5}; do
+    net_in c /usr/bin/python3 -B tests/release/redis_faults.py "$net_prefix" "$nodes" || bad=1
+done
+[ $bad = 0 ]
