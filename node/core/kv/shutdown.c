@@ -188,7 +188,8 @@ void shutdown_message(struct node *node, uint64_t from, const struct message *me
         peer->has_drained = !message->err;
         return;
     }
-    transitions_begin(node, from);
+    if (message->kind == MESSAGE_DRAIN || peer->phase != PEER_RUNNING)
+        transitions_begin(node, from);
     peer->phase = message->kind == MESSAGE_DRAIN ? PEER_STOPPING : PEER_RUNNING;
     if (peer->phase == PEER_STOPPING)
         drained_send(node, from);

@@ -35,6 +35,7 @@
 
 enum {
     TICK_US = 2000,
+    REPEAT_US = 100000,
     PATIENCE_US = 1000000, // with a rival that answers probes
     REFUSE_US = 250000,    // after a grant, for how long forwarded requests are sent back
     SKEW_MS = 500          // by which a rival's transition may end early
@@ -82,10 +83,14 @@ static bool is_awaited(const struct node *node, const struct rival *rival)
            (rival->asked_us || peer_phase_of(node, rival->id) != PEER_RESTARTING);
 }
 
+// A rival ignores a request while only one of the two has doubled its shards, so it is repeated.
 static void rival_ask(struct node *node, struct transition *transition, struct rival *rival)
 {
-    if (rival->consent == CONSENT_UNASKED && node_reachable(node, rival->id)) {
+    bool is_due = rival->consent == CONSENT_UNASKED || node->now_us - rival->sent_us >= REPEAT_US;
+
+    if (is_due && node_reachable(node, rival->id)) {
         rival->consent = CONSENT_AWAITED;
+        rival->sent_us = node->now_us;
         node->scratch.size = 0;
         buffer_add_varint(&node->scratch, transition->ticket);
         transition_send(node, transition, rival->id, SUCCESSION_ASK, buffer_slice(&node->scratch));
@@ -157,6 +162,16 @@ static void grant_take(struct node *node, struct transition *transition, struct 
 
 // ---- the old leader -----------------------------------------------------------------------------
 
+static void ask_take(struct node *node, struct rival *rival, uint64_t ticket)
+{
+    if (ticket == rival->seen)
+        return;
+    rival->ticket = rival->seen = ticket;
+    rival->asked_us = node->now_us;
+    ticket_see(node, ticket);
+    node->kv->succession_due_us = node->now_us;
+}
+
 // A parked request does not count, and neither does a task that awaits a term without its lock.
 // Both pass through succession_admit again.
 static bool is_in_flight(const struct op *op)
@@ -200,8 +215,6 @@ static void grant_send(struct node *node, struct transition *transition, struct 
     transition_send(node, transition, rival->id, SUCCESSION_GRANT, buffer_slice(out));
     transition->granted_us = node->now_us;
     rival->ticket = 0;
-    if (rival->consent == CONSENT_GIVEN)
-        rival->consent = CONSENT_UNASKED;
 }
 
 static bool goes_first(const struct node *node, const struct transition *transition,
@@ -335,14 +348,10 @@ void succession_message(struct node *node, uint64_t from, struct slice payload)
         return;
     transition = transition_begin(node, shard, end_ms);
     rival = step == SUCCESSION_NOTICE ? NULL : transition_rival(node, transition, from);
-    if (rival && step == SUCCESSION_GRANT) {
+    if (rival && step == SUCCESSION_GRANT)
         grant_take(node, transition, rival, &reader);
-    } else if (rival) {
-        rival->ticket = reader_varint(&reader);
-        rival->asked_us = node->now_us;
-        ticket_see(node, rival->ticket);
-        node->kv->succession_due_us = node->now_us;
-    }
+    else if (rival)
+        ask_take(node, rival, reader_varint(&reader));
 }
 
 void succession_topology(struct node *node)

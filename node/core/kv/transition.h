@@ -24,6 +24,8 @@ enum consent { CONSENT_UNASKED, CONSENT_AWAITED, CONSENT_GIVEN };
 struct rival {
     uint64_t id;
     enum consent consent; // to this node's request
+    uint64_t sent_us;     // when that was last sent
+    uint64_t seen;        // the last ticket that it has asked with
     uint64_t ticket;      // of its own request, until this node grants that; 0: none
     uint64_t asked_us;    // when that arrived; 0: it has never asked
 };
