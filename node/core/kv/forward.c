@@ -219,7 +219,7 @@ void forward_start(struct node *node, const struct origin *origin, const struct 
 
         if (peer && peer->view.epoch < node->topology->epoch && node->topology->epoch > 1)
             cluster_differs(node, peer->id, true); // it may go by owners of the past
-        transition_notify(node, origin->peer, request, key->shard);
+        succession_redirect(node, origin, request, key->shard);
         reply_error(node, origin, request->method, ERR_NOT_SERVING,
                     "the chosen owner has no complete replica of the shard: try another node");
         return;

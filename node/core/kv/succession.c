@@ -272,6 +272,16 @@ static bool is_misdirected(const struct node *node, const struct transition *tra
            leader_is_another(node, transition->shard, RANKS_ALL);
 }
 
+void succession_redirect(struct node *node, const struct origin *origin,
+                         const struct request *request, uint32_t shard)
+{
+    struct claim *claim = (struct claim *)op_find(node, origin->claim);
+
+    if (claim && claim->name && claim->is_portable && transition_find(node, shard))
+        claim->is_released = false;
+    transition_notify(node, origin->peer, request, shard);
+}
+
 bool succession_admit(struct node *node, const struct origin *origin, const struct request *request,
                       uint32_t shard)
 {
@@ -281,7 +291,7 @@ bool succession_admit(struct node *node, const struct origin *origin, const stru
     if (!transition || !transition_concerns(node, request, shard))
         return true;
     if (is_misdirected(node, transition, origin)) {
-        transition_notify(node, origin->peer, request, shard);
+        succession_redirect(node, origin, request, shard);
         reply_error(node, origin, request->method, ERR_NOT_SERVING,
                     "another owner now leads the shard: nothing was done; retry");
         return false;

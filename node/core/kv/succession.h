@@ -10,6 +10,11 @@
 bool succession_admit(struct node *node, const struct origin *origin, const struct request *request,
                       uint32_t shard);
 
+// A forwarded request is about to be refused. In a transition it will continue at the next leader,
+// so its command keeps its lock.
+void succession_redirect(struct node *node, const struct origin *origin,
+                         const struct request *request, uint32_t shard);
+
 // Parks the last request of a command while an earlier one has not reached the new leader, because
 // it would release the lock too soon. Returns whether it has done so.
 bool succession_keep_order(struct node *node, const struct origin *origin,
