@@ -362,8 +362,8 @@ static void order_pass(const struct memtable_order *order, struct memtable_order
 }
 
 // Keys are hashes: a radix sort by their fronts takes a few milliseconds for a full table, where
-// comparing takes tens. The records of a group have equal fronts, and are compared.
-void memtable_sort(struct memtable_order *order, size_t count)
+// comparing takes tens.
+static void fronts_sort(struct memtable_order *order, size_t count)
 {
     struct memtable_order *copy;
 
@@ -378,11 +378,28 @@ void memtable_sort(struct memtable_order *order, size_t count)
         order_pass(copy, order, count, shift + 8);
     }
     free(copy);
-    for (size_t i = 0, end; i < count; i = end) {
+}
+
+// The records of a group have equal fronts, so the second halves of their keys stand in for those.
+static void group_sort(struct memtable_order *order, size_t count)
+{
+    uint64_t front = order->front;
+
+    for (size_t i = 0; i < count; i++)
+        order[i].front = bytes_u64_big(order[i].entry->tree_key + sizeof front);
+    fronts_sort(order, count);
+    for (size_t i = 0; i < count; i++)
+        order[i].front = front;
+}
+
+void memtable_sort(struct memtable_order *order, size_t count)
+{
+    fronts_sort(order, count);
+    for (size_t i = 0, end; count >= MEMTABLE_RADIX_MIN && i < count; i = end) {
         for (end = i + 1; end < count && order[end].front == order[i].front; end++)
             ;
         if (end - i > 1)
-            qsort(&order[i], end - i, sizeof *order, order_compare);
+            group_sort(&order[i], end - i);
     }
 }
 
