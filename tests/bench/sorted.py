@@ -121,13 +121,16 @@ class Cluster:
 
 
 def play(cluster: Cluster, title: str) -> int:
-    """Prints a row, and returns the number of failures. No request is repeated."""
+    """Prints a row, and returns the number of failures. No request is repeated.
+
+    One more client only writes, because all the others wait for the first rank.
+    """
     errors: list[bytes] = []
     seconds: dict[str, list[float]] = {"zincrby z 0.001": [], "zrevrank z": []}
 
     def player(number: int) -> None:
         file = connect(cluster.ports[number % len(cluster.ports)])
-        for command in list(seconds) * PLAYS:
+        for command in list(seconds)[:2 if number < PLAYERS else 1] * PLAYS:
             member, began = random.randrange(cluster.first, cluster.size), time.monotonic()
             file.write(f"{command} m{member:08}\r\n".encode())
             file.flush()
@@ -139,11 +142,11 @@ def play(cluster: Cluster, title: str) -> int:
             seconds[command].append(time.monotonic() - began)
 
     before, rounds = cluster.cpu_ms(), PLAYERS * PLAYS
-    with ThreadPoolExecutor(PLAYERS) as pool:
-        list(pool.map(player, range(PLAYERS)))
+    with ThreadPoolExecutor(PLAYERS + 1) as pool:
+        list(pool.map(player, range(PLAYERS + 1)))
     slowest = " | ".join(f"{max(each) * 1000:.0f}" for each in seconds.values())
-    print(f"| {title} | {len(errors)} of {2 * rounds} | {(cluster.cpu_ms() - before) / rounds:.2f}",
-          f"| {slowest} |", *errors[:1], flush=True)
+    print(f"| {title} | {len(errors)} of {2 * rounds + PLAYS} |",
+          f"{(cluster.cpu_ms() - before) / rounds:.2f} | {slowest} |", *errors[:1], flush=True)
     return len(errors)
 
 
