@@ -20,6 +20,7 @@ struct submitted {
     const char *quota_refusal;    // NULL unless the database is full
     enum program_outcome outcome; // of the last attempt
     uint64_t since_ms;
+    uint64_t unfinished_ms; // of the time since then, up to the last PROGRAM_UNFINISHED
 };
 
 // ---- the program --------------------------------------------------------------------------------
@@ -125,6 +126,7 @@ static void script_continue(struct task *task, struct slice backlog)
     self->program = program_make(task);
     self->outcome = self->program.size ? PROGRAM_UNFINISHED : PROGRAM_TOO_LARGE;
     self->since_ms = task->session->all->now_ms;
+    self->unfinished_ms = 0;
 }
 
 void submission_answer(struct task *task, const struct submission *submission, struct reader output)
@@ -173,6 +175,8 @@ static void reply_take(struct task *task, uint32_t part, const struct reply *rep
     acks_note(task->session, result.acks);
     if (has_run)
         submission_answer(task, &self->submission, reader_of(result.output));
+    else if (result.outcome == PROGRAM_UNFINISHED)
+        self->unfinished_ms = task->session->all->now_ms - self->since_ms;
 }
 
 static const char *reason_of(enum program_outcome outcome)
@@ -210,9 +214,8 @@ static const struct round program_round = {
 static void round_end(struct task *task)
 {
     struct submitted *self = task->state;
-    uint64_t waited_ms = task->session->all->now_ms - self->since_ms;
-    bool is_late =
-        waited_ms > (self->outcome == PROGRAM_UNFINISHED ? UNFINISHED_MS_MAX : POSTPONED_MS_MAX);
+    uint64_t waited_ms = task->session->all->now_ms - self->since_ms - self->unfinished_ms;
+    bool is_late = waited_ms > POSTPONED_MS_MAX || self->unfinished_ms > UNFINISHED_MS_MAX;
     bool is_read = self->submission.kind == CODE_COMMAND && !self->submission.writes;
 
     check(self->outcome != PROGRAM_RAN);
