@@ -45,41 +45,24 @@ static void add_node(struct resp_out out, const struct slot_node *node)
     resp_array(out, 0);
 }
 
-// Reads the next entry of the reply, from range *at on. Each entry repeats the names of its nodes,
-// so a large map lists only runs of slots with their masters, as CLUSTER NODES does.
-static bool next_entry(const struct slot_map *map, uint32_t *at, struct slot_range *out)
-{
-    enum { DETAILED_RANGES_MAX = 1024 };
-
-    while (*at < map->range_count && !map->ranges[*at].count)
-        ++*at;
-    if (*at == map->range_count)
-        return false;
-    *out = map->ranges[(*at)++];
-    if (map->range_count <= DETAILED_RANGES_MAX)
-        return true;
-    out->count = 1;
-    while (*at < map->range_count && map->ranges[*at].count &&
-           map->ranges[*at].nodes[0] == out->nodes[0])
-        out->last = map->ranges[(*at)++].last;
-    return true;
-}
-
 static void answer_slots(struct task *task, const struct slot_map *map)
 {
     struct resp_out out = task_out(task);
-    struct slot_range range;
     uint32_t count = 0;
 
-    for (uint32_t at = 0; next_entry(map, &at, &range);)
-        count++;
+    for (uint32_t i = 0; i < map->range_count; i++)
+        count += map->ranges[i].count > 0;
     resp_array(out, count);
-    for (uint32_t at = 0; next_entry(map, &at, &range);) {
-        resp_array(out, 2 + range.count);
-        resp_number(out, range.first);
-        resp_number(out, range.last);
-        for (uint32_t rank = 0; rank < range.count; rank++)
-            add_node(out, &map->nodes[range.nodes[rank]]);
+    for (uint32_t i = 0; i < map->range_count; i++) {
+        const struct slot_range *range = &map->ranges[i];
+
+        if (range->count == 0)
+            continue;
+        resp_array(out, 2 + range->count);
+        resp_number(out, range->first);
+        resp_number(out, range->last);
+        for (uint32_t rank = 0; rank < range->count; rank++)
+            add_node(out, &map->nodes[range->nodes[rank]]);
     }
     task_done(task);
 }

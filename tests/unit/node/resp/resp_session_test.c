@@ -448,20 +448,6 @@ static void test_slots(void **state)
     assert_non_null(strstr(answer, " 127.0.0.1:6379@0 myself,master - 0 0 1 connected 0-16383\n"));
 }
 
-static void test_slots_of_many_shards(void **state)
-{
-    static const char wanted[] = "*1\r\n*3\r\n:0\r\n:16383\r\n*4\r\n";
-    static uint16_t owners[2048 * 3];
-    struct typed_store *store = *state;
-    const struct topology small = *store->topology;
-
-    store->topology->shards = 2048;
-    store->topology->replicas = 3;
-    store->topology->owners = owners;
-    assert_memory_equal(typed_store_say(store, "CLUSTER SLOTS\r\n"), wanted, sizeof wanted - 1);
-    *store->topology = small;
-}
-
 // ---- users --------------------------------------------------------------------------------------
 
 #define WRONG  "-WRONGPASS invalid username-password pair or user is disabled.\r\n"
@@ -589,7 +575,6 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_scan, begin, end),
         cmocka_unit_test_setup_teardown(test_scan_of_a_key, begin, end),
         cmocka_unit_test_setup_teardown(test_slots, begin, end),
-        cmocka_unit_test_setup_teardown(test_slots_of_many_shards, begin, end),
         cmocka_unit_test_setup_teardown(test_users_only, begin, end),
         cmocka_unit_test_setup_teardown(test_large_command_before_login, begin, end),
         cmocka_unit_test_setup_teardown(test_large_command_waits_for_login, begin, end),
