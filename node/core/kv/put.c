@@ -284,9 +284,10 @@ static int writes_read(struct node *node, struct attempt *attempt, uint64_t *out
         if (err == ERR_DAMAGED) {
             bool discards = request->method == METHOD_DELETE && !request->write.has_token &&
                             !request_is_led(request) && failed.high == write->key->high;
-
-            *out_rebuild =
+            uint64_t id =
                 discards ? rebuild_for_delete(node, &failed) : rebuild_start(node, &failed);
+
+            *out_rebuild = id ? id : *out_rebuild;
         }
         result = result ? result : err;
     }

@@ -47,6 +47,8 @@ struct scan_item record_item(struct overlay *overlay, const struct record *recor
                                       .stamp = record->is.stamp,
                                       .expires_ms = record_deadline(record),
                                       .value = record->is.bytes};
+    if (record->shown.count) // the counter orders the records of a plain commit (gathered_sort)
+        item.versions->dot.counter = record->shown.versions->dot.counter;
     return item;
 }
 

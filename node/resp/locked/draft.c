@@ -189,7 +189,8 @@ static void record_add(struct draft *draft, struct draft_record *record, int64_t
 struct scan_item draft_item(struct draft *draft, struct draft_record *record)
 {
     (void)budget_spend(draft->budget, ITEM_STEPS + record->is.bytes.size / BUDGET_STEP_BYTES);
-    record->version = (struct version){.dot = {1, 1},
+    // The counter keeps the records of a plain commit in order (gathered_sort).
+    record->version = (struct version){.dot = {1, 1 + record->base.counter},
                                        .stamp = record->is.stamp,
                                        .expires_ms = record->is.expiry.at_ms,
                                        .value = record->is.bytes};

@@ -177,7 +177,7 @@ static uint64_t fingerprint_read(struct executor *self, struct slice key)
         for (uint32_t i = 0; i < reply.scan.item_count; i++) {
             sum += watched_fingerprint(&reply.scan.items[i]);
             self->saw_uncommitted |=
-                !dot_compare(reply.scan.items[i].versions->dot, DOT_UNCOMMITTED);
+                reply.scan.items[i].versions->dot.actor == DOT_UNCOMMITTED.actor;
         }
         request.list.after = reply.after;
     } while (reply.more);
