@@ -10,7 +10,7 @@
 #include "node/resp/sorted/api.h"
 #include "node/resp/text.h"
 
-enum { POSTPONED_MS_MAX = 5000, REBUILD_MS_MAX = 2500, UNFINISHED_MS_MAX = 60000 };
+enum { POSTPONED_MS_MAX = 5000, REBUILD_MS_MAX = 2500, UNFINISHED_MS_MAX = 600000 };
 enum { SMALL_BYTES = 64 << 10 }; // of a result that needs no share of the memory budget
 
 struct submitted {
@@ -215,7 +215,7 @@ static void round_end(struct task *task)
 {
     struct submitted *self = task->state;
     uint64_t waited_ms = task->session->all->now_ms - self->since_ms - self->unfinished_ms;
-    bool is_late = waited_ms > POSTPONED_MS_MAX || self->unfinished_ms > UNFINISHED_MS_MAX;
+    bool is_late = waited_ms > POSTPONED_MS_MAX;
     bool is_read = self->submission.kind == CODE_COMMAND && !self->submission.writes;
 
     check(self->outcome != PROGRAM_RAN);
@@ -225,6 +225,9 @@ static void round_end(struct task *task)
     } else if (self->outcome > PROGRAM_CORRUPT || (is_late && is_read) ||
                (self->outcome == PROGRAM_CORRUPT && waited_ms > REBUILD_MS_MAX)) {
         decline(task, self->outcome);
+    } else if (self->unfinished_ms > UNFINISHED_MS_MAX) { // reading under the lock would be slower
+        say_failure(task, ERR_OVERLOADED,
+                    slice_of_text("the key's leader is still counting it: nothing was written"));
     } else if (task->session->is_abandoned || is_late) {
         say_failure(
             task, ERR_OVERLOADED,
