@@ -8,13 +8,15 @@
 //
 //      varint size, key; varint size, value (empty: a delete); varint size, token (empty: none)
 //
-// The reply has the first dot. Its token has one byte for each record: 1 if that had a value.
+// The reply has the first dot. Its token has one byte for each record: PLAIN_COMMIT_REPLACED if
+// that had a value, otherwise 0.
 #ifndef NODE_DATA_PLAIN_COMMIT_H
 #define NODE_DATA_PLAIN_COMMIT_H
 
 #include "node/data/message.h"
 
 enum {
+    PLAIN_COMMIT_REPLACED = 0xff, // no causal context begins with it, so the token is never signed
     PLAIN_COMMIT_RECORDS_MAX = 1024,
     PLAIN_COMMIT_BYTES = 1 << 20 // once write.others has this size, the next record is the last
 };

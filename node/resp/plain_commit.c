@@ -62,7 +62,7 @@ static void commit_take(struct task *task, uint32_t part, const struct reply *re
         task_fail(task, reply->err, reply->text);
     for (uint32_t i = 0; i < self->count && self->round->take && !task->err; i++) {
         if (self->count > 1)
-            each.kv.replaced = reader_u8(&replaced);
+            each.kv.replaced = reader_u8(&replaced) == PLAIN_COMMIT_REPLACED;
         self->round->take(task, self->first + i, &each);
     }
     self->first += self->count;

@@ -128,7 +128,7 @@ static void result_add(struct put *put, const struct write *write)
 {
     uint64_t expires_ms = write->version.expires_ms;
 
-    buffer_add_u8(&put->token, write->found.replaced);
+    buffer_add_u8(&put->token, write->found.replaced ? PLAIN_COMMIT_REPLACED : 0);
     put->replaced |= write->found.replaced;
     if (expires_ms && deadline_outlasts(put->expires_ms, expires_ms))
         put->expires_ms = expires_ms;

@@ -2,6 +2,7 @@
 #include "node/io/loop/seals.h"
 
 #include "base/check.h"
+#include "node/data/plain_commit.h"
 
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
@@ -9,6 +10,7 @@
 
 enum { PLAIN = 1, SEALED = 2 }; // the first byte
 enum { SEAL_SIZE = 8, HEAD_SIZE = 1 + SEAL_SIZE, DIGEST_SIZE = 32 };
+enum { OTHERS_KEEP = 128 << 10 };
 
 // ---- keys ---------------------------------------------------------------------------------------
 
@@ -46,6 +48,7 @@ void seals_done(struct seals *seals)
 {
     EVP_MAC_CTX_free(seals->mac);
     buffer_done(&seals->token);
+    buffer_done(&seals->others);
     arena_done(&seals->arena);
     OPENSSL_cleanse(seals, sizeof *seals);
 }
@@ -98,22 +101,55 @@ static bool seal_holds(const struct seals *seals, const struct sealed *what, con
 
 // ---- requests -----------------------------------------------------------------------------------
 
+static bool is_sealed(const struct request *request)
+{
+    const struct write_params *write = request_write(request);
+
+    return write->has_token && write->token.size > HEAD_SIZE && write->token.data[0] == SEALED;
+}
+
+// The result is valid until the next call.
+static struct slice token_open(struct seals *seals, struct slice token)
+{
+    seals->token.size = 0;
+    buffer_add_u8(&seals->token, PLAIN);
+    buffer_add(&seals->token, token.data + HEAD_SIZE, token.size - HEAD_SIZE);
+    return buffer_slice(&seals->token);
+}
+
+// Only a front end makes a plain commit, with contexts that it has read itself. Their seals
+// therefore need no verification.
+static struct slice others_open(struct seals *seals, const struct request *commit)
+{
+    struct request_records all = request_records(commit);
+
+    buffer_reset(&seals->others, OTHERS_KEEP);
+    while (reader_left(&all.others) && request_records_next(&all)) {
+        if (is_sealed(&all.record))
+            all.record.write.token = token_open(seals, all.record.write.token);
+        plain_commit_add(&all.record, &seals->others);
+    }
+    return buffer_slice(&seals->others);
+}
+
 void seals_open(struct seals *seals, struct event *event)
 {
     const struct request *request = event->request;
     struct slice token = request_write(request)->token;
     struct sealed what = {request->bucket, request->key, {0}};
+    bool has_others = seals->count && request_is_commit(request);
 
-    if (token.size <= HEAD_SIZE || !request->write.has_token || token.data[0] != SEALED)
+    if (!has_others && !is_sealed(request))
+        return;
+    seals->opened = *request;
+    event->request = &seals->opened;
+    if (has_others)
+        seals->opened.write.others = others_open(seals, request);
+    if (!is_sealed(request))
         return;
     what.rest = slice_of(token.data + HEAD_SIZE, token.size - HEAD_SIZE);
     event->seal = seal_holds(seals, &what, token.data + 1) ? SEAL_HOLDS : SEAL_BROKEN;
-    seals->token.size = 0;
-    buffer_add_u8(&seals->token, PLAIN);
-    buffer_add_slice(&seals->token, what.rest);
-    seals->opened = *request;
-    seals->opened.write.token = buffer_slice(&seals->token);
-    event->request = &seals->opened;
+    seals->opened.write.token = token_open(seals, token);
 }
 
 // ---- replies ------------------------------------------------------------------------------------

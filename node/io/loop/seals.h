@@ -23,7 +23,7 @@ struct seals {
     struct evp_mac_ctx_st *mac;
     // good until the next one
     struct request opened;
-    struct buffer token;
+    struct buffer token, others;
     struct reply sealed;
     struct arena arena;
 };
