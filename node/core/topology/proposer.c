@@ -228,6 +228,23 @@ static bool steps_apply(struct topology *next, uint32_t member, struct slice ste
     return leaves;
 }
 
+// A member that has left may be switched off at once. A majority of the voters therefore stays, so
+// that it can learn or complete the decision. One of two voters may leave all the same.
+static void leavers_remove(struct topology *next, const bool *leaves)
+{
+    uint32_t voters = 0, removed = 0;
+
+    for (uint32_t i = 0; i < next->member_count; i++)
+        voters += next->members[i].role != ROLE_DEAD;
+    for (uint32_t i = next->member_count; i-- > 0;) { // a removal renumbers the later members
+        bool votes = next->members[i].role != ROLE_DEAD;
+        bool must_stay = votes && removed && 2 * (removed + 1) >= voters;
+
+        if (leaves[i] && !must_stay && next_remove(next, (uint16_t)i))
+            removed += votes;
+    }
+}
+
 static struct topology *reports_combine(const struct node *node)
 {
     const struct ready_report *reports = node->cluster->proposer.reports;
@@ -241,10 +258,7 @@ static struct topology *reports_combine(const struct node *node)
     // A further change of the replication factor is planned at once, if enough members are left.
     if (next_resize(next) && next->copies && next_plan(next, NULL))
         next_set_copies(next, next->replicas);
-    for (uint32_t i = members_count(node); i-- > 0;) { // a removal renumbers the later members
-        if (leaves[i])
-            (void)next_remove(next, (uint16_t)i);
-    }
+    leavers_remove(next, leaves);
     return next;
 }
 
