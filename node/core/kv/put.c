@@ -233,6 +233,8 @@ static void write_dispatch(struct node *node, struct put *put, struct attempt *a
     if (put->poll.op.origin.claim)
         lock_applied(node, &put->poll.op.origin);
     put->dot = first->version.dot;
+    if (put->is_commit)
+        put->poll.commit = buffer_slice(&put->delta);
     if (write_stores_value(attempt->request->method, attempt->key->bucket))
         retract_note_made(node, &put->poll.op, put->dot);
     node->counts.replica_writes += attempt->count;

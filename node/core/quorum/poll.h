@@ -39,6 +39,7 @@ struct range {
 struct poll {
     struct op op;
     struct key key;
+    struct slice commit; // the records of a plain commit that has been sent (term.h)
     struct bucket_properties properties;
     struct quorum quorum;
     int levels[2]; // as asked for: r and pr, or w and pw

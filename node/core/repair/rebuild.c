@@ -522,6 +522,19 @@ bool rebuild_counts(const struct node *node, uint32_t shard, uint64_t owner)
            (owner_is_complete(node, shard, owner) && repair_no_other_guest(node));
 }
 
+static bool commit_has(struct node *node, struct reader commit, const struct key *key)
+{
+    struct arena arena = {0};
+    bool has_key = false;
+    struct key record;
+
+    for (struct written at; !has_key && written_next(&commit, &arena, &at);)
+        has_key = !key_locate(node, at.bucket, at.key, &record) && record.low == key->low &&
+                  record.high == key->high;
+    arena_done(&arena);
+    return has_key;
+}
+
 bool write_is_in_flight(struct node *node, const struct key *key)
 {
     size_t count;
@@ -531,6 +544,9 @@ bool write_is_in_flight(struct node *node, const struct key *key)
         const struct poll *put = (const struct poll *)op_find(node, ids[i]);
 
         if (put->key.low == key->low && put->key.high == key->high)
+            return true;
+        if (put->commit.size && put->key.shard == key->shard &&
+            commit_has(node, reader_of(put->commit), key))
             return true;
     }
     return false;
