@@ -117,7 +117,7 @@ class Cluster:
         del self.ports[at]
         os.kill(int(self.pids.pop(at)), signal.SIGKILL)
         self.file = connect(self.ports[0])
-        self.call(f"zincrby z 0 m{self.first:08}")
+        self.call(f"zadd z nx 0 m{self.first:08}")
 
 
 def play(cluster: Cluster, title: str) -> int:
