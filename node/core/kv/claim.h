@@ -34,7 +34,8 @@ struct claim {
     struct key deleted; // the first record that it deleted before its last request; unnamed: none
     struct waiter turn; // until it is granted
     // A lock set is a claim without a lock. Its members are not registered as operations.
-    struct claim *set; // of a member
+    struct claim *set;   // of a member
+    bool awaits_command; // a member has had the last request of a command
     struct claim *members;
     uint32_t key_count, member_count; // all members but the last have been granted
     uint64_t busy_until_us;           // see PROGRESS_US

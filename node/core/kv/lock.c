@@ -357,6 +357,19 @@ static void deleted_note(struct node *node, struct claim *claim, const struct ke
         claim->set->op.memory += claim->op.memory;
 }
 
+// Each command of a block has its own instant (time_share). That lasts until the next command
+// arrives, because a request that has to wait starts again after the command's last one.
+static void command_enter(struct node *node, struct claim *claim, struct origin *origin,
+                          const struct request *request)
+{
+    claim_enter(node, holder_of(claim), origin, request);
+    if (!claim->set || request->lock.is_bare)
+        return;
+    if (claim->awaits_command)
+        claim->time = (struct lock_time){0};
+    claim->awaits_command = request->lock.releases;
+}
+
 bool lock_admit(struct node *node, struct origin *origin, const struct request *request,
                 const struct key *key, struct lock_time *time)
 {
@@ -380,7 +393,7 @@ bool lock_admit(struct node *node, struct origin *origin, const struct request *
         if (!claim && !only_releases)
             claim = claim_new(node, request, key, name);
         if (claim)
-            claim_enter(node, holder_of(claim), origin, request);
+            command_enter(node, claim, origin, request);
     } else if (claim->members) {
         claim = table_find(&node->kv->claims, claim_name(node, origin, request, key->low));
         check(claim && claim->set);
@@ -395,8 +408,6 @@ bool lock_admit(struct node *node, struct origin *origin, const struct request *
     }
     if (claim->is_exclusive)
         time_share(node, claim, request, time);
-    if (claim->set && request->lock.releases) // the block's next command has its own instant
-        claim->time = (struct lock_time){0};
     if (request->method == METHOD_DELETE && !claim->is_released && !key_is_named(&claim->deleted))
         deleted_note(node, claim, key);
     return true;
