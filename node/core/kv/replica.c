@@ -100,7 +100,7 @@ static int delta_apply(struct node *node, const struct key *key, const struct me
     return err;
 }
 
-// Appends a struct store_write for each record of a commit.
+// Appends a struct store_write for each record that a commit has in the shard.
 static int records_decode(struct node *node, uint32_t shard, struct reader commit,
                           struct buffer *out)
 {
@@ -109,16 +109,18 @@ static int records_decode(struct node *node, uint32_t shard, struct reader commi
 
         if (key_locate(node, written.bucket, written.key, &write.key))
             return ERR_INVALID;
-        if (write.key.shard != shard)
+        if (write.key.shard % SLOTS != shard % SLOTS)
             return ERR_STALE;
+        if (write.key.shard != shard)
+            continue;
         if (era_is_late(node, shard, &write.delta))
             return ERR_AGAIN;
         buffer_add(out, &write, sizeof write);
     }
-    return commit.failed || !out->size ? ERR_INVALID : 0;
+    return commit.failed ? ERR_INVALID : 0;
 }
 
-// Applies all records of a commit, or none.
+// Applies all of those records, or none.
 static int records_apply(struct node *node, uint32_t shard, struct slice commit,
                          uint64_t *out_position)
 {
@@ -128,7 +130,7 @@ static int records_apply(struct node *node, uint32_t shard, struct slice commit,
     uint32_t count = (uint32_t)(list.size / sizeof *writes);
     struct store_view view;
 
-    if (!err)
+    if (!err && count)
         err = store_apply_all(node->store, writes, count, &node->arena, out_position);
     for (uint32_t i = 0; i < count; i++) {
         if (!err)
@@ -138,6 +140,17 @@ static int records_apply(struct node *node, uint32_t shard, struct slice commit,
             rebuild_start(node, &writes[i].key);
     }
     buffer_done(&list);
+    return err;
+}
+
+// A commit is in one shard, unless a doubling has divided its slot (conditional/divided.h).
+static int slot_apply(struct node *node, uint32_t shard, struct slice commit,
+                      uint64_t *out_position)
+{
+    int err = commit.size ? 0 : ERR_INVALID;
+
+    for (shard %= SLOTS; shard < node->topology->shards && !err; shard += SLOTS)
+        err = records_apply(node, shard, commit, out_position);
     return err;
 }
 
@@ -160,7 +173,7 @@ int replica_apply(struct node *node, uint64_t from, const struct message *messag
     if (!answer.err)
         answer.err = message->kind == MESSAGE_APPLY
                          ? delta_apply(node, &key, message, &position)
-                         : records_apply(node, key.shard, message->payload, &position);
+                         : slot_apply(node, key.shard, message->payload, &position);
     if (!answer.err && !guest && !takeover_acknowledges(node, key.shard))
         answer.err = ERR_AGAIN; // it is here, but who had the place before may still count
     if (message->op)            // a repair is not answered
