@@ -133,6 +133,10 @@ rollback=0,empty=0,hide=0"
     redis-expire-loses | redis-expire-revives) # after a fault, redis-unfinalized exempts the key
         echo "redis=8,$small,$healthy,seconds=10"
         ;;
+    redis-diff-empty) # short partitions leave returning leaders behind
+        echo "redis=4,redis-tags=1,finalized=1,$small,rot=0,rollback=0,empty=0,hide=0,clock=0,\
+fault-ms=500,fault-length-ms=500,isolate=50,halves=50,detect-ms=200,break-ms=200,seconds=10"
+        ;;
     redis-tags-first) echo "redis=1,redis-tags=1,$small,$healthy,seconds=3" ;;
     redis-commit-*) echo "redis=1,redis-tags=1,finalized=1,$small,fault-ms=3600000,loss=100000,seconds=20" ;;
     redis-tags-untrue) echo "redis=1,redis-tags=1,$small,fault-ms=300,fault-length-ms=300,loss=30000,seconds=20" ;;

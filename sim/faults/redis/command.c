@@ -43,6 +43,7 @@ static void draw_op(const struct redis_row *row, struct redis_target *target, st
     op->is_conditional = row->flags & ROW_CAS;
     op->is_script = row->flags & ROW_SCRIPT;
     op->is_of_lock = row->flags & ROW_LOCK;
+    op->is_led = row->flags & ROW_LED;
     op->is_snapshot = action->elements == REDIS_ALL;
     action->numeric = target->key.role == ROLE_COUNTER ? 1
                       : target->key.role == ROLE_HASH  ? HASH_COUNTERS

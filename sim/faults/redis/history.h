@@ -40,6 +40,7 @@ struct redis_op {
     bool is_in_block;    // of a MULTI block on this key alone, which is atomic
     bool block_goes_on;  // order.c: another operation of the block follows
     bool is_of_lock;     // ROW_LOCK
+    bool is_led;         // ROW_LED
     bool is_listing;     // it walks the whole database
     bool is_snapshot;    // a read of the whole key at one moment
     bool is_uneven;      // the fields of the bulk element had different values
@@ -55,6 +56,7 @@ struct redis_key {
     uint64_t hash;                           // for incidents
     uint64_t element_hashes[REDIS_ELEMENTS]; // of the element's record if it has one, else `hash`
     bool is_lock;           // it receives only ROW_LOCK commands, and neither disks nor clocks fail
+    bool is_led;            // the same for ROW_LED; a flush or a declined program ends that
     bool has_remote_leader; // see redis_allow_remote_leader
     struct buffer ops;      // struct redis_op, in the order in which they ended
 };
@@ -73,7 +75,7 @@ static inline bool redis_op_writes(const struct redis_op *op)
 // ---- order.c: on a healthy cluster
 
 // The writes are linearizable, and each read sees a state that includes every write acknowledged
-// before it began. Keys that a fault has reached are exempt, except for locks.
+// before it began. Keys that a fault has reached are exempt, except for locks and led keys.
 void redis_check_order(const struct redis_key *key, struct verdict *verdict);
 
 bool redis_may_compare_and_set(const struct redis_key *key, const struct redis_op *op);

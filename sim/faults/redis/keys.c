@@ -6,7 +6,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-enum { MUTANT_SHARE = 3 };                 // one pair of keys in so many is mutated
+enum { MUTANT_SHARE = 3 }; // one pair of keys in so many is mutated
+enum { LED_SHARE = 3 };
 enum { WRITES_MIN = 6, LISTING_ROWS = 3 }; // KEYS, SCAN and DBSIZE; the flushes follow them
 
 // Under faults, a busy key soon has a write of unknown outcome, which explains almost any reply. A
@@ -22,11 +23,12 @@ static void make_brief(struct redis_run *run, struct redis_target *pair)
     pair->is_volatile = false;
 }
 
-// A lock is linearizable even under faults. It has no short time to live, which would explain
-// almost any reply.
-static void make_lock(struct redis_target *pair)
+// A key that only programs use is linearizable even under faults, and a lock is so on any path.
+// Neither has a short time to live, which would explain almost any reply.
+static void make_led(struct redis_target *pair, bool is_lock)
 {
-    pair->key.is_lock = true;
+    pair->key.is_led = true;
+    pair->key.is_lock = is_lock;
     pair->verbs = UINT32_MAX;
     pair->is_common = pair->is_volatile = false;
 }
@@ -52,7 +54,9 @@ static struct redis_target *pair_new(struct redis_run *run, bool is_brief)
     if (is_brief) {
         make_brief(run, pair);
     } else if (target.key.role == ROLE_TEXT && run->has_locks && rng_below(rng, 3)) {
-        make_lock(pair);
+        make_led(pair, true);
+    } else if (run->has_locks && target.key.number / 2 % LED_SHARE == 0) {
+        make_led(pair, false);
     } else if (target.key.role == ROLE_COUNTER && rng_below(rng, 3) == 0) {
         pair->only_counts = pair->is_common = true;
         pair->verbs = 1 << VERB_READ | 1 << VERB_ADD;
@@ -85,6 +89,7 @@ static bool suits(const struct redis_run *run, const struct redis_row *row,
     return row->roles & target->key.role && target->verbs >> row->verb & 1 &&
            (!target->only_counts || !strstr(row->text, "$u")) &&
            (!target->key.is_lock || row->flags & ROW_LOCK) &&
+           (!target->key.is_led || row->flags & ROW_LED) &&
            (!target->is_common || row->flags & ROW_COMMON) &&
            (row->form != FORM_DENIED || (run->checks_users && run->phase == FRONTEND_HEALTHY));
 }
@@ -192,6 +197,17 @@ static void hashes_find(struct redis_key *key, const struct incidents *incidents
     }
 }
 
+// A flush reaches every key.
+static bool has_plain_write(const struct redis_key *key)
+{
+    uint32_t count;
+    const struct redis_op *ops = redis_ops(key, &count);
+
+    while (count && (ops[count - 1].is_led || !redis_op_writes(&ops[count - 1])))
+        count -= 1;
+    return count;
+}
+
 void redis_keys_judge(struct redis_run *run)
 {
     const struct redis_op *sizes = (const void *)run->sizes.data;
@@ -201,6 +217,7 @@ void redis_keys_judge(struct redis_run *run)
         struct redis_key *key = &run->targets[i].key;
 
         hashes_find(key, verdict->incidents);
+        key->is_led &= !table_find(&run->ports.leaderless, key->hash) && !has_plain_write(key);
         if (run->frontend->setup.is_remote)
             redis_allow_remote_leader(key);
         redis_check_truth(key, &run->rules, verdict);

@@ -8,7 +8,8 @@
 // when the clocks of two nodes may disagree.
 //
 // Nothing comes between the operations of a block. A lock is checked under faults too, where a
-// command that changes nothing counts as a read.
+// command that changes nothing counts as a read. So is a key that only programs use, and all of
+// those must be linearizable.
 //
 // A fault can leave any other key in a state that no order explains. Once the cluster is healthy
 // again, the key's order is checked from the first command that overwrites all of it.
@@ -57,6 +58,11 @@ static bool is_atomic(const struct redis_key *key, const struct redis_op *read)
            (key->role != ROLE_MIXED && redis_weight(read->action.elements) == 1);
 }
 
+static bool is_program(const struct redis_key *key, const struct redis_op *op)
+{
+    return key->is_led && op->is_led;
+}
+
 static bool is_checked(const struct redis_key *key, const struct redis_op *op)
 {
     uint32_t count;
@@ -64,7 +70,7 @@ static bool is_checked(const struct redis_key *key, const struct redis_op *op)
 
     if (op->action.verb != VERB_READ)
         return redis_op_writes(op);
-    if (op->outcome != OUTCOME_ANSWERED || !(op->is_calm || op->is_final))
+    if (op->outcome != OUTCOME_ANSWERED || !(op->is_calm || op->is_final || is_program(key, op)))
         return false;
     for (const struct redis_op *write = ops; write < ops + count; write++) {
         if (!redis_op_writes(write))
@@ -89,7 +95,7 @@ static int op_compare(const void *a, const void *b)
 }
 
 // The operations that may take effect after `from`. False if the key was written under faults,
-// other than as a lock.
+// other than as a lock or by programs.
 static bool collect(const struct redis_key *key, uint64_t from, struct buffer *out)
 {
     bool is_promised = true;
@@ -106,7 +112,8 @@ static bool collect(const struct redis_key *key, uint64_t from, struct buffer *o
 
         if (op->ended < from)
             continue;
-        if (redis_op_writes(op) && !op->is_calm && !(key->is_lock && op->is_of_lock))
+        if (redis_op_writes(op) && !op->is_calm && !is_program(key, op) &&
+            !(key->is_lock && op->is_of_lock))
             is_promised = false;
         if (is_checked(key, op))
             buffer_add(out, op, sizeof *op);
@@ -118,13 +125,15 @@ static bool collect(const struct redis_key *key, uint64_t from, struct buffer *o
 
 static bool is_bound(const struct redis_key *key, const struct redis_op *op)
 {
-    return op->is_in_block && op->outcome == OUTCOME_ANSWERED && !key->is_lock;
+    return op->is_in_block && op->outcome == OUTCOME_ANSWERED && (!key->is_lock || key->is_led);
 }
 
 static bool is_regular_read(const struct redis_key *key, const struct redis_op *op)
 {
     bool has_found = op->action.shape == SHAPE_VALUES ? op->result.present : op->result.number;
 
+    if (is_program(key, op))
+        return false;
     if (op->action.verb == VERB_READ)
         return !op->is_in_block;
     return key->is_lock && op->is_of_lock && op->outcome == OUTCOME_ANSWERED && !has_found;
@@ -232,7 +241,8 @@ static bool search(const struct redis_key *key, struct buffer *list, enum scope 
                     "k%" PRIu32 " has no sequential order %s: command %" PRIu32
                     " (%s) does not fit",
                     key->number,
-                    key->is_lock            ? "as a lock"
+                    key->is_led             ? "of its programs"
+                    : key->is_lock          ? "as a lock"
                     : scope == SCOPE_HEALED ? "after the faults have ended"
                     : is_promised           ? "although no fault reached it"
                                             : "under faults",

@@ -81,17 +81,32 @@ static uint32_t count_found(const struct redis_renames *renames, uint32_t in, ui
     return count;
 }
 
+struct key_name {
+    char text[32];
+};
+
+// In every other round, the keys have one hash tag, so that the commands run as programs.
+static struct key_name name_of(const struct redis_renames *renames, uint32_t key)
+{
+    struct key_name name;
+
+    snprintf(name.text, sizeof name.text,
+             renames->at % 2 ? "{r%" PRIu32 "}.%" PRIu32 : "r%" PRIu32 ".%" PRIu32, renames->at,
+             key);
+    return name;
+}
+
 // Whether one of these incidents has affected a key of the round.
 static bool round_had(const struct redis_renames *renames, unsigned kinds)
 {
     const struct incidents *incidents = renames->run->frontend->setup.verdict->incidents;
 
     for (uint32_t key = 0; key < KEYS; key++) {
-        char name[32];
+        struct key_name name = name_of(renames, key);
 
-        snprintf(name, sizeof name, "r%" PRIu32 ".%" PRIu32, renames->at, key);
-        if (incidents_on_key(incidents, kinds, incidents_key(incidents, "$redis.1", name, "").low,
-                             0, UINT64_MAX))
+        if (incidents_on_key(incidents, kinds,
+                             incidents_key(incidents, "$redis.1", name.text, "").low, 0,
+                             UINT64_MAX))
             return true;
     }
     return false;
@@ -179,7 +194,7 @@ static void add_entries(const struct renamer *renamer, uint32_t key, uint32_t fr
         [REDIS_STRING] = "set", [REDIS_HASH] = "hset", [REDIS_SET] = "sadd"};
     enum redis_kind kind = round_of(renamer)->kind;
 
-    buffer_add_format(out, "%s r%" PRIu32 ".%" PRIu32, verbs[kind], renamer->renames->at, key);
+    buffer_add_format(out, "%s %s", verbs[kind], name_of(renamer->renames, key).text);
     for (uint32_t i = from; i < to; i++)
         buffer_add_format(out, " %" PRIu32 ".%" PRIu32 "%s", key, i,
                           kind == REDIS_HASH ? " v" : "");
@@ -203,14 +218,13 @@ static void send_command(void *data, uint64_t number)
     if (renames->stage == STAGE_FILL)
         add_entries(renamer, renamer->key, 0, round->sizes[renamer->key], &words);
     else if (renames->stage == STAGE_READ)
-        buffer_add_format(&words, "%s r%" PRIu32 ".%" PRIu32, reads[round->kind], renames->at,
-                          renamer->key);
+        buffer_add_format(&words, "%s %s", reads[round->kind], name_of(renames, renamer->key).text);
     else if (round->sizes[renamer->key])
-        buffer_add_format(&words, "%s r%" PRIu32 ".%" PRIu32 " r%" PRIu32 ".%d%s",
+        buffer_add_format(&words, "%s %s %s%s",
                           round->copies    ? "copy"
                           : round->is_race ? "renamenx"
                                            : "rename",
-                          renames->at, renamer->key, renames->at, TARGET,
+                          name_of(renames, renamer->key).text, name_of(renames, TARGET).text,
                           round->copies && !round->is_race ? " replace" : "");
     else
         add_entries(renamer, 0, round->sizes[0], round->sizes[0] + 1, &words);

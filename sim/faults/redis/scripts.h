@@ -34,6 +34,7 @@
 #define SCRIPT_HINCRBY                                                                             \
     "eval " SCRIPT("hincrby", "call('hincrby',k,unpack(ARGV))"                                     \
                               "return\tcall('hget',k,ARGV[1])") " $f $n"
+#define SCRIPT_SADD "eval " SCRIPT("sadd", "return\tcall('sadd',k,unpack(ARGV))") " $F"
 #define SCRIPT_SREM                                                                                \
     "eval " SCRIPT("srem", "local\tn=0\tfor\t_,m\tin\tipairs(ARGV)do\t"                            \
                            "n=n+call('srem',k,m)end\treturn\tn") " $F"

@@ -40,7 +40,9 @@ enum {
     ROW_CAS = 4,
     ROW_COMMON = 8, // applications use it most; some keys receive only such commands
     ROW_SCRIPT = 16,
-    ROW_LOCK = 32 // it commits by compare-and-set; some keys receive only such commands
+    ROW_LOCK = 32,    // it commits by compare-and-set; some keys receive only such commands
+    ROW_DERIVES = 64, // another command whose write depends on what it reads
+    ROW_LED = ROW_CAS | ROW_SCRIPT | ROW_LOCK | ROW_DERIVES // any of these must run as a program
 };
 
 // Placeholders in `text`:

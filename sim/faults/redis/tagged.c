@@ -30,7 +30,7 @@ enum {
 
 // The first ones run at the leader as one program. Tags with odd numbers get no others, so faults
 // must not interleave or tear them. $q is a queue, and $c a counter.
-enum { PROGRAMS = 11 };
+enum { PROGRAMS = 12 };
 
 static const char *const pipelines[] = {
     "multi|get $0|get $1|get $0|exec",
@@ -41,13 +41,13 @@ static const char *const pipelines[] = {
     "watch $0 $1|" BLOCK("set $0 $n|mset $1 $n $2 $n"),
     "multi|eval " WRITE_LUA " 5 $0 $1 $2 $h $s $n|ping|exec",
     BLOCK("eval " SET_LUA " 1 $0 $n|eval " SET_LUA " 1 $1 $n|set $2 $n"),
+    BLOCK("client id|eval " SET_LUA " 1 $0 $n|mset $1 $n $2 $n"),
     "spop $q",
     "eval return(redis.call('incr',KEYS[1])) 1 $c",
     "incr $c",
     [PROGRAMS] = "mget $0 $1 $2",
     "mget $0 $1 $0",
     "mset $0 $n $1 $n $2 $n",
-    BLOCK("client id|eval " SET_LUA " 1 $0 $n|mset $1 $n $2 $n"), // under a lock set
 };
 
 enum trace { IN_HASH = 1, IN_SET = 2, IN_STRING = 4, IN_QUEUE = 8 };
