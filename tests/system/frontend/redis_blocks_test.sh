@@ -51,6 +51,10 @@ unrelated='MULTI;INCR a;INCR b;EXEC'
 [ "$(at 1 "$unrelated;$unrelated")" = $'1,1\n2,2' ] || fail 'a block on unrelated keys does not run'
 at 1 'INFO stats' | grep -q 'unisolated_blocks:2\b' || fail 'these blocks are not counted'
 [ "$(grep -c 'without isolation' "$TMPDIR/n1.log")" = 1 ] || fail 'the first one is not logged once'
+weak='QUORATE LEVEL one one;MULTI;INCR {w}a;INCR {w}b;EXEC'
+[ "$(at 1 "$weak")" = 1,1 ] || fail 'a block at a weak level does not run'
+at 1 'INFO stats' | grep -q 'nonatomic_requests:1\b' || fail 'it is not the only nonatomic request'
+grep -q 'not atomic under faults, because its consistency level' "$TMPDIR/n1.log" || fail 'it is not logged'
 
 node_stop 1
 node_start 1 "$QUORATE_BIN/quorate-node" --redis "${redis_urls[1]#*//}" --redis-isolated-only yes \
@@ -58,7 +62,8 @@ node_start 1 "$QUORATE_BIN/quorate-node" --redis "${redis_urls[1]#*//}" --redis-
 node_ready 1
 [[ $(at 1 'CLUSTER SLOTS') = *'cluster support disabled'* ]] || fail 'CLUSTER is not refused'
 [[ $(at 1 "$unrelated") = *NOTSUPPORTED*'hash tag'* ]] || fail 'the setting does not refuse it'
-[ "$(at 2 'MGET a b')" = '"2","2"' ] || fail 'the refused block has written'
+[[ $(at 1 "$weak") = *NOTSUPPORTED*'consistency level'* ]] || fail 'it does not refuse the weak block'
+[ "$(at 2 'MGET a b {w}a')" = '"2","2","1"' ] || fail 'a refused block has written'
 
 # A tagged block needs no more replicas than its commands do.
 node_stop 1 2

@@ -427,6 +427,46 @@ static void large_frames_arrive_one_at_a_time(void **state)
     assert_int_equal(ledger.used + pair.hub.uploads, 0);
 }
 
+static bool probe(struct end *end)
+{
+    stream_probe(&end->stream);
+    return end->stream.is_probed;
+}
+
+static void a_probe_finds_a_closed_peer(void **state)
+{
+    struct pair pair;
+
+    (void)state;
+    pair_open(&pair);
+    stream_pause(&pair.b.stream);
+    assert_false(probe(&pair.b));
+    stream_close(&pair.a.stream, 0);
+    TURN_UNTIL(&pair, probe(&pair.b) && pair.b.closed);
+    pair_close(&pair);
+}
+
+static void a_half_closed_peer_does_not_notice_a_probe(void **state)
+{
+    struct pair pair;
+    uv_os_fd_t fd;
+
+    (void)state;
+    pair_open(&pair);
+    stream_pause(&pair.b.stream);
+    stream_pause(&pair.a.stream);
+    assert_int_equal(uv_fileno((uv_handle_t *)&pair.a.stream.handle, &fd), 0);
+    assert_int_equal(shutdown(fd, SHUT_WR), 0);
+    say(&pair.b, "ab");
+    TURN_UNTIL(&pair, probe(&pair.b));
+    (void)probe(&pair.b);
+    say(&pair.b, "cd");
+    stream_resume(&pair.a.stream);
+    TURN_UNTIL(&pair, probe(&pair.b) && pair.a.got.size >= 4);
+    assert_true(slice_is(buffer_slice(&pair.a.got), "abcd") && !pair.b.stream.closing);
+    pair_close(&pair);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -434,6 +474,8 @@ int main(void)
         cmocka_unit_test(more_than_the_socket_takes_arrives_in_order),
         cmocka_unit_test(what_is_not_taken_is_offered_again),
         cmocka_unit_test(a_paused_connection_is_left_alone),
+        cmocka_unit_test(a_probe_finds_a_closed_peer),
+        cmocka_unit_test(a_half_closed_peer_does_not_notice_a_probe),
         cmocka_unit_test(last_words_arrive),
         cmocka_unit_test(who_reads_nothing_is_cut),
         cmocka_unit_test(a_slow_reader_has_not_stalled),

@@ -183,6 +183,34 @@ static void a_program_starts_the_rebuild_of_a_corrupt_record(void **state)
     }
 }
 
+// A copy of this clock for each record would take 190 MB.
+static void a_fragmented_clock_does_not_limit_a_program(void **state)
+{
+    struct world *world = begin();
+    const struct key key = record_key(world, "\1x");
+    struct buffer command = {0};
+    struct arena arena = {0};
+    struct delta delta = {.dots = clock_in(&arena)};
+    uint64_t actor = store_mint(world_node(world, 0)->turn.store, 0).actor ^ 2, position;
+
+    (void)state;
+    buffer_add_format(&command, "srem k");
+    for (uint32_t i = 1; i < 4000; i += 2) {
+        clock_add(&delta.dots, (struct dot){actor, i});
+        buffer_add_format(&command, " %u %u", i, i + 1);
+    }
+    buffer_add_u8(&command, 0);
+    delta.context = delta.dots;
+    for (uint32_t node = 0; node < NODES; node++)
+        assert_int_equal(
+            store_apply(world_node(world, node)->turn.store, &key, &delta, &arena, &position), 0);
+    expect(world, 0, "sadd k 7 8", ":2\r\n");
+    expect(world, 0, (const char *)command.data, ":2\r\n");
+    buffer_done(&command);
+    arena_done(&arena);
+    world_free(world);
+}
+
 // SEEN_OF_COMMITS in counter.c relies on this, also for forwarded increments.
 static void only_committed_sums_have_odd_timestamps(void **state)
 {
@@ -218,6 +246,7 @@ int main(void)
         cmocka_unit_test(a_delete_of_nothing_reaches_a_majority),
         cmocka_unit_test(a_cancelled_program_still_excludes_compare_and_set),
         cmocka_unit_test(a_program_starts_the_rebuild_of_a_corrupt_record),
+        cmocka_unit_test(a_fragmented_clock_does_not_limit_a_program),
         cmocka_unit_test(only_committed_sums_have_odd_timestamps),
     };
 

@@ -171,6 +171,38 @@ static void watch_sees_commits(void **state)
     expect(*state, "watch k|eval redis.call('incrby','k',0) 1 k|multi|incr k|exec", "*-1\r\n");
 }
 
+static void expect_nonatomic(struct fronts *fronts, char count)
+{
+    struct slice info = run(fronts, "info stats", slice_of_text(""), "");
+    static const char counts[] = "unisolated_blocks:0\r\nnonatomic_requests:";
+    const char *found = memmem(info.data, info.size, counts, sizeof counts - 1);
+
+    assert_true(found && found[sizeof counts - 1] == count);
+}
+
+static void commands_of_the_connection_leave_a_block_atomic(void **state)
+{
+    expect(*state,
+           "multi|select 2|incr {t}a|client setname x|select 99|incrby {t}b 5|select 3|exec|"
+           "exists {t}a|select 2|get {t}b|client getname",
+           "*6\r\n+OK\r\n:1\r\n+OK\r\n-ERR DB index is out of range\r\n:5\r\n+OK\r\n"
+           ":0\r\n+OK\r\n$1\r\n5\r\n$1\r\nx\r\n");
+    expect(*state,
+           "multi|incr k|script load return(7)|evalsha bc70ae583496ef68242126e5f723b4224435af02 "
+           "0|exec",
+           "af02\r\n:7\r\n");
+    expect_nonatomic(*state, '0');
+}
+
+static void refused_scripts_leave_a_block_atomic(void **state)
+{
+    expect(*state, "multi|incr k|evalsha 0 1 k|incr k|exec", "Please use EVAL.\r\n:2\r\n");
+    expect(*state, "multi|incr k|eval return -1|incr k|exec", "negative\r\n:4\r\n");
+    expect(*state, "multi|incr k|eval redis.call('del','k');redis.call('get','x') 1 k|incr k|exec",
+           "KEYS must list them: nothing was written\r\n:6\r\n");
+    expect_nonatomic(*state, '0');
+}
+
 static void a_block_beyond_the_commit_limit_runs_once(void **state)
 {
     struct buffer commands = {0};
@@ -179,6 +211,7 @@ static void a_block_beyond_the_commit_limit_runs_once(void **state)
         buffer_add_format(&commands, "|setrange {t}%d 50000 x|incr {t}n", i);
     (void)run(*state, "multi", buffer_slice(&commands), "|exec");
     expect(*state, "strlen {t}89|get {t}n", ":50001\r\n$2\r\n90\r\n");
+    expect_nonatomic(*state, '1');
     buffer_done(&commands);
 }
 
@@ -203,6 +236,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_failed_script_undoes_nothing_else_in_its_block, begin,
                                         end),
         cmocka_unit_test_setup_teardown(a_watched_block_swaps_keys, begin, end),
+        cmocka_unit_test_setup_teardown(commands_of_the_connection_leave_a_block_atomic, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(refused_scripts_leave_a_block_atomic, begin, end),
         cmocka_unit_test_setup_teardown(watch_sees_commits, begin, end),
         cmocka_unit_test_setup_teardown(a_block_beyond_the_commit_limit_runs_once, begin, end),
     };
