@@ -50,6 +50,7 @@
 enum {
     ABANDONED_MAX = 1024,
     FILTER_SIZE = 16 * ABANDONED_MAX,
+    COMMIT_SHARE = 16,   // puts; a commit with more of them is large
     STEPS_MAX = 128,     // questions and reads in one upkeep
     RETRY_US = 1000000,  // between two of them for one put
     WAIT_MS_MAX = 60000, // the same, while the put waits for its deadline
@@ -114,21 +115,36 @@ static void list_drop(struct abandoned_list *list, uint32_t at)
     list->has_changed = true;
 }
 
-// A full list forgets the oldest put that has no fate or only waits, if there is one.
+static bool is_idle(const struct abandoned *put)
+{
+    return !put->fate.stamp || put->is_waiting;
+}
+
+// A full list forgets the oldest idle put, if there is one. Large commits go first, so that one
+// request cannot displace all others. The puts of a commit are adjacent.
+static uint32_t list_victim(const struct abandoned_list *list)
+{
+    for (uint32_t at = 0; at + COMMIT_SHARE < list->count; at += COMMIT_SHARE) {
+        if (is_idle(list->puts[at]) && list->puts[at]->op == list->puts[at + COMMIT_SHARE]->op)
+            return at;
+    }
+    for (uint32_t at = 0; at < list->count; at++) {
+        if (is_idle(list->puts[at]))
+            return at;
+    }
+    return 0;
+}
+
 static void list_append(struct node *node, const struct abandoned *fields)
 {
     struct slice bucket = fields->key.bucket, name = fields->key.key;
     struct abandoned *put = memory_new(sizeof *put + bucket.size + name.size);
     struct abandoned_list *list = node->kv->abandoned;
-    uint32_t oldest = 0;
 
     if (!list)
         list = node->kv->abandoned = memory_new(sizeof *list);
-    while (oldest < list->count && list->puts[oldest]->fate.stamp &&
-           !list->puts[oldest]->is_waiting)
-        oldest += 1;
     if (list->count == ABANDONED_MAX)
-        list_drop(list, oldest % ABANDONED_MAX);
+        list_drop(list, list_victim(list));
     *put = *fields;
     put->key.bucket.data = memcpy(put->names, bucket.data, bucket.size);
     put->key.key.data = memcpy(put->names + bucket.size, name.data, name.size);

@@ -156,12 +156,15 @@ static struct line *line_start(struct node *node, const struct request *request,
                                const struct key *key, struct internal_read read);
 
 // Starts a read for each record of a commit that has none. The commit waits when it restarts.
-static void others_read(struct node *node, const struct parked *commit, struct internal_read read)
+// Returns false if the node would not admit a new request either.
+static bool others_read(struct node *node, const struct parked *commit, struct internal_read read)
 {
     struct request_records records = request_records(&commit->request);
     struct key key;
 
     check(!read.is_clock_only);
+    if (ops_load(node) >= (size_t)node->settings.operations_max * OPS_PER_REQUEST)
+        return false;
     read.timeout_ms = 1 + (uint32_t)(op_left_us(node, &commit->op) / 1000 / READ_SHARE);
     while (request_records_next(&records) &&
            !key_locate(node, records.record.bucket, records.record.key, &key)) {
@@ -175,6 +178,7 @@ static void others_read(struct node *node, const struct parked *commit, struct i
         if (line->state == LINE_ENDED)
             free(table_remove(&node->kv->behind, name));
     }
+    return true;
 }
 
 // The line of the last record that has one, because reads tend to end in order; or NULL.
@@ -213,8 +217,13 @@ static void line_wake(struct node *node, struct line *line, struct slice context
         origin->removal_read = REMOVAL_READ_NONE;
         origin->read_timed_out = line->has_timed_out;
         origin->repair_err = (int8_t)line->repair_err;
-        if (context.size && !line->is_for_others && request_is_commit(&parked->request))
-            others_read(node, parked, line->read);
+        if (context.size && !line->is_for_others && request_is_commit(&parked->request) &&
+            !others_read(node, parked, line->read)) {
+            reply_error(node, origin, parked->op.method, ERR_OVERLOADED,
+                        "too many reads are in flight: nothing was written; retry with backoff");
+            op_end(node, &parked->op);
+            continue;
+        }
         op_wake(node, &parked->op, 0, NULL);
     }
 }

@@ -2,9 +2,11 @@
 // The command `redis`: a client sends one pipeline on a connection of its own, and a session of
 // node/resp serves it inside the simulated process.
 #include "base/check.h"
+#include "node/data/typed.h"
 #include "node/resp/session.h"
 #include "sim/scenario/story/stage.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 enum { VALUE_MAX = 1 << 20, HELD_MAX = 64 << 20, PAUSE_US = 50000, CLIENT_SHIFT = 32 };
@@ -275,25 +277,48 @@ void stage_clients_free(struct stage *stage)
     }
 }
 
+// Returns the number of arguments: "1..N" stands for all of those numbers.
+static uint32_t word_encode(struct slice word, struct resp_out out)
+{
+    enum { NUMBERS_MAX = 1 << 16 };
+    char text[16];
+    int64_t last;
+
+    if (word.size < 3 || memcmp(word.data, "1..", 3) != 0 ||
+        !typed_integer(slice_of(word.data + 3, word.size - 3), &last) || last < 1 ||
+        last > NUMBERS_MAX) {
+        resp_text(out, word);
+        return 1;
+    }
+    for (int i = 1; i <= last; i++)
+        resp_text(out, slice_of(text, (size_t)snprintf(text, sizeof text, "%d", i)));
+    return (uint32_t)last;
+}
+
 // A word that ends in a semicolon ends its command.
 static void pipeline_encode(struct phrase *words, struct buffer *out)
 {
-    struct slice args[PHRASE_WORDS_MAX];
+    struct buffer args = {0};
     uint32_t count = 0;
 
     for (uint32_t i = 0; i <= words->count; i++) {
         if (i < words->count) {
+            struct slice word = slice_of_text(words->items[i]);
+            bool is_last;
+
             if (words->used[i])
                 continue;
             words->used[i] = true;
-            args[count++] = slice_of_text(words->items[i]);
-            if (words->items[i][args[count - 1].size - 1] != ';')
+            is_last = word.data[word.size - 1] == ';';
+            word.size -= is_last;
+            if (word.size)
+                count += word_encode(word, (struct resp_out){&args, false});
+            if (!is_last)
                 continue;
-            count -= --args[count - 1].size == 0;
         }
         resp_array((struct resp_out){out, false}, count);
-        for (uint32_t at = 0; at < count; at++)
-            resp_text((struct resp_out){out, false}, args[at]);
+        buffer_add_slice(out, buffer_slice(&args));
+        buffer_done(&args);
         count = 0;
     }
 }
