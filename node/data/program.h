@@ -17,6 +17,7 @@
 // When a program should run at the leader, which needs a majority of the owners.
 enum program_need {
     NEED_ALWAYS,
+    NEED_CONDITIONAL,   // the same; like a conditional write, it ignores a database's higher levels
     NEED_AT_QUORUM,     // unless the client has chosen weaker consistency levels
     NEED_IF_STRICT,     // the same, and only in a strict database
     NEED_WITH_MAJORITY, // as NEED_AT_QUORUM, unless only fallback nodes can complete a quorum

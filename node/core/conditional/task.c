@@ -62,17 +62,19 @@ static uint32_t owners_needed(const struct node *node, const struct request *req
                               const struct bucket_properties *properties)
 {
     const struct program program = program_of(request);
-    const int levels[] = {
-        level_pick(program.r, properties->r, 0), level_pick(program.pr, properties->pr, 0),
-        level_pick(request->w, properties->w, 0), level_pick(request->pw, properties->pw, 0)};
+    const int chosen[] = {program.r, program.pr, request->w, request->pw};
+    const int defaults[] = {properties->r, properties->pr, properties->w, properties->pw};
     int replicas = (int)replicas_count(node), needed = replicas / 2 + 1;
 
     for (int i = 0; i < 4; i++) {
-        int count = level_resolve(levels[i], (uint32_t)replicas);
-        bool is_regional = levels[i] == LEVEL_LOCAL || levels[i] == LEVEL_EACH;
+        int level = level_pick(chosen[i], defaults[i], 0);
+        int count = level_resolve(level, (uint32_t)replicas);
+        bool is_regional = level == LEVEL_LOCAL || level == LEVEL_EACH;
 
         if (count < 0 || (is_regional && node->topology->regions.count > 1))
             return 0;
+        if (program.need == NEED_CONDITIONAL && chosen[i] == LEVEL_DEFAULT)
+            continue;
         if (count > needed && (i < 2 || request->method == METHOD_PUT))
             needed = count;
     }
@@ -88,7 +90,7 @@ bool leader_suits(const struct node *node, const struct request *request, uint32
 
     if (!owners_needed(node, request, properties))
         return false;
-    if (program.need == NEED_ALWAYS)
+    if (program.need == NEED_ALWAYS || program.need == NEED_CONDITIONAL)
         return true;
     if (level_resolve(level_pick(program.r, properties->r, LEVEL_QUORUM), replicas) < majority ||
         level_resolve(level_pick(request->w, properties->w, LEVEL_QUORUM), replicas) < majority)

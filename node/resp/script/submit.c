@@ -313,7 +313,7 @@ static enum program_need need_of(const struct command *command)
 {
     if (command->flags & COMMAND_ADDS)
         return NEED_IF_STRICT;
-    return command->flags & COMMAND_COMPARES ? NEED_ALWAYS : NEED_AT_QUORUM;
+    return command->flags & COMMAND_COMPARES ? NEED_CONDITIONAL : NEED_AT_QUORUM;
 }
 
 static void command_declined(struct task *task, struct key_list list)
