@@ -23,7 +23,6 @@
 #include "node/core/kv/forward.h"
 #include "node/core/kv/lease.h"
 #include "node/core/kv/lock.h"
-#include "node/core/kv/purge.h"
 #include "node/core/kv/replica.h"
 #include "node/core/kv/retract.h"
 #include "node/core/kv/shutdown.h"
@@ -444,7 +443,6 @@ const struct actions *node_step(struct node *node, const struct event *event)
         repair_tick(node);
         census_tick(node);
         sweeper_tick(node);
-        purge_tick(node);
         break;
     }
     if (node->owners_changed) {
@@ -483,8 +481,6 @@ uint64_t node_deadline(const struct node *node)
         due = census_deadline(node);
     if (sweeper_deadline(node) < due)
         due = sweeper_deadline(node);
-    if (purge_deadline(node) < due)
-        due = purge_deadline(node);
     if (succession_deadline(node) < due)
         due = succession_deadline(node);
     if (gate_deadline(node) < due)

@@ -219,7 +219,7 @@ def expired(cluster: Cluster) -> None:
     for name in 0, size:
         cluster.fill(f"sadd {{t}}S{name}", "n{}", 5)
         cluster.fill(f"zadd {{t}}Z{name}", "99999{0} n{0}", 5)
-    # The first reads pass the deleted records, until that has caused a checkpoint.
+    # Scripts and pops delete some of the expired members that they pass.
     for title in "First reads, by expired members", "Later reads":
         time.sleep(10)
         compare(cluster, title, f"""zrange Z 0 0, zadd Z 99999 n;zpopmin Z, type S, smembers S,

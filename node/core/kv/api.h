@@ -58,7 +58,6 @@ struct internal_read {
     bool is_impatient;     // fails early instead of waiting for a slow handoff or a stalled disk
     bool is_refresh;       // of a cached value: skips the owners that a slow handoff delays
     const struct range *range; // if set, all owners send this page of the group; `merged` is NULL
-    bool is_majority;          // with a range: a majority of the owners is enough
     bool skips_stalled;        // the last owner to answer counts as down if its disk is stalled
     bool is_clock_only; // `merged` has only the owners' shard clocks, and no replica is repaired
     bool probes;        // if it is late, it finds out which members are silent

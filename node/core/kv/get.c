@@ -810,8 +810,8 @@ void get_start_internal(struct node *node, const struct key *key, struct interna
     get->poll.levels[0] = read.is_local ? LEVEL_LOCAL : LEVEL_QUORUM;
     if (read.range) {
         get->poll.range = *read.range;
-        get->poll.levels[0] = read.is_majority ? LEVEL_QUORUM : LEVEL_ALL;
-        quorum = (uint32_t)level_resolve(get->poll.levels[0], replicas_count(node));
+        get->poll.levels[0] = LEVEL_ALL;
+        quorum = replicas_count(node);
     }
     *out_id = get->poll.op.id;
     get_begin(node, get, quorum, 0);

@@ -49,7 +49,7 @@ static void lifetime_delete(struct node *node, const struct poll *poll)
     (void)minted_delete(node, &poll->key, &merged.rest);
 }
 
-int reap_member(struct node *node, const struct scan_item *item)
+static void member_delete(struct node *node, const struct scan_item *item)
 {
     struct clock seen = clock_in(&node->arena);
     struct store_view own;
@@ -58,32 +58,26 @@ int reap_member(struct node *node, const struct scan_item *item)
     if (key_locate(node, item->bucket, item->key, &key) ||
         token_decode(item->token, item->bucket, item->key, &seen) ||
         store_read(node->store, &key, &node->arena, &own))
-        return 0;
+        return;
     // Resets alone are left to resets_reap.
-    if (delta_deletes(&(struct delta){.versions = own.object.versions, .count = own.object.count}))
-        return 0;
-    return minted_delete(node, &key, &seen);
-}
-
-bool reap_merge(struct node *node, const struct poll *poll, struct reply *out)
-{
-    uint64_t delay_ms = op_age_us(node, &poll->op) / 1000 + STORE_LOCKABLE_DELAY_MS;
-    uint64_t wall_ms = locks_expiry_ms(node);
-
-    return wall_ms > delay_ms && node_serves(node, poll->key.shard) &&
-           deadlines_agree(node, poll) && range_merge(node, poll, wall_ms - delay_ms, out);
+    if (!delta_deletes(&(struct delta){.versions = own.object.versions, .count = own.object.count}))
+        (void)minted_delete(node, &key, &seen);
 }
 
 static void reap_fetched(struct node *node, const struct poll *poll, int err,
                          const struct object *merged)
 {
+    uint64_t delay_ms = op_age_us(node, &poll->op) / 1000 + STORE_LOCKABLE_DELAY_MS;
+    uint64_t wall_ms = locks_expiry_ms(node);
     struct reply page = {0};
     bool has_members = false;
 
     (void)merged;
     table_remove(&node->kv->reaping, poll->key.high);
-    if (err || !reap_merge(node, poll, &page))
+    if (err || wall_ms <= delay_ms || !node_serves(node, poll->key.shard) ||
+        !deadlines_agree(node, poll))
         return;
+    range_merge(node, poll, wall_ms - delay_ms, &page);
     for (uint32_t i = 0; i < page.scan.item_count; i++) {
         const struct scan_item *item = &page.scan.items[i];
 
@@ -91,7 +85,7 @@ static void reap_fetched(struct node *node, const struct poll *poll, int err,
             continue;
         has_members = true;
         if (!item->version_count)
-            (void)reap_member(node, item);
+            member_delete(node, item);
     }
     if (!has_members && !page.more && record_is_lifetime(poll->key.bucket, poll->key.key))
         lifetime_delete(node, poll);

@@ -16,15 +16,6 @@ struct sweeper {
     uint64_t warned_us;
 };
 
-// The progress on the first reused key (purge.c).
-struct purge {
-    uint64_t reading;  // the operation, or 0
-    uint64_t due_us;   // of the next read
-    uint32_t failures; // in a row
-    bool has_after;
-    uint8_t after[TREE_KEY_SIZE];
-};
-
 struct kv_state {
     struct table buckets;      // hash of name -> struct bucket
     struct bucket *defaults;   // the cluster's; NULL: not asked for yet
@@ -46,7 +37,6 @@ struct kv_state {
     struct abandoned_list *abandoned; // abandoned.c; NULL until the first one
 
     struct sweeper sweeper;
-    struct purge purge;
     uint64_t reap_cost; // of the current batch of reads (reap.c)
 
     // Set by forward.c. Its handlers start writes, which call relay.c, so relay.c cannot name it.

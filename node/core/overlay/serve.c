@@ -295,7 +295,6 @@ void overlay_purge(struct overlay *overlay, struct execution *execution)
             execution->refusal(execution, &request, &why))
             continue;
         record_remove(overlay, record);
-        if (++purged == PURGED_MAX)
-            reused_note(overlay->node, &record->key);
+        purged += 1;
     }
 }

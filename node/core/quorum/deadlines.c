@@ -119,7 +119,7 @@ bool deadlines_agree(struct node *node, const struct poll *poll)
         struct object own = {.rest = clock_in(&node->arena)};
 
         answer_lifetime_take(node, poll, rank, &own);
-        if (poll->answers[rank].state == ANSWER_OK && !object_same_versions(&own, &merged))
+        if (!object_same_versions(&own, &merged))
             return false;
     }
     return true;

@@ -31,7 +31,7 @@ void deadlines_take(struct node *node, struct reader *attached, const struct key
 // The merged register from the answers to a read of one record or group.
 struct object deadlines_merge(struct node *node, const struct poll *poll);
 
-// Whether all replicas that have answered have the same versions of it.
+// Whether every replica of the poll has answered with the same versions of it.
 bool deadlines_agree(struct node *node, const struct poll *poll);
 
 // Applies that register to the record that was read.

@@ -112,22 +112,6 @@ bool resets_add(struct node *node, const struct key *key, struct counter_removal
 // Deletes the resets of a record that can no longer be needed. Returns whether there were any.
 bool resets_reap(struct node *node, const struct key *key);
 
-// ---- reused.c -----------------------------------------------------------------------------------
-
-// A key that a client has written while at least REUSED_EXPIRED_MIN of its members had expired.
-struct reused {
-    uint64_t low; // of its hash
-    uint64_t noted_us;
-};
-enum { REUSED_EXPIRED_MIN = 256 };
-
-// Queues the key of a record for kv/purge.c, unless it is queued or the queue is full.
-void reused_note(struct node *node, const struct key *record);
-
-// The oldest entry, or NULL.
-const struct reused *reused_first(const struct node *node);
-void reused_drop_first(struct node *node);
-
 // ---- settled.c ----------------------------------------------------------------------------------
 
 // Starts to find out whether all owners have everything that this node's earlier lives wrote.

@@ -88,12 +88,9 @@ struct neighbour neighbour_look(struct node *node, const struct key *key, bool i
     if ((page.count > 1 || page.more) && !deadlines_read(node, key, &stored))
         lifetime = lifetime_decode(&node->arena, &stored.object);
     // Expired records and resets may precede the live ones until the sweep removes them.
-    for (uint32_t pages = 0, passed = 0;; pages++) {
+    for (bool is_glance = true;; is_glance = false) {
         neighbour = page_look(node, key, &lifetime, &page);
-        passed += neighbour.found ? 0 : page.count;
-        if (is_thorough && passed >= REUSED_EXPIRED_MIN)
-            reused_note(node, key);
-        if (neighbour.found || !page.more || (pages && !is_thorough))
+        if (neighbour.found || !page.more || !(is_thorough || is_glance))
             return neighbour;
         memcpy(after, page.reached, sizeof after);
         if (store_scan_group(node->store, &scan, tree_key, &node->arena, &page))

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Distinct walks and the purge of expired members, on whole nodes with one shard.
+// Distinct walks and the removal of expired members, on whole nodes with one shard.
 #include "base/err.h"
 #include "node/data/group.h"
 #include "tests/lib/typed.h"
@@ -120,10 +120,11 @@ static void a_walk_learns_to_skip_other_buckets(void **state)
 }
 
 // Writes the expiry register, as EXPIRE does.
-static void set_expire(struct world *world, uint64_t ttl_ms)
+static void set_expire(struct world *world, uint64_t ttl_ms, int level)
 {
     struct request request = typed_request(METHOD_EXPIRE, "a", "s0");
 
+    request.r = request.w = level;
     request.set = EXPIRE_SET_TTL;
     request.write.ttl_ms = ttl_ms;
     request.write.follows_read = true;
@@ -131,34 +132,29 @@ static void set_expire(struct world *world, uint64_t ttl_ms)
     assert_true(query(world, 0, &request).reply->kv.found);
 }
 
-static uint64_t set_read_bytes(struct world *world, uint32_t node, uint32_t members)
-{
-    struct request request = typed_request(METHOD_GROUP, "a", "");
-    uint64_t before = world_sent_bytes(world, MESSAGE_RANGED);
-    const struct reply *reply = query(world, node, &request).reply;
-
-    assert_int_equal(reply->err, 0);
-    assert_int_equal(reply->scan.item_count, members);
-    return world_sent_bytes(world, MESSAGE_RANGED) - before;
-}
-
-static void a_write_purges_expired_members_while_an_owner_is_down(void **state)
+// The other owners see the key expire and accept a write to it, but must keep its members.
+static void a_renewal_on_one_owner_survives_a_write_to_the_expired_key(void **state)
 {
     struct world *world = world_of(3);
+    struct request add, read;
 
     (void)state;
-    members_add(world, "a", 600);
-    set_expire(world, 2000);
-    world_crash(world, 2);
-    world_tell_members(world, 2);
+    members_add(world, "a", 300);
+    set_expire(world, 2000, LEVEL_ALL);
+    world_cut(world, 0, 1, true);
+    world_cut(world, 0, 2, true);
+    set_expire(world, 600000, 1);
+    world_crash(world, 0);
+    world_tell_members(world, 0);
     world_run(world, 8 * SECOND_US);
-    assert_true(set_read_bytes(world, 0, 0) > 10000);
-    members_add(world, "a", 5);
-    world_run(world, 3 * SECOND_US);
-    assert_in_range(set_read_bytes(world, 0, 5), 1, 600);
-    world_restart(world, 2);
+    add = typed_put("a", "snew", "");
+    assert_int_equal(query(world, 1, &add).err, 0);
     world_run(world, 5 * SECOND_US);
-    assert_in_range(set_read_bytes(world, 2, 5), 1, 1200);
+    world_heal(world);
+    world_restart(world, 0);
+    world_run(world, 5 * SECOND_US);
+    read = typed_request(METHOD_GROUP, "a", "");
+    assert_int_equal(query(world, 1, &read).reply->scan.item_count, 301);
     world_free(world);
 }
 
@@ -168,7 +164,7 @@ int main(void)
         cmocka_unit_test(a_walk_sends_one_member_of_each_key),
         cmocka_unit_test(a_lagging_replica_neither_hides_nor_revives_a_key),
         cmocka_unit_test(a_walk_learns_to_skip_other_buckets),
-        cmocka_unit_test(a_write_purges_expired_members_while_an_owner_is_down),
+        cmocka_unit_test(a_renewal_on_one_owner_survives_a_write_to_the_expired_key),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
