@@ -368,7 +368,7 @@ void submit_read(struct task *task, void (*declined)(struct task *task))
     task->state = read;
     task_keep_args(task);
     submit(task, &(struct submission){.kind = CODE_COMMAND,
-                                      .need = NEED_AT_QUORUM,
+                                      .need = NEED_WITH_MAJORITY,
                                       .is_optional = true,
                                       .list = {&task->args[1], 1},
                                       .declined = read_declined,
