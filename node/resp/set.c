@@ -279,9 +279,10 @@ static void sieve_begin(struct task *task)
 
 static void sieve_start(struct task *task, enum operation operation, uint32_t arg, uint32_t count)
 {
+    uint32_t page = task->session->all->sieve_page;
     const struct gather wish = {.arg = arg,
                                 .count = count,
-                                .items_max = FIRST_PAGE,
+                                .items_max = page ? page : FIRST_PAGE,
                                 .only = GROUP_SET,
                                 .then = sieve_begin};
     struct sieve *sieve = task->state = arena_new(&task->arena, sizeof *sieve);

@@ -230,6 +230,7 @@ static void accept_link(struct redis_link *link)
                                  .value_max = VALUE_MAX,
                                  .commands_max = COMMANDS_MAX,
                                  .held_max = HELD_MAX,
+                                 .sieve_page = (link->node + 2) % 4, // small sets are probed too
                                  .may_flush = true,
                                  .started_ms = host_wall_ms(sim_of(link), link->node)};
     session_init(&link->session, all, link);
