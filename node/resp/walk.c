@@ -32,6 +32,11 @@ static void meet(struct task *task, uint32_t at, const struct scan_item *item)
     place = place_of(task, item, &low);
     if (walk->mine && !walk->mine[low & (walk->mine_shards - 1)])
         return;
+    // The records of keys with the same hash are interleaved.
+    for (met = last && last->at == place ? walk->first[at] : NULL; met; met = met->next) {
+        if (slice_equal(met->key, key))
+            return;
+    }
     met = arena_alloc(&task->pages, sizeof *met);
     *met = (struct met){.key = arena_copy(&task->pages, key),
                         .kind = rest.size ? rest.data[0] : GROUP_TEXT,

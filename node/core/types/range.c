@@ -412,16 +412,21 @@ static void erased_string_list(struct node *node, const struct merge *merge, str
                            .token = context_token(node, key->bucket, key->key, &seen)};
 }
 
-// Passes the records of a group that follow a cut, because they cannot be merged.
-static void group_pass(struct node *node, struct merge *merge, const uint8_t *tree_key)
+// Passes the records of a group that follow a cut, because they cannot be merged. Returns false
+// if a side has another group with the same hash.
+static bool group_pass(struct node *node, struct merge *merge, const uint8_t *tree_key)
 {
     for (struct side *side = merge->sides; side < merge->sides + merge->count; side++) {
         while (side->at < side->page.count && memcmp(side->tree_key, tree_key, HALF) == 0) {
-            side->at += 1;
+            const struct page_item *item = &side->page.items[side->at++];
+
+            if (!range_includes(&merge->group, item->bucket, item->key))
+                return false;
             side_settle(node, merge, side);
         }
     }
     merge->is_cut = false;
+    return true;
 }
 
 bool range_merge(struct node *node, const struct poll *poll, uint64_t wall_ms, struct reply *reply)
@@ -447,10 +452,8 @@ bool range_merge(struct node *node, const struct poll *poll, uint64_t wall_ms, s
         item_merge(node, &merge, first, item);
         typed_view(item->versions, item->version_count, &view);
         reply->scan.item_count += view.kind != TYPED_NOTHING || poll->range.lists_gone;
-        if (merge.is_cut && view.kind == TYPED_NOTHING)
+        if (merge.is_cut && (view.kind == TYPED_NOTHING || !group_pass(node, &merge, last)))
             return false;
-        if (merge.is_cut)
-            group_pass(node, &merge, last);
     }
     if (poll->range.lists_gone && poll->op.origin.claim && !is_walk(&poll->key) &&
         !poll->range.has_after && !reply->scan.item_count && sides_differ(node, &merge))

@@ -12,9 +12,11 @@
 #include "node/store/read/walk.h"
 
 enum {
-    LOOKS_MAX = 4096, // records for one page
-    FETCH_LOOKS = 16, // between two tests whether the next records are cached
-    FOREIGN_SHARE = 4 // records of other buckets that cost as much as one seek
+    LOOKS_MAX = 4096,  // records for one page
+    FETCH_LOOKS = 16,  // between two tests whether the next records are cached
+    CHECKS_MAX = 1024, // names of one group that a page compares
+    CHECKS_CHEAP = 4,  // so few are not worth a cache entry
+    FOREIGN_SHARE = 4  // records of other buckets that cost as much as one seek
 };
 
 struct scan {
@@ -56,7 +58,7 @@ static struct slice group_enter(const struct scan *scan, struct slice name)
     if (group_decode(text, &group, &rest) || key_make(scan->ask->seed, 1, bucket, text, &key))
         return arena_copy(scan->arena, name);
     key_tree(&key, tree_key);
-    index_maps_note(&scan->store->index->maps, bucket, tree_key);
+    index_maps_note(&scan->store->index->maps, &key, tree_key);
     return span_prefix_end(slice_of(name.data, name.size - 1 - rest.size), scan->arena);
 }
 
@@ -128,6 +130,45 @@ static void item_add(struct scan *scan, const struct store_item *item)
     scan->bytes += item->key.size + object_bytes(&item->object);
 }
 
+// Returns false if another group has the same hash, or if finding out would wait for the disk. Each
+// scan compares one more page of a large group, and skips the rest.
+static bool may_skip_group(struct scan *scan, const struct store_item *item)
+{
+    struct index_maps *maps = &scan->store->index->maps;
+    struct key key = {.bucket = item->bucket, .key = item->key};
+    struct group_check progress = group_check_find(maps, &key, item->tree_key);
+    struct key_range left = group_range(item->tree_key);
+    size_t bytes = 0, bytes_max = scan->ask->scan.bytes_max;
+    bool was_cached = progress.next > 0, is_alone = true;
+    uint32_t looks = 0;
+
+    bytes_put_u64_big(left.first + TREE_KEY_SIZE / 2, progress.next);
+    for (; is_alone && progress.next < UINT64_MAX && looks < CHECKS_MAX && bytes <= bytes_max;
+         looks++) {
+        struct walk_item walk;
+        int err =
+            looks % FETCH_LOOKS == 0 && fetch_range(scan->store, &left, FETCH_LOOKS, bytes_max)
+                ? ERR_AGAIN
+                : walk_next(scan->store, &left, &walk);
+
+        if (err == ERR_NOT_FOUND) {
+            progress.next = UINT64_MAX;
+        } else if (err || walk.damaged || !object_record_names(walk.found.body, &key).size ||
+                   (key_is_named(&key) && group_fingerprint(&key) != progress.name)) {
+            is_alone = false;
+        } else {
+            progress.next = bytes_u64_big(walk.tree_key + TREE_KEY_SIZE / 2);
+            progress.next += progress.next < UINT64_MAX;
+            bytes += walk.found.body.size;
+        }
+    }
+    if (was_cached || looks > CHECKS_CHEAP || bytes > bytes_max)
+        group_check_save(maps, progress);
+    scan->looks += looks;
+    scan->foreign_bytes += bytes;
+    return is_alone;
+}
+
 static int record_take(struct scan *scan, struct walk_item *walk)
 {
     struct key_range group = group_range(walk->tree_key);
@@ -152,7 +193,7 @@ static int record_take(struct scan *scan, struct walk_item *walk)
     if (!has_value(scan, &item))
         return 0;
     scan->values += 1;
-    if (!record_is_member(item.bucket, item.key))
+    if (!record_is_member(item.bucket, item.key) || !may_skip_group(scan, &item))
         return 0;
     item_add(scan, &(struct store_item){0});
     range_pass(&scan->left, group.last);
@@ -165,7 +206,7 @@ static bool is_full(const struct scan *scan)
     const struct store_scan *limits = &scan->ask->scan;
 
     return scan->values == limits->items_max || scan->page.count + 2 > PAGE_ITEMS_MAX ||
-           scan->bytes > limits->bytes_max || scan->looks == LOOKS_MAX ||
+           scan->bytes > limits->bytes_max || scan->looks >= LOOKS_MAX ||
            scan->foreign_bytes > PAGE_MEMORY_MAX ||
            (scan->looks && scan->stretch_looks % FETCH_LOOKS == 0 &&
             fetch_range(scan->store, &scan->left, FETCH_LOOKS, limits->bytes_max));

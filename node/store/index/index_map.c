@@ -2,6 +2,8 @@
 #include "node/store/index/index_map.h"
 
 #include "base/check.h"
+#include "node/data/group.h"
+#include "node/data/hash.h"
 
 #include <stdlib.h>
 
@@ -30,13 +32,43 @@ void index_maps_clear(struct index_maps *maps)
 {
     for (int i = 0; i < INDEX_MAPS_MAX; i++)
         map_free(maps->items[i]);
+    free(maps->checks);
     *maps = (struct index_maps){0};
 }
 
-void index_maps_note(struct index_maps *maps, struct slice bucket, const uint8_t *tree_key)
+uint64_t group_fingerprint(const struct key *key)
 {
+    struct slice group = key->key, rest;
+
+    (void)group_decode(key->key, &group, &rest);
+    return hash_128(group, hash_64(key->bucket)).high;
+}
+
+struct group_check group_check_find(const struct index_maps *maps, const struct key *key,
+                                    const uint8_t *tree_key)
+{
+    const struct group_check fresh = {bytes_u64_big(tree_key), group_fingerprint(key), 0};
+    const struct group_check *cached =
+        maps->checks ? &maps->checks[fresh.half % GROUP_CHECKS] : &fresh;
+
+    return cached->half == fresh.half && cached->name == fresh.name ? *cached : fresh;
+}
+
+void group_check_save(struct index_maps *maps, struct group_check progress)
+{
+    if (!maps->checks)
+        maps->checks = memory_new(GROUP_CHECKS * sizeof *maps->checks);
+    maps->checks[progress.half % GROUP_CHECKS] = progress;
+}
+
+void index_maps_note(struct index_maps *maps, const struct key *key, const uint8_t *tree_key)
+{
+    uint64_t half = bytes_u64_big(tree_key);
+
+    if (maps->checks && key_is_named(key) && maps->checks[half % GROUP_CHECKS].half == half)
+        group_check_save(maps, group_check_find(maps, key, tree_key)); // another group resets it
     for (int i = 0; i < INDEX_MAPS_MAX && maps->items[i]; i++) {
-        if (is_of(maps->items[i], bucket))
+        if (is_of(maps->items[i], key->bucket))
             maps->items[i]->cells[cell_of(tree_key) / 64] |= UINT64_C(1) << cell_of(tree_key) % 64;
     }
 }

@@ -570,10 +570,58 @@ static void test_slices_last_for_the_turn(void **state)
     kit_done(&kit);
 }
 
+// All sets get the same group hash, and `high` orders their members.
+static void colliding_member_add(struct kit *kit, char set, uint8_t high)
+{
+    const uint8_t name[] = {1, (uint8_t)set, 's', high}, empty_text[] = {0};
+    const struct key key = {slice_of_text("$redis.0"), slice_of(name, sizeof name), 1 << 20, high,
+                            0};
+    struct version version = {.dot = store_mint(kit->store, 0), .value = slice_of(empty_text, 1)};
+    struct delta delta = {.versions = &version,
+                          .count = 1,
+                          .context = clock_in(&kit->arena),
+                          .dots = clock_in(&kit->arena)};
+    uint64_t position;
+
+    clock_add(&delta.context, version.dot);
+    clock_add(&delta.dots, version.dot);
+    assert_int_equal(store_apply(kit->store, &key, &delta, &kit->arena, &position), 0);
+}
+
+static uint32_t members_listed(struct kit *kit, char set)
+{
+    const struct store_distinct ask = {.scan = {.items_max = 100, .bytes_max = SEGMENT},
+                                       .bucket = slice_of_text("$redis.0")};
+    struct store_page page;
+    uint32_t count = 0;
+
+    assert_int_equal(store_scan_distinct(kit->store, &ask, &kit->arena, &page), 0);
+    for (uint32_t i = 0; i < page.count; i++)
+        count += page.items[i].key.size && page.items[i].key.data[1] == set;
+    return count;
+}
+
+// The second set arrives among records that the first listing has already compared.
+static void test_groups_with_equal_hashes_are_both_listed(void **state)
+{
+    struct kit kit;
+
+    (void)state;
+    kit_init(&kit, SEGMENT);
+    for (uint8_t high = 2; high < 80; high += 2)
+        colliding_member_add(&kit, 'a', high);
+    assert_int_equal(members_listed(&kit, 'a'), 1);
+    colliding_member_add(&kit, 'b', 41);
+    for (int listing = 0; listing < 2; listing++)
+        assert_int_equal(members_listed(&kit, 'b'), 1);
+    kit_done(&kit);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_equal_hashes_are_refused),
+        cmocka_unit_test(test_groups_with_equal_hashes_are_both_listed),
         cmocka_unit_test(test_place_of_an_empty_record_is_free),
         cmocka_unit_test(test_damaged_record_is_unknown_until_rebuilt),
         cmocka_unit_test(test_unknown_keys_are_kept),
