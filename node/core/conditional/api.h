@@ -19,6 +19,10 @@ int acceptor_refusal(const struct node *node, uint32_t shard, struct term term);
 void leader_start(struct node *node, const struct origin *origin, const struct request *request,
                   const struct key *key, const struct bucket_properties *properties);
 
+// Another node leads from now on. Tasks that wait for a term without their locks restart, because
+// that term would depose it.
+void leader_cede(struct node *node, uint32_t shard);
+
 // ---- leftover.c ---------------------------------------------------------------------------------
 
 bool leftover_is_open(const struct node *node, uint32_t shard); // as far as this owner knows

@@ -64,7 +64,7 @@ bool batch_only_reads(const struct batch *batch);
 // Lets plain writes pass a batch that waits for a term, unless its proposal may have been accepted.
 void batch_withdraw(struct node *node, struct batch *batch);
 
-// The term has begun, so the tasks that have withdrawn restart and queue for their locks again.
+// Restarts the tasks that have withdrawn, which then queue for their locks again.
 void batch_restart_withdrawn(struct node *node, struct batch *batch);
 
 // ---- lines --------------------------------------------------------------------------------------

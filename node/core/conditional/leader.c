@@ -636,6 +636,27 @@ static void batches_visit(struct node *node, void (*visit)(struct node *node, st
     }
 }
 
+void leader_cede(struct node *node, uint32_t shard)
+{
+    struct leading *leading = term_find(node, shard);
+    const uint64_t *ids;
+    size_t count;
+
+    if (!leading || leading->phase == TERM_LEADS)
+        return;
+    ids = ops_of(node, OP_BATCH, &count);
+    for (size_t i = 0; i < count; i++) {
+        struct batch *batch = (struct batch *)op_find(node, ids[i]);
+
+        if (batch->poll.key.shard != shard || batch->state > BATCH_WAITS)
+            continue;
+        batch_restart_withdrawn(node, batch);
+        batch_shrunk(node, batch);
+    }
+    leading->wanted = false; // the remaining batches set it again
+    node->conditional->terms_changed = true;
+}
+
 // A recovered proposal may have taken the first place since the batch was scheduled.
 static void turn_take(struct node *node, struct batch *batch)
 {

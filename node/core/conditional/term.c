@@ -444,11 +444,12 @@ static void term_timed_out(struct node *node, struct op *op)
 }
 
 // Other owners: who had promised may be none any more.
+// A former substitute must not compete with the leader for the new term.
 static void term_renewed(struct node *node, struct op *op)
 {
     struct leading *leading = (struct leading *)op;
 
-    if (node_serves(node, leading->poll.key.shard)) {
+    if (leader_is_self(node, leading->poll.key.shard)) {
         term_start(node, leading);
         return;
     }

@@ -214,6 +214,8 @@ static void grant_send(struct node *node, struct transition *transition, struct 
     buffer_add_slice(out, locks_known(node, transition));
     transition_send(node, transition, rival->id, SUCCESSION_GRANT, buffer_slice(out));
     transition->granted_us = node->now_us;
+    if (leader_is_another(node, transition->shard, RANKS_ALL))
+        leader_cede(node, transition->shard);
     rival->ticket = 0;
 }
 
@@ -268,7 +270,7 @@ static bool is_misdirected(const struct node *node, const struct transition *tra
                            const struct origin *origin)
 {
     return origin->kind == ORIGIN_PEER && transition->tenure == TENURE_NONE &&
-           transition->granted_us && node->now_us - transition->granted_us < REFUSE_US &&
+           transition->granted_us && origin->since_us < transition->granted_us + REFUSE_US &&
            leader_is_another(node, transition->shard, RANKS_ALL);
 }
 
