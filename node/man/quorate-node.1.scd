@@ -207,8 +207,8 @@ order mark, and with any line ending. PEM files cannot be UTF-16.
 *redis-cluster* _yes|no|never_
 	Act as a Redis Cluster node: SCAN, KEYS and DBSIZE cover only this node's slots; never also refuses CLUSTER. Default: no.
 
-*redis-isolated-only* _yes|no_
-	Refuse blocks, scripts and pops that are not atomic. Default: no.
+*redis-isolated-only* _yes|no|atomic_
+	Refuse MULTI blocks that cannot run in isolation; atomic also refuses those that a fault could tear. Default: no.
 
 *value-max* _SIZE_
 	Maximum size of a value [1..512M]. Default: 8M.

@@ -352,11 +352,12 @@ bool task_forgo_atomicity(struct task *task, const char *why)
 
     if (task->session->block) // which has been counted
         return true;
-    if (all->requires_isolation) {
-        say_refused(task, "NOTSUPPORTED",
-                    arena_text(&task->arena,
-                               "redis-isolated-only is on, and '%s' cannot be atomic because %s",
-                               task->command->name, why));
+    if (all->requires_atomicity) {
+        say_refused(
+            task, "NOTSUPPORTED",
+            arena_text(&task->arena,
+                       "redis-isolated-only is atomic, and '%s' cannot be atomic because %s",
+                       task->command->name, why));
         return false;
     }
     all->nonatomic += 1;

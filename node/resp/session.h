@@ -95,7 +95,8 @@ struct sessions {
     bool has_ranks;       // an overlay answers, so requests can count a span and skip within it
     uint64_t started_ms;
     uint32_t clients;
-    bool requires_isolation; // refuses what `unisolated` or `nonatomic` would count
+    bool requires_isolation; // refuses what `unisolated` would count
+    bool requires_atomicity; // likewise for `nonatomic`
 
     struct resp_args args; // of the command that is being begun
     struct buffer key;     // of the request that is being made

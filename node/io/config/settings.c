@@ -28,6 +28,7 @@ static const char *const tls_words[] = {"off", "offered", "required", NULL};
 static const char *const http_open_words[] = {"none", "health", "metrics", NULL};
 static const char *const format_words[] = {"text", "json", NULL};
 static const char *const cluster_words[] = {"no", "yes", "never", NULL};
+static const char *const isolation_words[] = {"no", "yes", "atomic", NULL};
 static const char *const switch_words[] = {"no", "yes", NULL};
 
 // ---- what is read in its own way ----------------------------------------------------------------
@@ -375,9 +376,11 @@ const struct option_row settings_table[] = {
      "refuses CLUSTER",
      option_word, AT(redis_cluster), "no", .words = cluster_words, .rare = true, .later = true,
      .repeat = OPTION_LAST},
-    {"redis-isolated-only", "yes|no", "Refuse blocks, scripts and pops that are not atomic",
-     option_word, AT(redis_isolated_only), "no", .words = switch_words, .rare = true, .later = true,
-     .repeat = OPTION_LAST},
+    {"redis-isolated-only", "yes|no|atomic",
+     "Refuse MULTI blocks that cannot run in isolation; atomic also refuses those that a fault "
+     "could tear",
+     option_word, AT(redis_isolated_only), "no", .words = isolation_words, .rare = true,
+     .later = true, .repeat = OPTION_LAST},
     {"value-max", "SIZE", "Maximum size of a value", option_size, AT(value_max), "8M", 1, 512 * MIB,
      .rare = true, .repeat = OPTION_LAST},
     {"siblings-max", "N",

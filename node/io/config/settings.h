@@ -40,6 +40,8 @@ enum tls_mode {
 };
 
 // What anybody may see over HTTP while access is on.
+enum redis_isolation { REDIS_ISOLATION_NO, REDIS_ISOLATION_YES, REDIS_ISOLATION_ATOMIC };
+
 enum redis_cluster {
     REDIS_CLUSTER_NO,   // it reports that it is standalone, but answers CLUSTER
     REDIS_CLUSTER_YES,  // SCAN covers the node's own slots
@@ -127,7 +129,7 @@ struct settings {
     char *gossip_keys; // file; NULL: nothing is encrypted
     char gossip_label[GUARD_LABEL_MAX + 1];
     enum verify verify;
-    bool redis_isolated_only;
+    enum redis_isolation redis_isolated_only;
     bool redis_flush; // FLUSHALL deletes all
     enum redis_cluster redis_cluster;
     char *secrets;  // directory; NULL: none

@@ -248,7 +248,7 @@ static void log_nonatomic(void *client, const char *name, const char *why)
 
     if (log_limit_pass(&conn->redis->nonatomic_log, loop_now_us()))
         log_warning("the Redis command '%s' from %s is not atomic under faults, because %s. INFO "
-                    "stats counts such cases, and redis-isolated-only refuses them",
+                    "stats counts such cases, and redis-isolated-only=atomic refuses them",
                     name, peer_text(&conn->base.stream, text), why);
 }
 
@@ -500,17 +500,18 @@ int redis_open(struct redis *redis, const struct sockaddr *address, struct buffe
 {
     const struct settings *settings = redis->port.loop->settings;
 
-    redis->sessions =
-        (struct sessions){.calls = &session_calls,
-                          .value_max = settings->value_max,
-                          .commands_max = (uint32_t)settings->in_flight_max,
-                          .held_max = settings->buffers_max,
-                          .output_pause = PORT_UNSENT_MAX,
-                          .may_flush = settings->redis_flush,
-                          .requires_isolation = settings->redis_isolated_only,
-                          .is_cluster = settings->redis_cluster == REDIS_CLUSTER_YES,
-                          .refuses_cluster = settings->redis_cluster == REDIS_CLUSTER_NEVER,
-                          .started_ms = loop_wall_ms()};
+    redis->sessions = (struct sessions){
+        .calls = &session_calls,
+        .value_max = settings->value_max,
+        .commands_max = (uint32_t)settings->in_flight_max,
+        .held_max = settings->buffers_max,
+        .output_pause = PORT_UNSENT_MAX,
+        .may_flush = settings->redis_flush,
+        .requires_isolation = settings->redis_isolated_only != REDIS_ISOLATION_NO,
+        .requires_atomicity = settings->redis_isolated_only == REDIS_ISOLATION_ATOMIC,
+        .is_cluster = settings->redis_cluster == REDIS_CLUSTER_YES,
+        .refuses_cluster = settings->redis_cluster == REDIS_CLUSTER_NEVER,
+        .started_ms = loop_wall_ms()};
     if (redis->sessions.commands_max > SESSION_COMMANDS_MAX)
         redis->sessions.commands_max = SESSION_COMMANDS_MAX;
     redis->nonatomic_log.seconds = 3600;

@@ -62,7 +62,12 @@ node_start 1 "$QUORATE_BIN/quorate-node" --redis "${redis_urls[1]#*//}" --redis-
 node_ready 1
 [[ $(at 1 'CLUSTER SLOTS') = *'cluster support disabled'* ]] || fail 'CLUSTER is not refused'
 [[ $(at 1 "$unrelated") = *NOTSUPPORTED*'hash tag'* ]] || fail 'the setting does not refuse it'
-[[ $(at 1 "$weak") = *NOTSUPPORTED*'consistency level'* ]] || fail 'it does not refuse the weak block'
+[ "$(at 1 "${weak//w/v}")" = 1,1 ] || fail 'it refuses a weak block, which is isolated'
+
+node_stop 1
+node_start 1 "$QUORATE_BIN/quorate-node" --redis "${redis_urls[1]#*//}" --redis-isolated-only atomic
+node_ready 1
+[[ $(at 1 "$weak") = *NOTSUPPORTED*'consistency level'* ]] || fail 'atomic does not refuse the weak block'
 [ "$(at 2 'MGET a b {w}a')" = '"2","2","1"' ] || fail 'a refused block has written'
 
 # A tagged block needs no more replicas than its commands do.
