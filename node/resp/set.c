@@ -242,14 +242,16 @@ static void sieve_continue(struct task *task)
     for (; sieve->set < task->gather->count; sieve->set++, sieve->probed = 0) {
         const struct gathered *set = &task->gather->groups[sieve->set];
         uint32_t left = sieve->candidates.count - sieve->probed;
+        // With a lowered page, as in simulations, even the sets that fit into it are probed.
+        bool is_probed = set->more || (task->session->all->sieve_page && set != sieve->source);
 
-        if (set->more && left) {
+        if (is_probed && left) {
             task_lock_key(task, task->args[task->gather->arg + sieve->set], LOCK_SHARED);
             task_ask(task, &probes, left < SCAN_ITEMS_MAX ? left : SCAN_ITEMS_MAX);
             task->is_last_round = true; // of this lock
             return;
         }
-        if (!set->more && set != sieve->source)
+        if (!is_probed && set != sieve->source)
             set_compare(sieve, set);
     }
     answer_sieved(task, sieve);
