@@ -42,7 +42,7 @@ bool key_down(uint8_t tree_key[TREE_KEY_SIZE])
 
 void range_pass(struct key_range *range, const uint8_t *tree_key)
 {
-    if (!tree_key || memcmp(tree_key, range->first, TREE_KEY_SIZE) < 0)
+    if (!tree_key || tree_key_compare(tree_key, range->first) < 0)
         return;
     memcpy(range->first, tree_key, TREE_KEY_SIZE);
     if (key_up(range->first))
@@ -53,7 +53,7 @@ void range_pass(struct key_range *range, const uint8_t *tree_key)
 
 bool range_is_empty(const struct key_range *range)
 {
-    return memcmp(range->first, range->last, TREE_KEY_SIZE) > 0;
+    return tree_key_compare(range->first, range->last) > 0;
 }
 
 uint32_t range_pass_shard(struct key_range *range, uint32_t shards)
@@ -66,6 +66,6 @@ uint32_t range_pass_shard(struct key_range *range, uint32_t shards)
 
 bool range_has(const struct key_range *range, const uint8_t tree_key[TREE_KEY_SIZE])
 {
-    return memcmp(tree_key, range->first, TREE_KEY_SIZE) >= 0 &&
-           memcmp(tree_key, range->last, TREE_KEY_SIZE) <= 0;
+    return tree_key_compare(tree_key, range->first) >= 0 &&
+           tree_key_compare(tree_key, range->last) <= 0;
 }

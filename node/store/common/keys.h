@@ -3,12 +3,22 @@
 #ifndef NODE_STORE_COMMON_KEYS_H
 #define NODE_STORE_COMMON_KEYS_H
 
+#include "base/bytes.h"
 #include "node/data/key.h"
 
 struct key_range {
     uint8_t first[TREE_KEY_SIZE]; // both included
     uint8_t last[TREE_KEY_SIZE];
 };
+
+// As memcmp, without a call.
+static inline int tree_key_compare(const uint8_t *a, const uint8_t *b)
+{
+    size_t at = bytes_u64(a) == bytes_u64(b) ? TREE_KEY_SIZE / 2 : 0;
+    uint64_t left = bytes_u64_big(a + at), right = bytes_u64_big(b + at);
+
+    return (left > right) - (left < right);
+}
 
 // All keys of a shard.
 struct key_range shard_range(uint32_t shard, uint32_t shards);

@@ -3,13 +3,15 @@
 
 #include "base/array.h"
 #include "base/check.h"
+#include "base/expect.h"
 
 #include <stdlib.h>
 
 enum {
     STRETCH = 4096,            // sorting one takes some tenths of a millisecond
     JOINED_MAX = 16 * STRETCH, // merging up to it takes some milliseconds
-    INSERTS_MAX = 64           // so many new notes are put into place one by one
+    RADIX_MIN = 256,
+    INSERTS_MAX = 64 // so many new notes are put into place one by one
 };
 
 void index_notes_done(struct index_notes *notes)
@@ -42,10 +44,35 @@ static uint64_t front_of(struct slice name, size_t at)
     return bytes_u64_big(bytes);
 }
 
+// A radix sort that skips the bytes in which all fronts agree.
+static void fronts_sort(struct index_note *notes, size_t count, uint64_t differing)
+{
+    struct index_note *copy = memory_grow(NULL, count * sizeof *copy), *from = notes;
+
+    for (unsigned shift = 0; shift < 64; shift += 8) {
+        struct index_note *to = from == notes ? copy : notes;
+        size_t places[256 + 1] = {0};
+
+        if (!(differing >> shift & 0xff))
+            continue;
+        for (size_t i = 0; i < count; i++)
+            places[(from[i].front >> shift & 0xff) + 1] += 1;
+        for (size_t byte = 1; byte < 256; byte++)
+            places[byte] += places[byte - 1];
+        for (size_t i = 0; i < count; i++)
+            to[places[from[i].front >> shift & 0xff]++] = from[i];
+        from = to;
+    }
+    if (from != notes)
+        memcpy(notes, from, count * sizeof *notes);
+    free(copy);
+}
+
 // Names of neighbours begin alike. Behind that a few bytes tell most of them apart, and comparing
 // those is much cheaper than comparing names.
-static void notes_sort(struct index_note *notes, size_t count)
+static void notes_sort_fronts(struct index_note *notes, size_t count)
 {
+    uint64_t differing = 0;
     size_t common = count ? notes[0].name.size : 0;
 
     for (size_t i = 1; i < count; i++) {
@@ -53,10 +80,43 @@ static void notes_sort(struct index_note *notes, size_t count)
 
         common = index_name_common(begins, notes[i].name);
     }
-    for (size_t i = 0; i < count; i++)
+    for (size_t i = 0; i < count; i++) {
         notes[i].front = front_of(notes[i].name, common);
-    if (count > 1)
+        differing |= notes[i].front ^ notes[0].front;
+    }
+    if (count >= RADIX_MIN)
+        fronts_sort(notes, count, differing);
+    else if (count > 1)
         qsort(notes, count, sizeof *notes, note_order);
+}
+
+// Sorts by fronts, and then each run of equal fronts with `sort`.
+static void notes_refine(struct index_note *notes, size_t count,
+                         void (*sort)(struct index_note *notes, size_t count))
+{
+    notes_sort_fronts(notes, count);
+    for (size_t i = 0, end; count >= RADIX_MIN && i < count; i = end) {
+        for (end = i + 1; end < count && notes[end].front == notes[i].front; end++)
+            ;
+        if (end - i > 1)
+            sort(&notes[i], end - i);
+    }
+}
+
+static void notes_sort_names(struct index_note *notes, size_t count)
+{
+    qsort(notes, count, sizeof *notes, note_order);
+}
+
+static void notes_sort_run(struct index_note *notes, size_t count)
+{
+    notes_refine(notes, count, notes_sort_names);
+}
+
+// The first fronts often tell only buckets or keys apart, so each run gets fronts of its own.
+static void notes_sort(struct index_note *notes, size_t count)
+{
+    notes_refine(notes, count, notes_sort_run);
 }
 
 // ---------------------------------------------------------------- noting
@@ -250,13 +310,19 @@ static size_t alias_write(const struct index_note *notes, size_t count, struct i
 
 void index_notes_write(const struct index_notes *notes, struct index_writer *writer)
 {
-    struct index_note *sorted = memory_new((notes->count + 1) * sizeof *sorted);
+    enum { AHEAD = 8 };
+    struct index_note *sorted = memory_grow(NULL, (notes->count + 1) * sizeof *sorted);
 
     if (notes->count > 0)
         memcpy(sorted, notes->items, notes->count * sizeof *sorted);
     notes_sort(sorted, notes->count);
-    for (size_t i = 0; i < notes->count;)
+    for (size_t i = 0; i < notes->count;) {
+        if (i + AHEAD < notes->count) {
+            __builtin_prefetch(sorted[i + AHEAD].name.data);
+            expect_bytes(sorted[i + AHEAD].entry, sizeof(struct memtable_entry));
+        }
         i += (index_name_is_alias(sorted[i].name) ? alias_write : name_write)(
             &sorted[i], notes->count - i, writer);
+    }
     free(sorted);
 }

@@ -297,6 +297,8 @@ void dot_log_index(struct dot_log *log, uint32_t shard)
     uint32_t count = notes_count(log, shard);
 
     for (uint32_t i = 0; i < count; i++)
+        __builtin_prefetch(&log->keys[key_slot(log, note_at(log, shard, i)->tree_key)]);
+    for (uint32_t i = 0; i < count; i++)
         entry_add(log, shard, note_at(log, shard, i)->dot, note_at(log, shard, i)->tree_key);
     notes_cut(log, shard, 0);
 }

@@ -63,7 +63,8 @@ struct memtable {
     struct memtable_order *order;
     size_t count;
     size_t capacity;
-    size_t ends[MEMTABLE_RUNS]; // of the sorted runs in `order`
+    size_t ends[MEMTABLE_RUNS];  // of the sorted runs in `order`
+    size_t hints[MEMTABLE_RUNS]; // where the last search of each run has ended
     STAILQ_HEAD(, memtable_entry) rests;
 };
 
@@ -339,7 +340,7 @@ static int order_compare(const void *left, const void *right)
 
     if (a->front != b->front)
         return a->front < b->front ? -1 : 1;
-    return memcmp(a->entry->tree_key, b->entry->tree_key, TREE_KEY_SIZE);
+    return tree_key_compare(a->entry->tree_key, b->entry->tree_key);
 }
 
 // One pass of a radix sort: from `order` to `to` by one byte of the fronts.
@@ -361,6 +362,15 @@ static void order_pass(const struct memtable_order *order, struct memtable_order
         to[places[order[i].front >> shift & 0xff]++] = order[i];
 }
 
+static bool fronts_ascend(const struct memtable_order *order, size_t count)
+{
+    for (size_t i = 1; i < count; i++) {
+        if (order[i - 1].front > order[i].front)
+            return false;
+    }
+    return true;
+}
+
 // Keys are hashes: a radix sort by their fronts takes a few milliseconds for a full table, where
 // comparing takes tens.
 static void fronts_sort(struct memtable_order *order, size_t count)
@@ -372,6 +382,8 @@ static void fronts_sort(struct memtable_order *order, size_t count)
             qsort(order, count, sizeof *order, order_compare);
         return;
     }
+    if (fronts_ascend(order, count))
+        return;
     copy = memory_grow(NULL, count * sizeof *copy);
     for (unsigned shift = 0; shift < 64; shift += 16) {
         order_pass(order, copy, count, shift);
@@ -464,16 +476,25 @@ static void order_settle(struct memtable *table)
 static bool is_before(const struct memtable_order *order, uint64_t front, const uint8_t *from)
 {
     return order->front != front ? order->front < front
-                                 : memcmp(order->entry->tree_key, from, TREE_KEY_SIZE) < 0;
+                                 : bytes_u64_big(order->entry->tree_key + sizeof front) <
+                                       bytes_u64_big(from + sizeof front);
 }
 
-// Returns the first entry of a run that is not before `from`, or NULL.
-static const struct memtable_order *run_seek(const struct memtable *table, int run,
-                                             const uint8_t *from)
+// Returns the first entry of a run that is not before `from`, or NULL. A walk finds it at the hint
+// or just after it.
+static const struct memtable_order *run_seek(struct memtable *table, int run, const uint8_t *from)
 {
     uint64_t front = bytes_u64_big(from);
     size_t low = run_begin(table, run), high = table->ends[run];
 
+    for (size_t step = 0, at = table->hints[run] - 1; step < 3; step++, at++) {
+        if (at < low || at >= high)
+            continue;
+        if (is_before(&table->order[at], front, from))
+            low = at + 1;
+        else
+            high = at;
+    }
     while (low < high) {
         size_t middle = low + (high - low) / 2;
 
@@ -482,6 +503,9 @@ static const struct memtable_order *run_seek(const struct memtable *table, int r
         else
             high = middle;
     }
+    if (low == table->hints[run] + 1)
+        memtable_expect_next(&table->order[low], table->ends[run] - low);
+    table->hints[run] = low;
     return low < table->ends[run] ? &table->order[low] : NULL;
 }
 
@@ -498,8 +522,10 @@ struct memtable_entry *memtable_next(struct memtable *table, const struct key_ra
     const struct memtable_order *best = NULL;
 
     order_settle(table);
-    for (int run = 0; run < MEMTABLE_RUNS; run++)
-        best = order_least(best, run_seek(table, run, range->first));
+    for (int run = 0; run < MEMTABLE_RUNS; run++) {
+        if (run_begin(table, run) < table->ends[run])
+            best = order_least(best, run_seek(table, run, range->first));
+    }
     for (size_t i = table->ends[MEMTABLE_RUNS - 1]; i < table->count; i++) {
         if (!is_before(&table->order[i], front, range->first))
             best = order_least(best, &table->order[i]);

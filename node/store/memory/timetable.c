@@ -67,12 +67,13 @@ static enum expiry_kind kind_of(const struct key *key)
 bool timetable_add_object(struct timetable *timetable, const struct key *key,
                           const struct object *object)
 {
-    enum expiry_kind kind = kind_of(key);
+    enum expiry_kind kind;
     uint8_t tree_key[TREE_KEY_SIZE];
     bool may_expire = false;
 
     if (!object->count)
         return false;
+    kind = kind_of(key);
     key_tree(key, tree_key);
     for (uint32_t i = 0; i < object->count; i++) {
         uint64_t deadline_ms = version_deadline(object, &object->versions[i]);

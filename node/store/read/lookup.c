@@ -72,12 +72,14 @@ static int tree_find(struct store *store, const uint8_t *tree_key, struct lookup
     return err;
 }
 
-static int object_search(struct store *store, const uint8_t *tree_key, struct lookup *out)
+static int object_search(struct store *store, const uint8_t *tree_key,
+                         struct memtable_entry *const *entries, struct lookup *out)
 {
     struct memtable *const tables[] = {store->active, store->frozen};
 
     for (int i = 0; i < 2 && tables[i]; i++) {
-        struct memtable_entry *entry = entry_find(store, tables[i], tree_key);
+        struct memtable_entry *entry =
+            entries ? entries[i] : entry_find(store, tables[i], tree_key);
 
         if (!entry)
             continue;
@@ -100,7 +102,8 @@ static int dictionary_check(struct store *store, const uint8_t *tree_key, struct
     return ERR_DAMAGED;
 }
 
-int object_find(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE], struct lookup *out)
+int object_find_in(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE],
+                   struct memtable_entry *const *entries, struct lookup *out)
 {
     int err;
 
@@ -110,15 +113,19 @@ int object_find(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE], stru
         *out = store->reads->last;
         return 0;
     }
-    err = object_search(store, tree_key, out);
+    err = object_search(store, tree_key, entries, out);
     if (!err && object_record_is_compressed(out->body))
         err = dictionary_check(store, tree_key, out->body);
-    store->reads->last_valid = !err;
-    if (!err) {
-        store->reads->last = *out;
-        memcpy(store->reads->last_key, tree_key, TREE_KEY_SIZE);
-    }
+    if (err)
+        lookup_forget(store);
+    else
+        lookup_remember(store, tree_key, out);
     return err;
+}
+
+int object_find(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE], struct lookup *out)
+{
+    return object_find_in(store, tree_key, NULL, out);
 }
 
 bool record_beneath(struct store *store, const uint8_t *tree_key)
@@ -134,6 +141,13 @@ bool record_beneath(struct store *store, const uint8_t *tree_key)
     if (store->frozen)
         entry = entry_find(store, store->frozen, tree_key);
     return entry ? entry->record != NULL : tree_has(store, tree_key);
+}
+
+void lookup_remember(struct store *store, const uint8_t *tree_key, const struct lookup *found)
+{
+    store->reads->last = *found;
+    memcpy(store->reads->last_key, tree_key, TREE_KEY_SIZE);
+    store->reads->last_valid = true;
 }
 
 void lookup_forget(struct store *store)

@@ -31,6 +31,10 @@ bool tree_has(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE]);
 // The newest record of a tree key. ERR_DAMAGED (and the key is damaged from now on), ERR_IO.
 int object_find(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE], struct lookup *out);
 
+// The same, given the key's entry in the active and in the frozen memtable. Each may be NULL.
+int object_find_in(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE],
+                   struct memtable_entry *const *entries, struct lookup *out);
+
 // Decodes what was found, stripped by the shard's clock. ERR_DAMAGED (and the key is damaged from
 // now on).
 int object_read(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE], struct lookup *found,
@@ -50,6 +54,9 @@ void damage_note(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE]);
 
 // Whether there is a record below the active memtable. Mostly the key was looked up just now.
 bool record_beneath(struct store *store, const uint8_t *tree_key);
+
+// Makes the result of an earlier lookup in this turn the last one. Its record must be unchanged.
+void lookup_remember(struct store *store, const uint8_t *tree_key, const struct lookup *found);
 
 // A record has changed, so the last lookup may not be used again.
 void lookup_forget(struct store *store);

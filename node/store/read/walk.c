@@ -42,32 +42,47 @@ static int tree_key_next(struct store *store, enum tree_table table, const struc
     }
 }
 
-int walk_key(struct store *store, enum tree_table table, const struct key_range *range,
-             uint8_t out[TREE_KEY_SIZE])
+// As walk_key. Also finds the key's entry in the active and in the frozen memtable, or NULL.
+static int walk_seek(struct store *store, enum tree_table table, const struct key_range *range,
+                     uint8_t out[TREE_KEY_SIZE], struct memtable_entry *out_entries[2])
 {
     struct memtable *const memtables[] = {store->active, store->frozen};
     int err = tree_key_next(store, table, range, out);
 
+    out_entries[0] = out_entries[1] = NULL;
     for (int i = 0; i < 2 && memtables[i] && (!err || err == ERR_NOT_FOUND); i++) {
-        struct memtable_entry *entry = memtable_next(memtables[i], range);
+        struct memtable_entry *entry = out_entries[i] = memtable_next(memtables[i], range);
 
         check_slow(!entry || entry->erasures == replica_of(store, entry->tree_key)->erasures);
-        if (!entry || (!err && memcmp(entry->tree_key, out, TREE_KEY_SIZE) >= 0))
+        if (!entry || (!err && tree_key_compare(entry->tree_key, out) >= 0))
             continue;
         memcpy(out, entry->tree_key, TREE_KEY_SIZE);
         err = 0;
     }
+    for (int i = 0; i < 2; i++) {
+        if (out_entries[i] && memcmp(out_entries[i]->tree_key, out, TREE_KEY_SIZE) != 0)
+            out_entries[i] = NULL;
+    }
     return err;
+}
+
+int walk_key(struct store *store, enum tree_table table, const struct key_range *range,
+             uint8_t out[TREE_KEY_SIZE])
+{
+    struct memtable_entry *entries[2];
+
+    return walk_seek(store, table, range, out, entries);
 }
 
 int walk_step(struct store *store, struct key_range *range, struct walk_item *out)
 {
-    int err = walk_key(store, TREE_OBJECTS, range, out->tree_key);
+    struct memtable_entry *entries[2];
+    int err = walk_seek(store, TREE_OBJECTS, range, out->tree_key, entries);
 
     if (err)
         return err;
     range_pass(range, out->tree_key);
-    err = object_find(store, out->tree_key, &out->found);
+    err = object_find_in(store, out->tree_key, entries, &out->found);
     out->damaged = err == ERR_DAMAGED;
     return out->damaged ? 0 : err;
 }

@@ -63,7 +63,7 @@ static int route_go(struct lmdb_guard *guard, struct lmdb_route *route, struct s
     if (number == LMDB_NO_PAGE || route_has(route, key))
         return 0;
     route->from = route->below = (struct slice){0};
-    route->beside = false;
+    route->beside = route->is_inline = false;
     for (uint32_t level = 0; level < route->table.depth; level++) {
         uint32_t index;
 
@@ -145,7 +145,7 @@ static int value_check(struct lmdb_guard *guard, const struct lmdb_route *route,
     const struct lmdb_page *leaf;
     struct slice value;
 
-    if (route->table.root == LMDB_NO_PAGE)
+    if (route->table.root == LMDB_NO_PAGE || route->is_inline)
         return 0;
     leaf = page_of(view, route->pages[route->table.depth - 1]);
     node = lmdb_page_find(leaf, key);
@@ -163,6 +163,15 @@ int lmdb_guard_put(struct lmdb_guard *guard, enum tree_table table, struct slice
     return err ? err : value_check(guard, route, key);
 }
 
+static bool leaf_is_inline(const struct lmdb_page *leaf)
+{
+    for (uint32_t i = 0; i < lmdb_page_nodes(leaf); i++) {
+        if (lmdb_page_node(leaf, i)->flags & LMDB_NODE_LARGE)
+            return false;
+    }
+    return true;
+}
+
 int lmdb_guard_remove(struct lmdb_guard *guard, enum tree_table table, struct slice key)
 {
     struct lmdb_route *route = &guard->routes[table];
@@ -170,6 +179,8 @@ int lmdb_guard_remove(struct lmdb_guard *guard, enum tree_table table, struct sl
 
     if (err || route->beside || route->table.root == LMDB_NO_PAGE)
         return err;
+    route->is_inline =
+        leaf_is_inline(page_of(&guard->commit.view, route->pages[route->table.depth - 1]));
     return route_beside(guard, route, key);
 }
 

@@ -16,6 +16,7 @@ struct lmdb_route {
     uint64_t pages[LMDB_DEPTH_MAX]; // from the root; 0: none yet
     struct slice from, below;       // keys of the leaf; empty: no such bound
     bool beside;                    // the pages beside it were looked at as well
+    bool is_inline;                 // the leaf is known to have no large value
 };
 
 struct lmdb_guard {

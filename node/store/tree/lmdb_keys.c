@@ -34,10 +34,10 @@ int lmdb_keys_sum(MDB_cursor *cursor, const struct key_range *range, uint32_t ke
     int code = lmdb_keys_go(cursor, TREE_OBJECTS, (struct slice){0}, MDB_SET_RANGE, found);
 
     // Callers continue after the last key, so a key that is out of order would make them loop.
-    if (!code && memcmp(found[0].mv_data, range->first, TREE_KEY_SIZE) < 0)
+    if (!code && tree_key_compare(found[0].mv_data, range->first) < 0)
         code = lmdb_keys_go(cursor, TREE_OBJECTS, slice_of(range->first, TREE_KEY_SIZE), MDB_NEXT,
                             found);
-    while (!code && memcmp(found[0].mv_data, range->last, TREE_KEY_SIZE) <= 0) {
+    while (!code && tree_key_compare(found[0].mv_data, range->last) <= 0) {
         if (missed && memcmp(found[0].mv_data, missed, TREE_KEY_SIZE) == 0)
             return MDB_KEYEXIST;
         if (!tree_sum_add(&sum, found[0].mv_data, keys_max))

@@ -28,13 +28,16 @@ struct tree_lmdb {
     MDB_cursor *cursors[TREE_TABLES];
     bool cursor_live[TREE_TABLES];
     uint8_t missed[TREE_KEY_SIZE]; // the last object that was not found in this turn; 0: none
+    uint8_t sought[TREE_KEY_SIZE]; // the last object that was looked up
+    uint8_t passed[TREE_KEY_SIZE]; // no object lies between this key and `current`
+    MDB_val current[2];            // the key and value at the cursor of objects; no key: unknown
     struct lmdb_ahead ahead;       // of objects; without places: pages are not aligned
     // The thread's.
     MDB_txn *write;
     uint64_t put_bytes; // by it
     struct lmdb_guard guard;
     struct lmdb_seal seal;            // of the last commit of this life
-    MDB_cursor *writers[TREE_TABLES]; // where the last put went; NULL: none yet
+    MDB_cursor *writers[TREE_TABLES]; // at the last change; NULL: none yet
     struct lmdb_copy copying;
     struct lmdb_env copy; // made by a job, until it is adopted
     int copy_err;         // it has its place, but perhaps not durably

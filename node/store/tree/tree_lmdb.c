@@ -121,12 +121,13 @@ static int lmdb_remove(struct tree *tree, enum tree_table table, struct slice ke
     struct tree_lmdb *lmdb = lmdb_of(tree);
     MDB_val name = val_of(key);
     MDB_val value;
-    int code = mdb_get(lmdb->write, lmdb->env.tables[table], &name, &value);
+    int code = writer_open(lmdb, table);
 
+    if (!code)
+        code = mdb_cursor_get(lmdb->writers[table], &name, &value, MDB_SET);
     if (!code) {
         guard_must(lmdb, lmdb_guard_remove(&lmdb->guard, table, key));
-        writer_close(lmdb, table); // which must not stand where something goes
-        code = mdb_del(lmdb->write, lmdb->env.tables[table], &name, NULL);
+        code = mdb_cursor_del(lmdb->writers[table], 0);
         lmdb_copy_mirror(&lmdb->copying, table, key, NULL);
     }
     return code == MDB_NOTFOUND ? 0 : write_err(lmdb, code);

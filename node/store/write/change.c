@@ -38,6 +38,7 @@ int change_begin(struct store *store, const struct key *key, struct arena *arena
 
     if (err)
         return err;
+    change.lookup = found;
     change.old_position = found.position;
     if (found.body.size) {
         change.found = true;
@@ -62,6 +63,18 @@ int change_begin_anyway(struct store *store, const struct key *key, struct arena
     *out = change_of(store, key, arena);
     out->damaged = true;
     return 0;
+}
+
+bool change_resume(struct store *store, struct change *change)
+{
+    const struct memtable_entry *entry = entry_find(store, store->active, change->tree_key);
+
+    if (entry != change->lookup.entry || (entry && entry->position != change->old_position) ||
+        change->passed.count || change->old.rest.count || key_set_count(&store->damaged_keys))
+        return false;
+    lookup_remember(store, change->tree_key, &change->lookup);
+    clock_subtract(&change->dots, &replica_of(store, change->tree_key)->clock);
+    return true;
 }
 
 bool object_keeps_name(const struct store *store, const uint8_t tree_key[TREE_KEY_SIZE],

@@ -10,6 +10,7 @@ struct change {
     struct key key; // with the name that is stored, when it came without one
     uint8_t tree_key[TREE_KEY_SIZE];
     struct arena *arena;
+    struct lookup lookup;
     struct object old;
     uint64_t old_position;
     bool old_rest;               // as stored it has a rest
@@ -27,6 +28,9 @@ int change_begin(struct store *store, const struct key *key, struct arena *arena
 // The same for a key that may be damaged: then nothing counts as stored.
 int change_begin_anyway(struct store *store, const struct key *key, struct arena *arena,
                         struct change *out);
+
+// Continues a change after other changes of the same turn. Returns false if it must begin again.
+bool change_resume(struct store *store, struct change *change);
 
 // The dots that a delta has here are new ones: those of its versions too.
 void change_new_dots(struct store *store, struct change *change, const struct delta *delta);

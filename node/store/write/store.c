@@ -162,6 +162,7 @@ int store_apply(struct store *store, const struct key *key, const struct delta *
 // The records of a commit that are new to this replica.
 struct admitted {
     struct log_record *records;
+    struct change *changes;
     uint32_t count;
     uint64_t dots;
     enum log_use use;
@@ -171,49 +172,64 @@ static int commit_admit(struct store *store, const struct store_write *write, st
                         struct admitted *admitted)
 {
     enum log_use use = delta_use(&write->delta);
-    struct change change;
-    int err = change_begin(store, &write->key, arena, &change);
+    struct change *change = &admitted->changes[admitted->count];
+    int err = change_begin(store, &write->key, arena, change);
 
     if (err)
         return err;
-    change_new_dots(store, &change, &write->delta);
-    if (change_is_nothing(store, &change, &write->delta))
+    change_new_dots(store, change, &write->delta);
+    if (change_is_nothing(store, change, &write->delta))
         return 0;
     admitted->records[admitted->count++] =
         (struct log_record){.type = LOG_APPLY, .key = write->key, .delta = write->delta};
-    admitted->dots += clock_size(&change.dots);
+    admitted->dots += clock_size(&change->dots);
     if (use == LOG_USE_PUT)
         admitted->use = use;
-    err = apply_admit(store, &change, &write->delta, use);
-    return err || dots_fit(store, &change, admitted->dots) ? err : ERR_OVERLOADED;
+    err = apply_admit(store, change, &write->delta, use);
+    return err || dots_fit(store, change, admitted->dots) ? err : ERR_OVERLOADED;
 }
 
-// The record is read again, because those before it have changed the shard clock. If it has become
-// unreadable since its admission, it is left to repair, as in a replay.
-static void commit_apply(struct store *store, const struct log_record *record, struct arena *arena,
-                         uint64_t position)
+// If the record has become unreadable since its admission, it is left to repair, as in a replay.
+static void commit_apply(struct store *store, const struct log_record *record,
+                         struct change *change, uint64_t position)
 {
-    struct change change;
-
-    if (change_begin_anyway(store, &record->key, arena, &change))
-        return;
-    change_new_dots(store, &change, &record->delta);
-    if (change.damaged)
-        dots_enter(store, &change, position);
+    if (!change_resume(store, change)) {
+        if (change_begin_anyway(store, &record->key, change->arena, change))
+            return;
+        change_new_dots(store, change, &record->delta);
+    }
+    if (change->damaged)
+        dots_enter(store, change, position);
     else
-        apply_logged(store, &change, record, position);
+        apply_logged(store, change, record, position);
+}
+
+// Prefetches the memtable entries of the next few records.
+static void commit_expect(const struct store *store, const struct store_write *writes, size_t count)
+{
+    uint8_t tree_keys[STORE_EXPECT_MAX][TREE_KEY_SIZE];
+
+    count = count < STORE_EXPECT_MAX ? count : STORE_EXPECT_MAX;
+    for (size_t i = 0; i < count; i++)
+        key_tree(&writes[i].key, tree_keys[i]);
+    count = memtable_expect(store->active, tree_keys, count);
+    if (store->frozen)
+        (void)memtable_expect(store->frozen, tree_keys, count);
 }
 
 int store_apply_all(struct store *store, const struct store_write *writes, uint32_t count,
                     struct arena *arena, uint64_t *out_position)
 {
     struct admitted admitted = {.records = arena_alloc(arena, count * sizeof *admitted.records),
+                                .changes = arena_alloc(arena, count * sizeof *admitted.changes),
                                 .use = LOG_USE_RESERVE};
     uint64_t *positions = arena_alloc(arena, count * sizeof *positions);
     int err = 0;
 
     for (uint32_t i = 0; i < count && !err; i++) {
         check(key_is_named(&writes[i].key) && writes[i].key.shard == writes->key.shard);
+        if (i % STORE_EXPECT_MAX == 0)
+            commit_expect(store, &writes[i], count - i);
         err = commit_admit(store, &writes[i], arena, &admitted);
     }
     if (!err && admitted.count)
@@ -221,8 +237,11 @@ int store_apply_all(struct store *store, const struct store_write *writes, uint3
                                                    append_use(store, admitted.use), positions));
     if (err)
         return err;
-    for (uint32_t i = 0; i < admitted.count; i++)
-        commit_apply(store, &admitted.records[i], arena, positions[i]);
+    for (uint32_t i = 0; i < admitted.count; i++) {
+        if (i % STORE_EXPECT_MAX == 0)
+            commit_expect(store, &writes[i], count - i);
+        commit_apply(store, &admitted.records[i], &admitted.changes[i], positions[i]);
+    }
     *out_position = log_end(&store->log);
     return 0;
 }

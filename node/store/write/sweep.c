@@ -364,12 +364,19 @@ static void timetable_restart(struct store *store, struct replica *replica, uint
     replica->timetable.survey_ms = wall_ms + survey_period_ms(&store->writes->sweep);
 }
 
-// A survey that lies far ahead means that the store has shrunk or the clock was set back.
+// A survey that lies far ahead means that the store has shrunk or the clock was set back. It does
+// not start at once, or a mass delete would cause one each time the number of keys halves.
+static void survey_advance(const struct sweep_round *sweep, uint64_t *survey_ms, uint64_t wall_ms)
+{
+    if (*survey_ms > wall_ms + 2 * survey_period_ms(sweep))
+        *survey_ms = wall_ms + RECHECK_MS;
+}
+
 static bool survey_is_due(const struct sweep_round *sweep, uint64_t survey_ms, uint64_t wall_ms)
 {
     if (survey_ms && sweep->status.surveyed - sweep->surveyed >= SURVEY_ITEMS)
         return false;
-    return survey_ms <= wall_ms || survey_ms - wall_ms > 2 * survey_period_ms(sweep);
+    return survey_ms <= wall_ms;
 }
 
 // Decides what to examine of the shard that the round has reached. Returns false for nothing.
@@ -387,6 +394,7 @@ static bool shard_enter(struct store *store, struct step *step)
     }
     due_times(replica, step->wall_ms, due_ms);
     is_due = timetable_is_due(&replica->timetable, due_ms);
+    survey_advance(sweep, &replica->timetable.survey_ms, step->wall_ms);
     sweep->is_survey = survey_is_due(sweep, replica->timetable.survey_ms, step->wall_ms) ||
                        (is_due && cell_bits(store, replica) > replica->timetable.bits);
     if (!sweep->is_survey && !is_due)

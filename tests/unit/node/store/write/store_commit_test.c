@@ -105,12 +105,31 @@ static void a_commit_adds_only_what_is_missing(void **state)
     kit_done(&kit);
 }
 
+static void a_repeated_key_sees_its_earlier_record(void **state)
+{
+    struct store_view view;
+    struct commit commit;
+    struct kit kit;
+
+    (void)state;
+    kit_init(&kit, SEGMENT);
+    for (uint32_t siblings = 2; siblings <= 4; siblings += 2) {
+        commit_make(&kit, &commit);
+        commit.writes[2].key = commit.writes[0].key;
+        assert_int_equal(apply(&kit, &commit, 3), 0);
+        assert_int_equal(store_read(kit.store, &commit.writes[0].key, &kit.arena, &view), 0);
+        assert_int_equal(view.object.count, siblings);
+    }
+    kit_done(&kit);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_power_failure_tears_no_commit),
         cmocka_unit_test(one_refused_record_refuses_all),
         cmocka_unit_test(a_commit_adds_only_what_is_missing),
+        cmocka_unit_test(a_repeated_key_sees_its_earlier_record),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
