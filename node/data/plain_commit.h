@@ -10,6 +10,11 @@
 //
 // The reply has the first dot. Its token has one byte for each record: PLAIN_COMMIT_REPLACED if
 // that had a value, otherwise 0.
+//
+// A zero byte before the records makes a commit of deletes open-ended. Its coordinator may then
+// also delete the next members of the same set or sorted set, in tree order, with the request's
+// causal context. If it does, the reply's token ends with their number as a varint. The sender must
+// still read on from its own last record, because other replicas may have further members.
 #ifndef NODE_DATA_PLAIN_COMMIT_H
 #define NODE_DATA_PLAIN_COMMIT_H
 
@@ -18,12 +23,24 @@
 enum {
     PLAIN_COMMIT_REPLACED = 0xff, // no causal context begins with it, so the token is never signed
     PLAIN_COMMIT_RECORDS_MAX = 1024,
+    PLAIN_COMMIT_FOLLOWERS_MAX = 2048, // the members that the coordinator may add
     PLAIN_COMMIT_BYTES = 1 << 20 // once write.others has this size, the next record is the last
 };
 
 static inline bool request_is_commit(const struct request *request)
 {
     return request_write(request)->others.size;
+}
+
+static inline bool request_is_open_ended(const struct request *request)
+{
+    return request_is_commit(request) && !request->write.others.data[0];
+}
+
+static inline void plain_commit_begin(bool is_open_ended, struct buffer *others)
+{
+    if (is_open_ended)
+        buffer_add_u8(others, 0);
 }
 
 static inline void plain_commit_add(const struct request *record, struct buffer *others)
@@ -45,7 +62,11 @@ struct request_records {
 
 static inline struct request_records request_records(const struct request *request)
 {
-    return (struct request_records){request, reader_of(request_write(request)->others), *request};
+    struct reader others = reader_of(request_write(request)->others);
+
+    if (request_is_open_ended(request))
+        (void)reader_u8(&others);
+    return (struct request_records){request, others, *request};
 }
 
 static inline bool request_records_next(struct request_records *records)

@@ -11,6 +11,7 @@ struct committing {
     uint32_t first, count; // the parts in the present commit
     uint32_t count_max;
     bool is_last_round; // of the command
+    bool is_open_ended;
 };
 
 bool task_may_commit_keys(const struct task *task, uint32_t step)
@@ -39,6 +40,9 @@ static void commit_make(struct task *task, uint32_t part, struct request *out)
         if (self->first + self->count == self->parts || self->count == self->count_max ||
             others->size >= PLAIN_COMMIT_BYTES)
             break;
+        if (self->count == 1)
+            plain_commit_begin(self->is_open_ended && self->parts - self->first <= self->count_max,
+                               others);
         plain_commit_add(out, others);
     }
     out->write.others = buffer_slice(others);
@@ -60,6 +64,12 @@ static void commit_take(struct task *task, uint32_t part, const struct reply *re
     }
     if (reply->err && !self->round->wants_errors)
         task_fail(task, reply->err, reply->text);
+    if (!reply->err && self->count > 1) {
+        struct reader followers = replaced;
+
+        (void)reader_slice(&followers, self->count);
+        each.kv.number = reader_left(&followers) ? (int64_t)reader_varint(&followers) : 0;
+    }
     for (uint32_t i = 0; i < self->count && self->round->take && !task->err; i++) {
         if (self->count > 1)
             each.kv.replaced = reader_u8(&replaced) == PLAIN_COMMIT_REPLACED;
@@ -94,4 +104,11 @@ void task_ask_commit(struct task *task, const struct round *round, uint32_t part
     *task->committing =
         (struct committing){.round = round, .parts = parts, .count_max = PLAIN_COMMIT_RECORDS_MAX};
     task_ask(task, &commit_round, 1);
+}
+
+void task_ask_open_ended(struct task *task, const struct round *round, uint32_t parts)
+{
+    task_ask_commit(task, round, parts);
+    if (task->round == &commit_round)
+        task->committing->is_open_ended = true;
 }

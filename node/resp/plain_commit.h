@@ -20,4 +20,7 @@ bool task_may_commit_keys(const struct task *task, uint32_t step);
 // `found` and `replaced`, or the error of their commit. The command keeps its arguments.
 void task_ask_commit(struct task *task, const struct round *round, uint32_t parts);
 
+// The same for deletes of one key, whose last commit is open-ended. The replies also have `number`.
+void task_ask_open_ended(struct task *task, const struct round *round, uint32_t parts);
+
 #endif

@@ -5,18 +5,24 @@
 // A removal also deletes records that are gone but still on some replica. An earlier delete may
 // have reached only a minority, or another node's clock may not have passed the expiry yet.
 //
+// The commits for a large set are open-ended, so most members never travel to this node. The read
+// of the next page passes the deleted range on a quorum, and finds whatever is left in it.
+//
 // In a finalized cluster, one request for the first record changes the expiry of the whole key.
 #include "node/resp/rewrite.h"
 
 #include "node/data/key.h"
 #include "node/resp/plain_commit.h"
 
+enum { SHORT_PAGE_ITEMS = 8 }; // while the coordinator adds members to the commits
+
 struct rewriting {
     struct rewrite wish;
     const struct record **records; // of this page
     struct slice bucket;
     uint8_t after[TREE_KEY_SIZE];
-    uint32_t live; // the first ones; the others are gone
+    uint32_t live;      // the first ones; the others are gone
+    uint32_t items_max; // of the next page; 0: as many as fit
     bool has_changed;
     bool renews; // the first record stands for all
 };
@@ -51,6 +57,7 @@ static void record_take(struct task *task, uint32_t part, const struct reply *re
 
     rewriting->has_changed |=
         part < rewriting->live && (reply->kv.found || !rewriting->wish.expires);
+    rewriting->items_max = !rewriting->wish.expires && reply->kv.number ? SHORT_PAGE_ITEMS : 0;
 }
 
 static void page_read(struct task *task, struct slice after);
@@ -96,6 +103,8 @@ static void page_write(struct task *task)
     task->rewriting->records = records;
     if (wish->expires)
         task_ask(task, &write_round, renews ? count > 0 : count);
+    else if (page->more && !wish->spares)
+        task_ask_open_ended(task, &write_round, count);
     else
         task_ask_commit(task, &write_round, count);
     task->is_last_round = wish->is_last && (renews || !page->more);
@@ -104,16 +113,17 @@ static void page_write(struct task *task)
 static void page_read(struct task *task, struct slice after)
 {
     const struct rewrite *all = &task->rewriting->wish;
-    const struct gather wish = {.arg = task->rewriting->wish.arg,
-                                .count = 1,
-                                .after = after,
-                                .items_max = task->rewriting->renews,
-                                .wants_values = task->rewriting->wish.expires,
-                                .wants_tokens = true,
-                                .fills_commit = !all->expires && task_may_commit(task),
-                                .removes =
-                                    all->is_last && !all->approve && !all->spares && !all->expires,
-                                .then = page_write};
+    uint32_t items_max = task->rewriting->items_max;
+    const struct gather wish = {
+        .arg = task->rewriting->wish.arg,
+        .count = 1,
+        .after = after,
+        .items_max = items_max,
+        .wants_values = task->rewriting->wish.expires,
+        .wants_tokens = true,
+        .fills_commit = !all->expires && !items_max && task_may_commit(task),
+        .removes = all->is_last && !all->approve && !all->spares && !all->expires,
+        .then = page_write};
 
     gather_start(task, &wish);
 }
@@ -123,6 +133,8 @@ void rewrite_start(struct task *task, const struct rewrite *wish)
     task->rewriting = arena_new(&task->arena, sizeof *task->rewriting);
     task->rewriting->wish = *wish;
     task->rewriting->renews = wish->expires && task->session->all->has_renewals;
+    task->rewriting->items_max =
+        wish->expires ? task->rewriting->renews : task->session->all->delete_items;
     task->rewriting->bucket = database_bucket(task->scope.database);
     task->number = 0;
     page_read(task, (struct slice){0});

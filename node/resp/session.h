@@ -78,6 +78,7 @@ struct sessions {
     size_t held_max;       // bytes that commands may hold beside requests
     size_t output_pause;   // bytes of output above which commands wait; 0: none waits for memory
     uint32_t sieve_page;   // members of each set that SINTER and SDIFF read first; 0: the default
+    uint32_t delete_items; // in the first page of a delete, for the simulator; 0: a full commit
     bool may_flush;        // FLUSHDB and FLUSHALL
     bool is_cluster;       // SCAN, KEYS and DBSIZE speak of what this node is the master of
     bool refuses_cluster;  // CLUSTER fails as on a standalone Redis

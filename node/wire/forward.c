@@ -167,7 +167,7 @@ static bool others_attach(struct slice others, struct request *request)
         return false;
     request->write.others = others;
     count = request_record_count(request);
-    return count && count <= PLAIN_COMMIT_RECORDS_MAX;
+    return count > 1 && count <= PLAIN_COMMIT_RECORDS_MAX;
 }
 
 // Returns false if the request cannot carry a program.

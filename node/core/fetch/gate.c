@@ -256,6 +256,12 @@ static uint64_t records_fetch(struct node *node, const struct request *request)
 
     while (request_records_next(&records) && !request_locate(node, &records.record, &key))
         ticket = ticket_join(ticket, key_fetch(node, &key));
+    if (request_is_open_ended(request) && !request_locate(node, request, &key)) {
+        struct range followers = {.items_max = PLAIN_COMMIT_FOLLOWERS_MAX, .has_after = true};
+
+        key_tree(&key, followers.after);
+        ticket = ticket_join(ticket, range_fetch(node, &key, &followers));
+    }
     return ticket;
 }
 

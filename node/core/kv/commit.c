@@ -9,6 +9,8 @@
 
 #include "node/core/quorum/answer.h"
 #include "node/core/runtime/owners.h"
+#include "node/core/shard/copies.h"
+#include "node/core/types/api.h"
 #include "node/data/expiry/lifetime.h"
 #include "node/data/plain_commit.h"
 
@@ -91,6 +93,7 @@ int commit_validate(struct node *node, struct write *writes, uint32_t count, con
 struct commit {
     struct store_write *records;
     uint32_t count;
+    uint64_t first;           // the counter of the first dot
     struct dot spare;         // the next dot after those of the request's records
     const struct key *closed; // a member whose expiry register the commit has closed, or NULL
 };
@@ -134,12 +137,71 @@ static void result_add(struct put *put, const struct write *write)
         put->expires_ms = expires_ms;
 }
 
+// The delete of a field may have to reset its sums, which takes a write of its own.
+static bool may_follow(struct slice name)
+{
+    return group_kind_of(name) == GROUP_SET || group_kind_of(name) == GROUP_SORTED;
+}
+
+// Reads the records that follow those of an open-ended commit. A replica that is behind the
+// sender's read finds none, because it would leave gaps.
+static struct store_page followers_read(struct node *node, const struct write *writes,
+                                        uint32_t count)
+{
+    const struct write *last = &writes[count - 1];
+    const struct key *end = last->key;
+    uint8_t after[TREE_KEY_SIZE];
+    const struct store_scan scan = {end->shard, after, PLAIN_COMMIT_FOLLOWERS_MAX,
+                                    PLAIN_COMMIT_BYTES};
+    struct store_page page;
+
+    if (!last->deletes || !may_follow(end->key) || !node_serves(node, end->shard) ||
+        !clock_covers(store_clock(node->store, end->shard), &last->delta.context))
+        return (struct store_page){0};
+    for (uint32_t i = 0; i < count; i++)
+        end = writes[i].key->high > end->high ? writes[i].key : end;
+    key_tree(end, after);
+    return group_scan(node, last->key, &scan, &page) ? (struct store_page){0} : page;
+}
+
+// Deletes those versions of the page's members that `last` has seen. Returns the number of members.
+// Each context has the commit's earlier dots too, because a clock without gaps is shorter.
+static uint32_t followers_add(struct node *node, struct commit *commit, const struct write *last,
+                              const struct store_page *page)
+{
+    uint32_t before = commit->count;
+    size_t bytes = 0;
+
+    for (uint32_t i = 0; i < page->count && bytes < PLAIN_COMMIT_BYTES; i++) {
+        const struct store_item *item = &page->items[i];
+        struct delta delta = {.context = clock_in(&node->arena), .dots = clock_in(&node->arena)};
+        struct key key = key_locate_tree(node, item->tree_key);
+
+        if (!range_includes(last->key, item->bucket, item->key) || !may_follow(item->key))
+            continue;
+        key.bucket = last->key->bucket;
+        key.key = arena_copy(&node->arena, item->key);
+        clock_copy(&delta.context, &last->delta.context);
+        clock_join(&delta.context, &item->object.rest);
+        clock_add_run(&delta.context,
+                      (struct run){commit->spare.actor, commit->first, commit->spare.counter});
+        clock_add(&delta.dots, commit->spare);
+        commit->spare.counter += 1;
+        commit->records[commit->count++] = (struct store_write){key, delta};
+        bytes += key.key.size + delta.context.count * sizeof(struct run);
+    }
+    return commit->count - before;
+}
+
 int commit_apply(struct node *node, struct put *put, struct write *writes, uint32_t count,
                  uint64_t *out_position)
 {
     const struct dot first = store_mint(node->store, writes->key->shard);
-    struct commit commit = {.records =
-                                arena_alloc(&node->arena, sizeof *commit.records * 2 * count),
+    const struct store_page followers =
+        put->is_open_ended ? followers_read(node, writes, count) : (struct store_page){0};
+    struct commit commit = {.records = arena_alloc(&node->arena, sizeof *commit.records *
+                                                                     (2 * count + followers.count)),
+                            .first = first.counter,
                             .spare = {first.actor, first.counter + count}};
 
     check(put->is_commit && !put->delta.size && !put->token.size);
@@ -148,6 +210,9 @@ int commit_apply(struct node *node, struct put *put, struct write *writes, uint3
         record_add(node, &commit, &writes[i], (struct dot){first.actor, first.counter + i});
         result_add(put, &writes[i]);
     }
+    put->total = followers_add(node, &commit, &writes[count - 1], &followers);
+    if (put->total)
+        buffer_add_varint(&put->token, (uint64_t)put->total);
     for (const struct store_write *at = commit.records; at < commit.records + commit.count; at++)
         written_encode(&(struct written){at->key.bucket, at->key.key, at->delta}, &put->delta);
     return store_apply_all(node->store, commit.records, commit.count, &node->arena, out_position);

@@ -92,6 +92,7 @@ static struct put *put_begin(struct node *node, const struct origin *origin,
 
     put->deletes = attempt->writes->deletes;
     put->is_commit = attempt->count > 1;
+    put->is_open_ended = request_is_open_ended(request);
     put->completed = attempt->completed;
     poll->explain = request->explain;
     poll->levels[0] = request->w;
@@ -237,7 +238,7 @@ static void write_dispatch(struct node *node, struct put *put, struct attempt *a
         put->poll.commit = buffer_slice(&put->delta);
     if (write_stores_value(attempt->request->method, attempt->key->bucket))
         retract_note_made(node, &put->poll.op, put->dot);
-    node->counts.replica_writes += attempt->count;
+    node->counts.replica_writes += attempt->count + (put->is_commit ? (uint64_t)put->total : 0);
     put_send(node, put, attempt->key, &first->delta);
     wait_for_log(node, put, position);
 }

@@ -13,6 +13,7 @@ struct put {
     bool deletes;             // it leaves no value
     bool replaced;            // typed buckets: there was a value
     bool is_commit;           // `delta` has several records (term.h), and `dot` is the first
+    bool is_open_ended;       // see plain_commit.h; `total` counts the added members
     bool is_doubtful;         // see retract_note_doubtful
     int64_t total;            // add: what the key now holds
     put_completed *completed; // NULL: none

@@ -9,6 +9,7 @@
 //                    the replica keeps no state.
 #include "node/core/quorum/deadlines.h"
 #include "node/core/runtime/owners.h"
+#include "node/core/types/api.h"
 #include "node/core/types/ordered.h"
 #include "node/core/types/range.h"
 #include "node/data/group.h"

@@ -12,7 +12,4 @@
 // Whether some record of the group of a key is damaged here, or may be.
 bool group_hides_some(const struct node *node, const struct key *key);
 
-// Whether a record belongs to the group of a key, or to its bucket if the key has no name.
-bool range_includes(const struct key *key, struct slice bucket, struct slice name);
-
 #endif

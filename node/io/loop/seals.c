@@ -124,6 +124,7 @@ static struct slice others_open(struct seals *seals, const struct request *commi
     struct request_records all = request_records(commit);
 
     buffer_reset(&seals->others, OTHERS_KEEP);
+    plain_commit_begin(request_is_open_ended(commit), &seals->others);
     while (reader_left(&all.others) && request_records_next(&all)) {
         if (is_sealed(&all.record))
             all.record.write.token = token_open(seals, all.record.write.token);

@@ -221,8 +221,10 @@ static void send_end(struct redis_link *link)
 
 // ---- in the node --------------------------------------------------------------------------------
 
+// Every second node deletes all but the smallest keys as it would delete large ones.
 static void accept_link(struct redis_link *link)
 {
+    enum { DELETE_ITEMS = 3 };
     struct sessions *all = &link->ports->sessions[link->node];
 
     if (!all->calls)
@@ -231,6 +233,7 @@ static void accept_link(struct redis_link *link)
                                  .commands_max = COMMANDS_MAX,
                                  .held_max = HELD_MAX,
                                  .sieve_page = (link->node + 2) % 4, // small sets are probed too
+                                 .delete_items = link->node % 2 ? DELETE_ITEMS : 0,
                                  .may_flush = true,
                                  .started_ms = host_wall_ms(sim_of(link), link->node)};
     session_init(&link->session, all, link);
