@@ -26,6 +26,9 @@ static const struct form {
     {"sadd @a o1 o2 o3", "srem @a o1 o2 o3", "smembers @a", CHANGE_REMOVES},
     {"zadd @a 1 o1 2 o2 3 o3", "zadd @a 1 n1 2 n2 3 n3", "zrange @a 0 -1", CHANGE_ADDS},
     {"zadd @a 1 o1 2 o2 3 o3", "zrem @a o1 o2 o3", "zrange @a 0 -1", CHANGE_REMOVES},
+    // Some nodes read only three of these members, and send an open-ended commit (port.c).
+    {"sadd @a o1 o2 o3 o4 o5 o6", "del @a", "smembers @a", CHANGE_REMOVES},
+    {"zadd @a 1 o1 2 o2 3 o3 4 o4 5 o5 6 o6", "del @a", "zrange @a 0 -1", CHANGE_REMOVES},
     {"mset @a o @b o @c o", "mset @c n @b n @a n", "exists @a", CHANGE_ADDS},
     {"mset @a o @b o @c o", "unlink @a @b @c", "exists @a", CHANGE_REMOVES},
 };

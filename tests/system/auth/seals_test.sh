@@ -164,11 +164,12 @@ read -r -t 20 _ <&9
 read -r -t 20 _ <&9
 printf 'QUORATE PUT t two CONTEXT %s\r\nGET t\r\n' "${line%$'\r'}" >&9
 printf '%s\r\n' 'APPEND t !' 'HSET h a 1' 'HSET h a 2 b 3' 'HDEL h a' 'HLEN h' 'RENAME h g' \
-    'HGET g b' 'DEL g t' 'SADD s a b c' 'SADD s a d e f' 'DEL s' 'SADD s a b' 'SET s v' QUIT >&9
+    'HGET g b' 'DEL g t' 'SADD s a b c' 'SADD s a d e f' 'DEL s' 'SADD s a b' 'SET s v' \
+    "SADD l $(seq -s ' ' 4000)" 'DEL l' 'SCARD l' QUIT >&9
 out=$(timeout 20 tr -d '\r' <&9)
 exec 9>&-
 case $out in
-*$'\ntwo\n:4\n:1\n:1\n:1\n:1\n+OK\n$1\n3\n:2\n:3\n:3\n:1\n:2\n+OK\n+OK') ;;
+*$'\ntwo\n:4\n:1\n:1\n:1\n:1\n+OK\n$1\n3\n:2\n:3\n:3\n:1\n:2\n+OK\n:4000\n:1\n:0\n+OK') ;;
 *) fail "Redis: $out" ;;
 esac
 
