@@ -409,10 +409,21 @@ static bool recount_is_due(struct node *node, const struct census *census)
            node->now_us - census->last.ended_us > STALE_US + RECOUNT_PAUSES * pause_us(census);
 }
 
+uint64_t census_stored_peek(const struct node *node, struct slice bucket)
+{
+    const struct census *census = node->admin->census;
+    const int64_t *stored;
+
+    if (!census)
+        return 0;
+    stored = table_find(census->last.is_followed ? &census->last.stored : &census->running.stored,
+                        hash_64(bucket));
+    return stored && *stored > 0 ? (uint64_t)*stored : 0;
+}
+
 uint64_t census_stored(struct node *node, struct slice bucket)
 {
     struct census *census = node->admin->census ? node->admin->census : memory_new(sizeof *census);
-    const int64_t *stored;
 
     node->admin->census = census;
     if (node->now_us >= census->review_us) {
@@ -421,9 +432,7 @@ uint64_t census_stored(struct node *node, struct slice bucket)
         if (recount_is_due(node, census))
             pass_begin(node, census, false);
     }
-    stored = table_find(census->last.is_followed ? &census->last.stored : &census->running.stored,
-                        hash_64(bucket));
-    return stored && *stored > 0 ? (uint64_t)*stored : 0;
+    return census_stored_peek(node, bucket);
 }
 
 uint32_t census_stored_share(const struct node *node)

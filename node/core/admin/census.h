@@ -27,6 +27,9 @@ void census_list(struct node *node, const struct request *request, struct reply 
 // expired values that are still stored. The first call starts a count. Until that ends, the result
 // is too low and the share of the key space that it covers is 0.
 uint64_t census_stored(struct node *node, struct slice bucket);
+
+// The same figure, for a caller outside a step: it starts no count.
+uint64_t census_stored_peek(const struct node *node, struct slice bucket);
 uint32_t census_stored_share(const struct node *node);
 
 void census_tick(struct node *node);

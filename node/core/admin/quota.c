@@ -152,7 +152,8 @@ int quota_check(struct node *node, struct slice bucket, bool stores, const char 
         return 0;
     meter = meter_take(node, bucket, true);
     meter->used_us = node->now_us;
-    if (quota->max_bytes && stores && is_full(meter, meter->reported_bytes, quota->max_bytes))
+    if (quota->max_bytes && stores &&
+        is_full(meter, census_stored_peek(node, bucket), quota->max_bytes))
         err = ERR_DISK_FULL;
     else if (quota->max_rate && !has_token(meter, quota->max_rate))
         err = ERR_OVERLOADED;
