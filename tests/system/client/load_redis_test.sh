@@ -42,6 +42,7 @@ served() {
         at "$ours" $name HELP | sed "1d; s/^/$name|/"
     done
     printf 'slowlog|%s\n' get len reset
+    echo 'memory|usage'
 }
 # CONFIG SET is listed, but always fails.
 diff <(served | grep -vx 'config|set' | sort) \
