@@ -92,7 +92,7 @@ class Feed:
         self._parent = parent
         self._cluster = parent.branch()
         self._bucket = bucket
-        self._options = options | {"wait_ms": 0}
+        self._options: dict[str, Any] = options | {"wait_ms": 0}
         self._handle = b""
         self._merge = merge
         parent.feeds.add(self._cluster)
