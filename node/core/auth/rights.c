@@ -106,6 +106,14 @@ static const char *denied_text(struct node *node, const struct identity *who,
                       rule->scope == SCOPE_KEY ? "for this key in" : "for", where);
 }
 
+// A node that is not yet a member receives only one entry, the switch (users.c).
+static bool awaits_users(const struct node *node)
+{
+    uint32_t entries = node->auth->access.count;
+
+    return entries == 1 || (entries == 0 && node->settings.bootstrap.admin.size);
+}
+
 static int refusal(struct node *node, const struct identity *who, const struct permission *rule,
                    const struct request *request, const char **out_text)
 {
@@ -115,7 +123,7 @@ static int refusal(struct node *node, const struct identity *who, const struct p
         *out_text = users_not_member;
         return ERR_NOT_SERVING;
     }
-    if (who->user.size && node->settings.bootstrap.admin.size && !node->auth->access.count) {
+    if (who->user.size && awaits_users(node)) {
         *out_text = node->topology ? "this node has not received the list of users yet: retry"
                                    : "no cluster yet: this node is waiting for the nodes that its "
                                      "settings bootstrap and join name; see its log";

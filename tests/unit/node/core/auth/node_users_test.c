@@ -187,6 +187,25 @@ static void a_non_member_gets_neither_secrets_nor_permissions(void **state)
     world_free(world);
 }
 
+// The command line asks every node in the gossip pool for its status, and fails on a denial.
+static void a_node_that_has_only_the_switch_denies_no_user(void **state)
+{
+    struct world *world = world_with_outsider(14);
+    struct request get = query_get("k");
+
+    (void)state;
+    people_add(world);
+    world_crash(world, 3);
+    world_empty_disk(world, 3);
+    world_set_mute(world, MESSAGE_TOPOLOGY, true);
+    world_restart(world, 3);
+    world_run(world, 5000000);
+    assert_null(node_topology(world_node(world, 3)->turn.node));
+    assert_int_equal(people_refusal(world, 3, "", &get), ERR_DENIED);
+    assert_int_equal(people_refusal(world, 3, "root", &get), ERR_NO_CLUSTER);
+    world_free(world);
+}
+
 static void a_new_member_gets_the_users_with_the_topology(void **state)
 {
     struct world *world = world_with_outsider(13);
@@ -437,6 +456,7 @@ int main(void)
         cmocka_unit_test(who_joins_never_serves_everybody),
         cmocka_unit_test(a_digest_switches_nothing_off),
         cmocka_unit_test(a_non_member_gets_neither_secrets_nor_permissions),
+        cmocka_unit_test(a_node_that_has_only_the_switch_denies_no_user),
         cmocka_unit_test(a_new_member_gets_the_users_with_the_topology),
         cmocka_unit_test(a_revoke_that_matches_nothing_lists_the_grants),
         cmocka_unit_test(contexts_need_a_seal_once_that_is_switched_on),
