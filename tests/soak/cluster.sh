@@ -1,10 +1,12 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# Five real nodes serve all APIs, two feed consumers and a continuous backup for MINUTES (60), with
-# RATE (100) native requests per second. They start on release 0.5 and are upgraded and finalized.
+# Five real nodes serve all APIs, three feed consumers and a continuous backup for MINUTES (60), with
+# RATE (50) native requests per second. They start on release 0.5 and are upgraded and finalized.
 # Then they are killed, restarted, paused and balanced and their disks hang, while a sixth node joins
-# and leaves. n1 never exits after its upgrade, so that a leak can show.
+# and leaves. n1 never exits after its upgrade, so that a leak can show. The load includes a session
+# store, a rate limiter, a leaderboard and tagged transfers. It takes about ten minutes to reach a
+# steady state, so a run of under 30 minutes can fail the check for growth.
 #
 # The run continues after a failure, and ends with one verdict for each check. It keeps its files if
 # a check fails or KEEP is set. It copies its programs first, so the tree can be rebuilt meanwhile.
@@ -32,11 +34,11 @@ for n in {1..6}; do
     node_clients[n]=$((base + n)) node_peers[n]=$((base + 10 + n)) node_gossips[n]=$((base + 20 + n))
 done
 QUORATE_ENDPOINTS=127.0.0.1:$((base + 1)),127.0.0.1:$((base + 2)),127.0.0.1:$((base + 3))
-declare -A slots=([load]=100 [bench]=101 [web]=102 [redis]=103 [backup]=104 [sample]=105) counts=()
-declare -A buckets=([web]=web [redis]=\$redis.0)
+declare -A slots=([load]=100 [bench]=101 [web]=102 [redis]=103 [backup]=104 [sample]=105 [strict]=106)
+declare -A buckets=([web]=web [redis]=\$redis.0 [strict]=\$redis.1) counts=()
 bench=(old/quorate bench mixed=50 --strict --keys 2000 --connections 5 --depth 8 --timeout 10s)
 watch=(new/quorate watch --from snapshot --resync)
-cycle=('plan join n6' crash pause hang 'plan balance' restart rest crash 'plan leave n6' pause hang)
+cycle=('plan join n6' crash pause hang 'plan balance' restart crash 'plan leave n6' pause hang)
 
 # patiently COMMAND...: repeats the command for up to five minutes, until it succeeds.
 patiently() {
@@ -47,11 +49,11 @@ patiently() {
     done
 }
 
-# start NUMBER [FOLDER]. The buffers and logs are small, so that they are full after the first half.
+# start NUMBER [FOLDER]. The buffers and logs are small, so that they are full after the first quarter.
 start() {
     SLOW_DISK=$TMPDIR/hung$1 LD_PRELOAD=$TMPDIR/slow_disk.so node_start "$1" "${2:-new}/quorate-node" \
         --http "127.0.0.1:$((base + 30 + $1))" --redis "127.0.0.1:$((base + 40 + $1))" \
-        --gossip-profile lan --memory 16M --log-segment 256K --feed-max 1M
+        --gossip-profile lan --memory 16M --memtable 512K --value-max 1M --log-segment 4M --feed-max 512K
     # A node is sampled once it is ready, because the brief peak during startup would hide a leak.
     patiently sh -c "test -s ports$1 || ! kill -0 $!" && node_ready "$1" &&
         echo "${node_pids[$1]}" >"pid$1"
@@ -98,22 +100,34 @@ step() {
     check_processes
 }
 
+# The write-ahead log is much larger than the data, so data_kib shows the other files without it.
 sample() {
     local n pid descriptors
-    while sleep 5; do
-        for n in {1..5}; do
+    while sleep 10; do
+        for n in {1..6}; do
+            [ -s "pid$n" ] || continue
             pid=$(<"pid$n") descriptors=("/proc/$pid/fd"/*)
-            echo "$EPOCHSECONDS descriptors ${#descriptors[@]} n$n"
-            awk -v now="$EPOCHSECONDS" -v n="n$n" '/^RssAnon/ { print now, "memory_kib", $2, n }' \
-                "/proc/$pid/status"
-            echo "$EPOCHSECONDS disk_kib $(du -sk "n$n")"
+            {
+                echo "descriptors ${#descriptors[@]}"
+                grep ^RssAnon "/proc/$pid/status"
+                du -k --max-depth 1 "n$n"
+                curl -s --max-time 2 "127.0.0.1:$((base + 30 + n))/metrics"
+            } | awk -v now="$EPOCHSECONDS" -v node="n$n" '
+                function put(name, value) { print now, name, value, node }
+                $1 == "descriptors" { put($1, $2) }
+                $1 == "RssAnon:" { put("memory_kib", $2) }
+                $1 == "quorate_keys" { put("keys", $2) }
+                $2 == node "/log" { wal = $1 }
+                $2 == node { put("disk_kib", $1); put("data_kib", $1 - wal) }'
         done >>samples
     done
 }
 
-# prepare_fault NUMBER: waits until the cluster can spare the node, and tells load.py to avoid it.
+# prepare_fault NUMBER: waits until the cluster can spare the node. It tells load.py to send a burst
+# of requests into the fault, and then to avoid the node.
 prepare_fault() {
-    patiently new/quorate cluster can-stop "n$1" --wait 5m && touch "ports$1.sick"
+    patiently new/quorate cluster can-stop "n$1" --wait 5m && touch imminent && sleep 0.7 &&
+        touch "ports$1.sick"
 }
 
 restart() {
@@ -145,15 +159,6 @@ hang() {
     patiently sh -c "curl -sS 127.0.0.1:$((base + 30 + $1))/metrics | grep '^quorate_disk_stalled.* 1$'"
     sleep $((RANDOM % 12))
     rm "hung$1"
-}
-
-# Blocks are isolated only on a healthy cluster, so load.py needs a period without faults.
-rest() {
-    patiently new/quorate cluster status || return
-    sleep 5
-    touch resting
-    sleep 15
-    rm resting
 }
 
 finalize() {
@@ -189,7 +194,7 @@ check_bench() {
 
 check_feeds() {
     local name
-    for name in web redis; do
+    for name in "${!buckets[@]}"; do
         job_end "$name" TERM
         "${watch[@]}" -b "${buckets[$name]}" --cursor "$name.cursor" --once --timeout 30s >"$name.rest" ||
             fail "the consumer of $name cannot catch up"
@@ -213,29 +218,17 @@ check_alarms() {
     ! grep ALARM n?.log | grep -v 'the disk is stalled'
 }
 
-check_resources() {
-    awk -v began="$began" -v span=$((ended - began + 1)) '
-        { names[$2]; at = int(4 * ($1 - began) / span); if ($3 > peak[$2, at]) peak[$2, at] = $3 }
-        END {
-            print "peaks by quarter:"
-            for (name in names) {
-                printf "%-14s %8d %8d %8d %8d\n", name, peak[name, 0], peak[name, 1], peak[name, 2], peak[name, 3]
-                grows += peak[name, 3] > 1.2 * peak[name, 2]
-            }
-            exit grows
-        }' samples
-}
-
 echo "from $(old/quorate-node --version) to $(new/quorate-node --version); files: $TMPDIR"
 for n in {1..5}; do
     start "$n" old || exit 1
 done
 patiently old/quorate cluster init --nodes 5 --shards 32 --if-absent &&
     patiently old/quorate cluster status && patiently old/quorate bucket set web --conflict lww &&
+    patiently old/quorate bucket set "${buckets[strict]}" --strict yes &&
     patiently python3 load.py create ports1 && patiently "${bench[@]}" --load-only || exit 1
 job load python3 load.py run ports{1..5}
-job bench "${bench[@]}" --check --distribution zipf --theta 1.2 --rate "${RATE:-100}" --duration 7d
-for name in web redis; do
+job bench "${bench[@]}" --check --distribution zipf --theta 1.2 --rate "${RATE:-50}" --duration 7d
+for name in "${!buckets[@]}"; do
     job "$name" "${watch[@]}" -b "${buckets[$name]}" --cursor "$name.cursor"
 done
 job backup new/quorate backup backup --follow
@@ -258,18 +251,17 @@ done
 ended=$EPOCHSECONDS
 job_end sample TERM
 verdict 'every step succeeded, and no process exited by itself' test "$failures" = 0
-verdict 'HTTP, Redis and DynamoDB clients saw no lost write or partial transaction' job_end load TERM
+verdict 'HTTP, Redis and DynamoDB clients saw no lost write, wrong result or torn transaction' job_end load TERM
 cat load.out load.log
 verdict 'strict native reads were correct and current' check_bench
 verdict 'over 80% of the writes of each kind were acknowledged' python3 load.py progress
-verdict 'tagged blocks were isolated while the cluster was healthy' python3 load.py isolation
 verdict 'the replicas have converged' says 0 verify --wait 5m --timeout 30s
 verdict 'the cluster has every acknowledged write' python3 load.py verify ports{1..5}
 verdict 'the feeds delivered the final HTTP and Redis values' check_feeds
 verdict 'the backup is intact and equals the cluster' check_backup
 verdict 'the restored backup has every acknowledged write' check_restore
 verdict 'no alarm was raised, except for stalled disks' check_alarms
-verdict 'no resource peaked over 20% higher in the last quarter than in the third' check_resources
+verdict 'keys, disk, memory and other resources stopped growing' python3 load.py growth "$began" "$ended"
 verdict 'every kind of fault was injected' check_faults
 verdict 'the nodes stopped cleanly' node_stop {1..6}
 cat verdicts

@@ -5,11 +5,13 @@
     load.py create PORT_FILE...   creates the table
     load.py run PORT_FILE...      writes until SIGTERM, then saves what was acknowledged
     load.py verify PORT_FILE...   compares a cluster with that record
-    load.py mirror web|redis      compares the events of a feed with it
-    load.py progress|isolation    checks the counts in it
+    load.py mirror FEED           compares the events of a feed with it
+    load.py progress              checks the counts in it
+    load.py growth BEGAN ENDED    checks that the sampled resources have stopped growing
 
-Each key has one writer, which reads the key before it writes again, so no loss is overwritten
-unseen. A sloppy quorum may be stale for a while; a wrong value that stays is a loss.
+Each key belongs to one workload, which reads the key before it writes again, so no loss is
+overwritten unseen. A sloppy quorum may be stale for a while; a wrong value that stays is a loss.
+The four applications use a strict database, where a single wrong reply is a failure.
 """
 import fileinput
 import http.client
@@ -18,32 +20,34 @@ import pickle
 import random
 import signal
 import socket
+import statistics
 import sys
 import threading
 import time
 from collections import Counter, defaultdict
+from collections.abc import Iterable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, suppress
 from pathlib import Path
+from typing import Any
 
-KEYS = 500
-PAUSE_S = 0.25
+KEYS = 200
+PAUSE_S = 0.6
 PATIENCE_S = 180
-SILENT_S = 0.4  # a longer pause is a fault, even if the machine's load caused it
-RECOVERY_S = 5
+BURST_S = 0.9
 TIMEOUT_S = 15
 PADDING = ' {"status": "shipped", "carrier": "post", "note": "leave it at the door"}' * 4
 FAILURES = (OSError, http.client.HTTPException)
-responsive = {f"ports{n}": (0, 0) for n in range(1, 7)}  # each node's latest period without a pause
+WRONG_REPLIES = (AssertionError, LookupError, ValueError)
 
 
 class Refused(OSError):
     """A Redis error that promises that nothing was written."""
 
 
-def port(name, file=None):
+def port(name):
     """Clients rarely pick a sick node, or all of them would soon wait for it."""
-    files = [file] if file else sys.argv[2:]
+    files = sys.argv[2:]
     weights = [0.05 if Path(f"{each}.sick").exists() else 1 for each in files]
     lines = Path(random.choices(files, weights)[0]).read_text().split()
     return int(dict(line.split("=") for line in lines)[name].rsplit(":", 1)[1])
@@ -79,30 +83,20 @@ def redis_reply(replies, nested=False):
     return line[1:]
 
 
-def redis(*commands, file=None):
+def redis(*commands):
     """Returns the last reply."""
-    with socket.create_connection(("127.0.0.1", port("redis", file)), TIMEOUT_S) as link:
+    with socket.create_connection(("127.0.0.1", port("redis")), TIMEOUT_S) as link:
         link.sendall("".join(f"{command}\r\n" for command in commands).encode())
         with link.makefile("rb") as replies:
             return [redis_reply(replies) for _ in commands][-1]
 
 
-def probe_node(file):
-    """Looks for unplanned pauses while cluster.sh injects no faults."""
-    while True:
-        if not Path("resting").exists():
-            time.sleep(1)
-            continue
-        with suppress(*FAILURES):
-            redis("PING", file=file)
-            (first, last), now = responsive[file], time.monotonic()
-            responsive[file] = (first if now < last + SILENT_S else now, now)
-        time.sleep(0.05)
+def strict_redis(*commands: str) -> Any:
+    return redis("SELECT 1", *commands)
 
 
-def healthy_since(began):
-    return all(first + RECOVERY_S < began and time.monotonic() < last + SILENT_S
-               for first, last in responsive.values())
+def is_fault_imminent() -> bool:
+    return time.time() < Path("imminent").stat().st_mtime + BURST_S
 
 
 def number(value):
@@ -125,13 +119,16 @@ class Register:
     """Each key holds a number. Writing 0 deletes it."""
 
     feed = "redis"
-    needs_finalize = False
+    is_strict = False
 
     def __init__(self):
         self.acknowledged = Counter()
         self.uncertain = defaultdict(list)  # failed writes, which may take effect at any time
         self.writes = self.refused = 0
         self.wrong = set()  # these keys are left alone, as evidence
+
+    def keys(self) -> Iterable[int]:
+        return range(KEYS)
 
     def allows(self, key, value):
         return value == self.acknowledged[key] or value in self.uncertain[key]
@@ -151,28 +148,37 @@ class Register:
                 found = self.read(key)
                 if self.allows(key, found):
                     return True
+                if self.is_strict:
+                    deadline = 0
             except FAILURES as error:
                 found = error
-            except (AssertionError, LookupError, ValueError) as error:
+            except WRONG_REPLIES as error:
                 found, deadline = error, 0
             if time.monotonic() > deadline:
                 self.report(key, found)
                 return False
             time.sleep(PAUSE_S)
 
-    def step(self, key):
-        if key in self.wrong or not self.check(key):
-            return
+    def count_failure(self, key: int, value: int, error: Exception) -> None:
+        if isinstance(error, (Refused, ConnectionRefusedError, FileNotFoundError)):
+            self.refused += 1
+        else:
+            self.uncertain[key].append(value)
+
+    def update(self, key: int) -> None:
         value = self.next_value(key)
         try:
             self.write(key, value)
-        except (Refused, ConnectionRefusedError):
-            self.refused += 1
-        except FAILURES:
-            self.uncertain[key].append(value)
+        except FAILURES as error:
+            self.count_failure(key, value, error)
         else:
             self.acknowledged[key] = value
             self.writes += 1
+
+    def step(self) -> None:
+        key = random.randrange(KEYS)
+        if key not in self.wrong and self.check(key):
+            self.update(key)
 
 
 class Total(Register):
@@ -198,7 +204,7 @@ class Http(Register):
 
     def write(self, key, value):
         with open("samples", "a") as samples:
-            print(int(time.time()), "context_bytes", len(self.context), file=samples)
+            print(int(time.time()), "context_bytes", len(self.context), "all", file=samples)
         web("PUT" if value else "DELETE", f"/kv/web/{key}", f"{value}{PADDING}" if value else None,
             {"Quorate-Context": self.context})
 
@@ -245,16 +251,14 @@ def renew(name):
 
 
 class RedisSortedSet(Register):
-    needs_finalize = True
-    name = "sorted"
-
     def mirrored(self, key, values):
-        return values[f"{self.name}{key % 20}", str(key)]
+        return values[f"sorted{key % 20}", str(key)]
 
     def read(self, key):
         """The score order is a separate index, which must agree with the member's record."""
-        score = number(redis(f"ZSCORE {self.name}{key % 20} {key}"))
-        listed = list(map(number, redis(f"ZRANGE {self.name}{key % 20} 0 -1 WITHSCORES")))
+        ask = strict_redis if self.is_strict else redis
+        score = number(ask(f"ZSCORE sorted{key % 20} {key}"))
+        listed = list(map(number, ask(f"ZRANGE sorted{key % 20} 0 -1 WITHSCORES")))
         members, scores = listed[::2], listed[1::2]
         own = [value for member, value in zip(members, scores) if member == key]
         if scores != sorted(scores) or own != ([score] if score else []):
@@ -262,57 +266,177 @@ class RedisSortedSet(Register):
         return score
 
     def write(self, key, value):
-        name = f"{self.name}{key % 20}"
-        redis(f"ZADD {name} {value} {key}" if value else f"ZREM {name} {key}")
+        redis(f"ZADD sorted{key % 20} {value} {key}" if value else f"ZREM sorted{key % 20} {key}")
 
 
-class RedisScore(Total, RedisSortedSet):
-    name = "scores"
+class SessionStore(Register):
+    """Each write creates a key, which must be readable for its whole TTL and gone afterwards."""
 
-    def write(self, key, value):
-        redis(f"ZINCRBY {self.name}{key % 20} 1 {key}")
+    feed = None
+    is_strict = True
+    LATE_S = 20  # a started node shows expired values until it has learnt the cluster's time
 
-
-class RedisBlock(Register):
-    """A block writes one value to three keys with one hash tag, while another block reads them.
-
-    An acknowledged block must write all three, and a refused block none. A block with an unknown
-    outcome may write some. The reader may see a part of the block only under faults.
-    """
-
-    needs_finalize = True
-
-    def __init__(self):
+    def __init__(self) -> None:
         super().__init__()
-        self.races = Counter()  # by (healthy, partial)
+        self.created = 0
+        self.expiry: dict[int, tuple[float, float]] = {}  # its earliest and latest time
 
-    def allows(self, key, value):
-        return len(value) == 3 and all(Register.allows(self, key, part) for part in value)
+    @staticmethod
+    def ttl(key: int) -> int:
+        """A few sessions live long enough to be found in the restored backup."""
+        return 20 if key % 50 else 600
 
-    def next_value(self, key):
+    def keys(self) -> Iterable[int]:
+        return [key for key in self.expiry if key % 50 == 0 or key > self.created - KEYS]
+
+    def allows(self, key: int, value: int) -> bool:
+        return value in (0, self.acknowledged[key])
+
+    def next_value(self, key: int) -> int:
         return unique()
 
-    def mirrored(self, key, values):
-        return [values[f"{{{key}}}s", None], values[f"{{{key}}}h", "f"], values[f"{{{key}}}z", "m"]]
+    def read(self, key: int) -> int:
+        (earliest, latest), began = self.expiry[key], time.time()
+        value = number(strict_redis(f"GET session{key}"))
+        if not value:
+            assert time.time() > earliest, f"gone {earliest - time.time():.3f} s before its TTL"
+        elif began > latest:
+            assert began < latest + self.LATE_S, f"present {began - latest:.3f} s after its TTL"
+            raise OSError("the session has yet to expire")
+        return value
 
-    def read(self, key):
-        return list(map(number, redis(
+    def write(self, key: int, value: int) -> None:
+        began = time.time()
+        strict_redis(f"SET session{key} '{value}{PADDING}' EX {self.ttl(key)}")
+        self.expiry[key] = began + self.ttl(key), time.time() + self.ttl(key)
+
+    def step(self) -> None:
+        self.created += 1
+        self.update(self.created)
+        key = self.created - random.randrange(round(2 * self.ttl(1) / PAUSE_S))
+        if key in self.expiry and key not in self.wrong:
+            self.check(key)
+
+
+class Linearizable(Total):
+    """Several clients add 1 to a key at once, while another reads it. Each write returns its count.
+
+    No count may be returned twice, and none may omit an acknowledged write. The cluster promises
+    this through all faults once it is finalized.
+    """
+
+    feed = "strict"
+    is_strict = True
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.highest: Counter[int] = Counter()  # of the counts that writes have returned
+
+    def bounds(self, key: int) -> tuple[int, int]:
+        return self.highest[key], self.acknowledged[key] + len(self.uncertain[key])
+
+    def allows(self, key: int, value: int) -> bool:
+        low, high = self.bounds(key)
+        return low <= value <= high
+
+    def peek(self, key: int) -> int:
+        return self.read(key)
+
+    def update(self, key: int) -> None:
+        before, counts = self.highest[key], []
+        with ThreadPoolExecutor(3) as pool:
+            writes = [pool.submit(self.write, key, 1) for _ in range(random.randint(1, 3))]
+            time.sleep(random.uniform(0, 0.003))
+            try:
+                seen = self.peek(key)
+            except FAILURES:
+                seen = before
+            except WRONG_REPLIES as error:
+                return self.report(key, error)
+        for write in writes:
+            try:
+                counts.append(write.result())
+            except FAILURES as error:
+                self.count_failure(key, 1, error)
+            except WRONG_REPLIES as error:
+                return self.report(key, error)
+        self.writes += len(counts)
+        self.acknowledged[key] += len(counts)
+        self.highest[key] = max([before, *counts])
+        possible = range(before, self.bounds(key)[1] + 1)
+        if seen not in possible or len(set(counts).intersection(possible[1:])) < len(counts):
+            self.report(key, f"{seen}, and writes returned {counts} after {before}")
+
+    def step(self) -> None:
+        """It does not pause just before a fault, so that the fault hits requests in flight."""
+        if Path("finalized").exists():
+            super().step()
+            while is_fault_imminent():
+                super().step()
+
+
+class RateLimiter(Linearizable):
+    """The window outlasts the run, so that the backup must contain every count."""
+
+    SCRIPT = ("local n = redis.call('INCR', KEYS[1]) "
+              "if n == 1 then redis.call('EXPIRE', KEYS[1], 1000000) end return n")
+
+    def mirrored(self, key: int, values: Counter[Any]) -> int:
+        return values[f"limit{key}", None]
+
+    def read(self, key: int) -> int:
+        return number(strict_redis(f"GET limit{key}"))
+
+    def write(self, key: int, value: int) -> int:
+        return number(strict_redis(f'EVAL "{self.SCRIPT}" 1 limit{key}'))
+
+
+class Leaderboard(Linearizable, RedisSortedSet):
+    def peek(self, key: int) -> int:
+        return number(strict_redis(f"ZSCORE sorted{key % 20} {key}"))
+
+    def read(self, key: int) -> int:
+        """Only writes with an unknown outcome leave more than one possible rank."""
+        score = super().read(key)
+        if score:
+            rank = number(strict_redis(f"ZREVRANK sorted{key % 20} {key}"))
+            low, high = ((bound, str(key)) for bound in self.bounds(key))
+            others = [(*self.bounds(other), str(other))
+                      for other in range(key % 20, KEYS, 20) if other != key]
+            best = sum((least, name) > high for least, _, name in others)
+            worst = sum((most, name) > low for _, most, name in others)
+            assert best <= rank <= worst, f"rank {rank} instead of {best} to {worst}"
+        return score
+
+    def write(self, key: int, value: int) -> int:
+        return number(strict_redis(f"ZINCRBY sorted{key % 20} 1 {key}"))
+
+
+class Transfer(Linearizable):
+    """A block or script moves 2 from a string to a hash and a sorted set with the same hash tag."""
+
+    SCRIPT = ("return {redis.call('DECRBY', KEYS[1], 2), redis.call('HINCRBY', KEYS[2], 'f', 1), "
+              "redis.call('ZINCRBY', KEYS[3], 1, 'm')}")
+
+    @staticmethod
+    def count(balances: Iterable[int]) -> int:
+        source, first, second = balances
+        assert -source == 2 * first == 2 * second, f"a transfer is torn: {source, first, second}"
+        return first
+
+    def mirrored(self, key: int, values: Counter[Any]) -> int:
+        return self.count(values[f"{{{key}}}{kind}", field]
+                          for kind, field in (("s", None), ("h", "f"), ("z", "m")))
+
+    def read(self, key: int) -> int:
+        return self.count(map(number, strict_redis(
             "MULTI", f"GET {{{key}}}s", f"HGET {{{key}}}h f", f"ZSCORE {{{key}}}z m", "EXEC")))
 
-    def write(self, key, value):
-        seen, began = [], time.monotonic()
-        with ThreadPoolExecutor(1) as pool:
-            writer = pool.submit(redis, "MULTI", f"SET {{{key}}}s {value}",
-                                 f"HSET {{{key}}}h f {value}", f"ZADD {{{key}}}z {value} m", "EXEC")
-            time.sleep(random.uniform(0, 0.003))
-            with suppress(*FAILURES):
-                seen = self.read(key)
-            writer.result()
-        healthy = healthy_since(began) and time.monotonic() < began + 1  # or else it is overloaded
-        partial = 0 < seen.count(value) < 3
-        self.races[healthy, partial] += bool(seen)
-        if healthy and partial:
-            print(f"{time.strftime('%T')} block {key} was not isolated: {seen}", flush=True)
+    def write(self, key: int, value: int) -> int:
+        s, h, z = (f"{{{key}}}{kind}" for kind in "shz")
+        block = "MULTI", f"DECRBY {s} 2", f"HINCRBY {h} f 1", f"ZINCRBY {z} 1 m", "EXEC"
+        script = f'EVAL "{self.SCRIPT}" 3 {s} {h} {z}',
+        return self.count(map(number, strict_redis(*random.choice([block, script]))))
 
 
 class DynamoItem(Register):
@@ -372,15 +496,13 @@ def create():
 def run():
     def repeat(workload):
         while not stop.wait(PAUSE_S):
-            if not workload.needs_finalize or Path("finalized").exists():
-                workload.step(random.randrange(KEYS))
+            workload.step()
 
     stop = threading.Event()
     signal.signal(signal.SIGTERM, lambda *_: stop.set())
     workloads = [kind() for kind in (Http, RedisString, RedisHash, RedisCounter, RedisSortedSet,
-                                     RedisScore, RedisBlock, DynamoItem, DynamoTransaction)]
-    for file in responsive:
-        threading.Thread(target=probe_node, args=[file], daemon=True).start()
+                                     SessionStore, RateLimiter, Leaderboard, Transfer,
+                                     DynamoItem, DynamoTransaction)]
     try:
         for_each(repeat, workloads)
     finally:
@@ -409,19 +531,33 @@ def progress():
     return enough
 
 
-def isolation():
-    races = next(workload.races for workload in saved() if isinstance(workload, RedisBlock))
-    for healthy, when in (True, "on a healthy cluster"), (False, "at other times"):
-        print(f"reads beside a block {when}: {races[healthy, False]} whole, "
-              f"{races[healthy, True]} partial")
-    if not races[True, False]:
-        print("isolation was not shown: the run may be too short, or the machine too busy")
-    return races[True, False] and not races[True, True]
+def growth() -> bool:
+    """A resource grows if the last quarter is over 5% above the third, and over 20% above the
+    second or third. Averages ignore the peaks that faults and a busy machine cause, and sums ignore
+    moves between nodes."""
+    began, ended = map(int, sys.argv[2:])
+    samples: defaultdict[tuple[str, int, str], list[int]] = defaultdict(list)
+    for when, name, value, node in map(str.split, Path("samples").read_text().splitlines()):
+        samples[name, 4 * (int(when) - began) // (ended - began + 1), node].append(int(value))
+    levels: defaultdict[str, Counter[int]] = defaultdict(Counter)
+    for (name, quarter, node), values in samples.items():
+        level = round(statistics.mean(values))
+        levels[name][quarter] += level
+        if node == "n1" and name in ("memory_kib", "descriptors"):
+            levels[f"{name} of n1"][quarter] = level
+    print("resources by quarter:")
+    is_steady = "keys" in levels
+    for name, quarters in sorted(levels.items()):
+        first, second, third, last = (quarters[quarter] for quarter in range(4))
+        grows = last > 1.05 * third and last > 1.2 * min(second, third)
+        print(f"{name:18}{first:9}{second:9}{third:9}{last:9}{'  grows' * grows}")
+        is_steady &= last > 0 and not grows
+    return is_steady
 
 
 def verify():
     workloads = saved()
-    for_each(lambda workload: list(map(workload.check, range(KEYS))), workloads)
+    for_each(lambda workload: list(map(workload.check, workload.keys())), workloads)
     return all_correct(workloads)
 
 
@@ -438,7 +574,7 @@ def mirror():
             else:
                 for key in keys & stale:
                     del values[key]
-        elif not event["key"].startswith("brief"):
+        elif not event["key"].startswith(("brief", "session")):
             key = event["key"], event.get("field")
             values[key] = number(event["values"][0]["value"]) if event["event"] == "put" else 0
             hashes[key] = event["hash"]
@@ -451,5 +587,6 @@ def mirror():
     return all_correct(workloads)
 
 
-COMMANDS = {f.__name__: f for f in (ports, create, run, progress, isolation, verify, mirror)}
-sys.exit(0 if COMMANDS[sys.argv[1]]() else 1)
+COMMANDS = {f.__name__: f for f in (ports, create, run, progress, growth, verify, mirror)}
+if __name__ == "__main__":
+    sys.exit(0 if COMMANDS[sys.argv[1]]() else 1)
