@@ -96,7 +96,7 @@ step() {
     printf '%(%T)T %5d s  %s\n' -1 $((EPOCHSECONDS - began)) "$*"
     "$@" && counts[$1]=$((${counts[$1]:-0} + 1))
     rm -f ports?.sick
-    sleep 3
+    sleep 6
     check_processes
 }
 
