@@ -65,13 +65,15 @@ static enum fitness fitness_of(const struct node *node, uint32_t shard, uint64_t
     return FITNESS_SETTLED;
 }
 
-uint64_t leader_among(const struct node *node, uint32_t shard, uint32_t ranks)
+// The first owner that is fit enough, or else the first of the fittest.
+static uint64_t owner_choose(const struct node *node, uint32_t shard, uint32_t ranks,
+                             enum fitness enough)
 {
     uint64_t owners[REPLICAS_MAX], leader = 0;
     uint32_t count = owners_list(node, shard, owners);
     enum fitness best = FITNESS_NONE;
 
-    for (uint32_t rank = 0; rank < count && best != FITNESS_SETTLED; rank++) {
+    for (uint32_t rank = 0; rank < count && best < enough; rank++) {
         enum fitness fitness =
             ranks >> rank & 1 ? fitness_of(node, shard, owners[rank]) : FITNESS_NONE;
 
@@ -81,6 +83,13 @@ uint64_t leader_among(const struct node *node, uint32_t shard, uint32_t ranks)
         }
     }
     return leader;
+}
+
+// Release 0.5 keeps a key's lock at the first complete owner, even if that cannot begin a term.
+uint64_t leader_among(const struct node *node, uint32_t shard, uint32_t ranks)
+{
+    return owner_choose(node, shard, ranks,
+                        cluster_runs(node, RELEASE_0_6) ? FITNESS_SETTLED : FITNESS_COMPLETE);
 }
 
 bool leader_is_another(const struct node *node, uint32_t shard, uint32_t ranks)
@@ -93,5 +102,5 @@ bool leader_is_another(const struct node *node, uint32_t shard, uint32_t ranks)
 bool leader_is_self(const struct node *node, uint32_t shard)
 {
     return node_serves(node, shard) &&
-           leader_among(node, shard, RANKS_ALL) == node->settings.self.id;
+           owner_choose(node, shard, RANKS_ALL, FITNESS_SETTLED) == node->settings.self.id;
 }
