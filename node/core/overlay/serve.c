@@ -267,7 +267,7 @@ enum serving overlay_serve(struct overlay *overlay, const struct request *reques
         refuse(out, ERR_TOO_LARGE, "the value is larger than value-max");
     } else if (group_decode(request->key, &name, &rest) || name.size + rest.size > GROUP_SIZE_MAX ||
                key_locate(node, request->bucket, request->key, &key)) {
-        refuse(out, ERR_TOO_LARGE, "a key and a field may have at most 2040 bytes together");
+        refuse(out, ERR_TOO_LARGE, GROUP_SIZE_TEXT);
     } else if (!slice_equal(request->bucket, overlay->bucket)) {
         journal_serve(overlay, &key, out);
     } else if (!table_find(&overlay->declared, key.low)) {

@@ -2,6 +2,7 @@
 // Programs on a real node in virtual time. The reference is a second node, which runs the same
 // commands one by one.
 #include "base/rng.h"
+#include "node/data/group.h"
 #include "tests/lib/fronts.h"
 
 #include <setjmp.h>
@@ -165,6 +166,16 @@ static void a_script_may_use_one_of_unrelated_keys(void **state)
     expect(*state, "eval return(redis.call('incr',KEYS[2])) 2 a b|get b", ":1\r\n$1\r\n1\r\n");
 }
 
+static void a_block_states_the_limit_on_names(void **state)
+{
+    struct buffer field = {0};
+
+    buffer_add_format(&field, "%02039d", 0);
+    expect_end(slice_of_text("hget"), run(*state, "multi|hget k ", buffer_slice(&field), "|exec"),
+               slice_of_text(GROUP_SIZE_TEXT "\r\n"));
+    buffer_done(&field);
+}
+
 static void watch_sees_commits(void **state)
 {
     expect(*state, "incr k|watch k|multi|incr k|unwatch|exec", "*2\r\n:2\r\n+OK\r\n");
@@ -239,6 +250,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(commands_of_the_connection_leave_a_block_atomic, begin,
                                         end),
         cmocka_unit_test_setup_teardown(refused_scripts_leave_a_block_atomic, begin, end),
+        cmocka_unit_test_setup_teardown(a_block_states_the_limit_on_names, begin, end),
         cmocka_unit_test_setup_teardown(watch_sees_commits, begin, end),
         cmocka_unit_test_setup_teardown(a_block_beyond_the_commit_limit_runs_once, begin, end),
     };
