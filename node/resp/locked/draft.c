@@ -67,7 +67,6 @@ static struct slice bytes_of(struct draft *draft, struct arena *arena,
     return arena_copy(arena, request.write.value);
 }
 
-// Every write has a new dot, even if it stores the same value again.
 bool draft_learn(struct draft *draft, const struct scan_item *item)
 {
     struct draft_record *record = record_of(draft, item->key);

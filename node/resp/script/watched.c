@@ -72,6 +72,7 @@ static bool list_join(struct task *task, struct key_list *list)
 
 // ---- fingerprints -------------------------------------------------------------------------------
 
+// Every write has a new dot, even if it stores the same value again.
 uint64_t watched_fingerprint(const struct scan_item *item)
 {
     struct typed_view view;
