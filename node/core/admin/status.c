@@ -141,7 +141,6 @@ void status_request(struct node *node, const struct origin *origin, const struct
     reply_send(node, origin, reply);
 }
 
-// The store does it between turns: whoever asked comes back to see how it stands.
 void compaction_upkeep(struct node *node)
 {
     struct compaction ended;
@@ -160,6 +159,7 @@ void compaction_upkeep(struct node *node)
     }
 }
 
+// The store does it between turns: whoever asked comes back to see how it stands.
 void compact_request(struct node *node, const struct origin *origin, const struct request *request)
 {
     struct reply *reply = reply_new(node, METHOD_COMPACT);

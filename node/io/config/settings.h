@@ -39,7 +39,6 @@ enum tls_mode {
     TLS_REQUIRED // and no others
 };
 
-// What anybody may see over HTTP while access is on.
 enum redis_isolation { REDIS_ISOLATION_NO, REDIS_ISOLATION_YES, REDIS_ISOLATION_ATOMIC };
 
 enum redis_cluster {
@@ -48,6 +47,7 @@ enum redis_cluster {
     REDIS_CLUSTER_NEVER // it refuses CLUSTER
 };
 
+// What anybody may see over HTTP while access is on.
 enum http_open {
     HTTP_OPEN_NONE,
     HTTP_OPEN_HEALTH,  // /healthz and /readyz
