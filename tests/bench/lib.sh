@@ -48,6 +48,12 @@ bench_stop() {
     bench_forget "$@"
 }
 
+# The same without a shutdown, for servers whose data is no longer needed.
+bench_kill() {
+    kill -KILL "$@"
+    bench_stop "$@"
+} 2>/dev/null
+
 # They have ended: their pids may be others' now.
 bench_forget() {
     local pid left=() gone=" $* "
@@ -151,6 +157,26 @@ bench_conda() {
         echo "$*" >"$prefix/installed"
     fi
     PATH=$prefix/bin:$PATH
+}
+
+valkey() { valkey-cli -h 127.0.0.1 -p "$@"; }
+valkey_is_whole() { [ "$(valkey "$1" info replication | grep -c state=online)" = 2 ]; }
+
+# valkey_replicate NAME APPENDFSYNC: starts a primary and two replicas, and sets valkey_pids and valkey_endpoint.
+valkey_replicate() {
+    local dir port primary='' follow=()
+    valkey_pids=()
+    for dir in "$bench_dir/$1"{1,2,3}; do
+        mkdir "$dir"
+        port=$(free_port)
+        bench_spawn "$dir.log" valkey-server --bind 127.0.0.1 --port "$port" --dir "$dir" --save '' \
+            --appendonly yes --appendfsync "$2" --repl-diskless-sync-delay 0 "${follow[@]}"
+        valkey_pids+=("$bench_pid")
+        bench_await valkey "$port" ping || bench_fail 'Valkey does not start' "$dir.log"
+        follow=(--replicaof 127.0.0.1 "${primary:=$port}")
+    done
+    bench_await valkey_is_whole "$primary" || bench_fail "Valkey's replicas do not connect" "$dir.log"
+    valkey_endpoint=127.0.0.1:$primary
 }
 
 # Unpacks Debian's etcd in build/peers/etcd, and adds it to the PATH.

@@ -31,23 +31,10 @@ wants() { [[ " $steps " == *" $1 "* ]]; }
 
 # ---- servers ------------------------------------------------------------------------------------
 
-valkey() { valkey-cli -h 127.0.0.1 -p "$@"; }
-valkey_is_whole() { [ "$(valkey "$1" info replication | grep -c state=online)" = 2 ]; }
-
 # valkey_start TARGET APPENDFSYNC
 valkey_start() {
-    local dir port primary='' follow=() started=()
-    for dir in "$bench_dir/$1"{1,2,3}; do
-        mkdir "$dir"
-        port=$(free_port)
-        bench_spawn "$dir.log" valkey-server --bind 127.0.0.1 --port "$port" --dir "$dir" --save '' \
-            --appendonly yes --appendfsync "$2" --repl-diskless-sync-delay 0 "${follow[@]}"
-        started+=("$bench_pid")
-        bench_await valkey "$port" ping || bench_fail 'Valkey does not start' "$dir.log"
-        follow=(--replicaof 127.0.0.1 "${primary:=$port}")
-    done
-    bench_await valkey_is_whole "$primary" || bench_fail "Valkey's replicas do not connect" "$dir.log"
-    endpoints[$1]=127.0.0.1:$primary pids[$1]=$(joined "${started[@]}")
+    valkey_replicate "$1" "$2"
+    endpoints[$1]=$valkey_endpoint pids[$1]=$(joined "${valkey_pids[@]}")
     bench_load --protocol redis --endpoint "${endpoints[$1]}" "${shared[@]}" --depth 16
 }
 

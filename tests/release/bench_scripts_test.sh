@@ -50,7 +50,7 @@ row=$(python3 tests/bench/summary.py "$TMPDIR/peers"{,/a,/b} | tail -n 1)
     fail "summary.py: $row"
 rm -r "$TMPDIR/peers"
 
-[[ $(tests/bench/run.sh tls lib 2>&1) == 'bench: there is no part lib; the parts are: balance '* ]] ||
+[[ $(tests/bench/run.sh tls lib 2>&1) == 'bench: there is no part lib; the parts are: applications '* ]] ||
     fail 'an unknown part is not refused before the others run'
 
 # By their number: while a disk that others keep busy stalls, a short time may have no operation at all.
@@ -74,5 +74,16 @@ PARTS='join double' KEYS=2000 DOUBLE_KEYS=2000 RATE=200 QUIET=0.5 AFTER=0.5 test
 for row in 'n4 joins, without requests | [0-9.]* | 1[456].. ' '256 shards become 512 |'; do
     grep -q "^| $row" "$TMPDIR/out" || fail "$row is missing: $(cat "$TMPDIR/out")"
 done
+
+# The applications on quorate alone. Each of their checkers must notice a planted loss.
+SYSTEMS=quorate APPS=transfers ROUNDS=1 DURATION=1 WARM_UP=0 tests/bench/applications.sh >"$TMPDIR/out" 2>&1 ||
+    fail "$(cat "$TMPDIR/out")"
+grep -q '^| Transfers | quorate | [1-9]' "$TMPDIR/out" || fail "transfers are missing: $(cat "$TMPDIR/out")"
+SYSTEMS=quorate EVENTS=plant KEYS=1 PLAYERS=1000 tests/bench/operations.sh >"$TMPDIR/out" 2>&1
+case $? in
+77) ;; # no network namespaces
+0) fail "a planted loss passes: $(cat "$TMPDIR/out")" ;;
+*) [ "$(awk 'NR > 1 && $6 + $7 > 0' build/bench/operations/results | wc -l)" = 4 ] || fail "$(cat "$TMPDIR/out")" ;;
+esac
 rm "$TMPDIR/table" "$TMPDIR/out"
 [ -z "$(ls -A "$TMPDIR")" ] || fail "left behind: $(ls -A "$TMPDIR")"
