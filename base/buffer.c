@@ -62,10 +62,22 @@ void buffer_drop(struct buffer *buffer, size_t size)
     buffer->size -= size;
 }
 
+// Joins the seven low bits of each byte.
+static uint64_t septets_join(uint64_t word)
+{
+    word = (word & 0x007f007f007f007f) | (word & 0x7f007f007f007f00) >> 1;
+    word = (word & 0x00003fff00003fff) | (word & 0x3fff00003fff0000) >> 2;
+    return (word & 0x000000000fffffff) | (word & 0x0fffffff00000000) >> 4;
+}
+
 struct varint varint_read(struct slice bytes)
 {
-    uint64_t value = 0;
+    uint64_t word = bytes.size >= sizeof word ? bytes_u64(bytes.data) : UINT64_MAX;
+    uint64_t ends = ~word & 0x8080808080808080, value = 0;
+    size_t last = ends ? (size_t)__builtin_ctzll(ends) / 8 : 0;
 
+    if (last && bytes.data[last]) // two to eight bytes, without padding
+        return (struct varint){septets_join(word & (ends - 1)), last + 1};
 #pragma GCC unroll 10
     for (size_t i = 0; i < VARINT_SIZE_MAX; i++) {
         if (i == bytes.size)

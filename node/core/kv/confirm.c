@@ -130,8 +130,8 @@ static struct confirming *gathering(struct node *node, struct peer *peer)
 
 // The operation for another owner of the shard, or NULL if none can be asked. The same candidates
 // give the same choice throughout a turn, so the last one is remembered.
-static struct confirming *confirming_for(struct node *node, const struct confirm_run *run,
-                                         uint32_t shard)
+static inline struct confirming *confirming_for(struct node *node, const struct confirm_run *run,
+                                                uint32_t shard)
 {
     uint32_t ranks = locality_of(node, run->request, shard).allowed;
     struct kv_state *kv = node->kv;
@@ -167,8 +167,8 @@ _Static_assert(sizeof(struct asked) <= GET_COST, "a waiting get is charged in fu
 _Static_assert(sizeof(struct version) <= VERSION_COST, "and so are its versions");
 
 // Appends a get with a copy of the local answer. The caller sets the fields that describe the get.
-static struct asked *answer_hold(struct buffer *held, const struct object *object,
-                                 struct slice token)
+static inline struct asked *answer_hold(struct buffer *held, const struct object *object,
+                                        struct slice token)
 {
     size_t heads = (size_t)object->count * VERSION_COST;
     size_t size =
@@ -210,8 +210,8 @@ static struct slice answer_release(struct node *node, const struct asked *get, s
 }
 
 // Completes a held entry and adds its question.
-static void question_add(struct node *node, struct confirming *confirming, struct asked *get,
-                         const struct key *key, const struct confirm *confirm)
+static inline void question_add(struct node *node, struct confirming *confirming, struct asked *get,
+                                const struct key *key, const struct confirm *confirm)
 {
     uint64_t due_us = node->now_us + (uint64_t)get->timeout_ms * 1000 / TIME_PART;
     size_t before = confirming->question.size;
@@ -533,7 +533,10 @@ static bool gets_finish(struct node *node, struct confirming *confirming, struct
             continue;
         if (confirming->is_late && !get_pay_hedge(node, &confirming->op, confirming->owner))
             return false;
-        (get->is_clock_only ? clock_finish : get_finish)(node, confirming, get, &key, &confirmed);
+        if (get->is_clock_only)
+            clock_finish(node, confirming, get, &key, &confirmed);
+        else
+            get_finish(node, confirming, get, &key, &confirmed);
     }
     check(at == confirming->op.bytes.data + confirming->op.bytes.size);
     return true;

@@ -169,11 +169,16 @@ static void varint_is(uint64_t value, size_t size)
         reader = reader_of(slice_of(buffer.data, cut));
         assert_true(reader_varint(&reader) == 0 && reader.failed);
     }
+    // With enough bytes after it, the reader loads a whole word.
+    buffer_add(&buffer, "\0\xff\x7f\x81\1\xff\0\x55", 8);
+    reader = reader_of(buffer_slice(&buffer));
+    assert_true(reader_varint(&reader) == value && reader_left(&reader) == 8);
     // A longer spelling of the same.
     buffer.data[size - 1] |= 0x80;
-    buffer_add_u8(&buffer, 0);
-    reader = reader_of(buffer_slice(&buffer));
-    assert_true(reader_varint(&reader) == 0 && reader.failed);
+    for (size_t end = size + 1; end <= buffer.size; end++) {
+        reader = reader_of(slice_of(buffer.data, end));
+        assert_true(reader_varint(&reader) == 0 && reader.failed);
+    }
     buffer_done(&buffer);
 }
 
