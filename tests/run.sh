@@ -11,8 +11,9 @@
 # type checkers always do with CI=true.
 #
 # The commands of --before run together, before any program. Two lanes then run at once:
-# - Programs that start real processes mostly wait, so SYSTEM_JOBS (4) of them run at a time. Those
-#   that saturate a node or a gossip pool come first, one at a time.
+# - Programs that start real processes mostly wait, so SYSTEM_JOBS of them run at a time: 6, or 4 with
+#   CI=true, whose campaigns keep the processors busy anyway. Those that saturate a node or a gossip
+#   pool come first, one at a time.
 # - The commands of --meanwhile build what the other programs need. Those programs only compute, and
 #   follow TEST_JOBS (one per processor) at a time. This lane has the lowest priority.
 #
@@ -169,8 +170,10 @@ step() {
 }
 
 waiting_lane() {
+    local jobs=6
+    [ "${CI:-}" != true ] || jobs=4
     [ ${#alone[@]} = 0 ] || phase 'real processes, one test at a time' run_programs 1 "${alone[@]}"
-    [ ${#waiting[@]} = 0 ] || phase 'real processes' run_programs "${SYSTEM_JOBS:-4}" "${waiting[@]}"
+    [ ${#waiting[@]} = 0 ] || phase 'real processes' run_programs "${SYSTEM_JOBS:-$jobs}" "${waiting[@]}"
 }
 
 computing_lane() {
