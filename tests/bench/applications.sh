@@ -17,7 +17,6 @@ APPS=${APPS:-${PARTS:-}}
 
 systems=${SYSTEMS:-quorate valkey kvrocks} rounds=${ROUNDS:-3} duration=${DURATION:-4} warm_up=${WARM_UP:-2}
 ttl=${TTL:-4} users=${USERS:-256} keys=${KEYS:-10000} memtable=${MEMTABLE:-8M}
-declare -A connections=([quorate]=${CONNECTIONS:-16} [valkey]=${CONNECTIONS:-4} [kvrocks]=${CONNECTIONS:-$users})
 
 # Each start_SYSTEM keeps its data in $bench_dir/servers, and sets addresses.
 start_quorate() {
@@ -45,6 +44,14 @@ start_kvrocks() {
     addresses=127.0.0.1:$port
 }
 
+# Few connections make long pipelines, which suit a server that syncs a whole pipeline at once.
+connections() {
+    case $system:$app in
+    valkey:* | quorate:sessions) echo "${CONNECTIONS:-8}" ;;
+    *) echo "${CONNECTIONS:-$users}" ;;
+    esac
+}
+
 # The mean of a column of KiB, in MiB.
 mean_mib() { awk '{ sum += $1 } END { print sum / NR / 1024 }'; }
 
@@ -55,7 +62,7 @@ measure() {
     "start_$system"
     step "round $round of $rounds: $app on $system, pids $(joined "${bench_pids[@]}")"
     line=$("$generator" "${options[@]}" -duration "${duration}s" -ttl "${ttl}s" -users "$users" -keys "$keys" \
-        -players "$players" -connections "${connections[$system]}" -watch "$(joined "${bench_pids[@]}")" \
+        -players "$players" -connections "$(connections)" -watch "$(joined "${bench_pids[@]}")" \
         "$addresses" "$app" 2>"$log") || bench_fail "$app failed on $system" "$log"
     echo "$system $round $line $(bench_memory "${bench_pids[@]}" | mean_mib)" \
         "$(du -sk "$bench_dir"/servers/n? 2>/dev/null | mean_mib)" >>"$results"

@@ -147,6 +147,7 @@ valkey_settle() {
 
 valkey_restart() {
     valkey_promote $(($1 % 3 + 1)) "$1"
+    sleep 2 # for the clients to learn the new slot map
     host_stop "$1" TERM
     valkey_start "$1"
     valkey_settle
@@ -213,10 +214,9 @@ event_link() {
 }
 
 event_plant() {
-    operate net_in c redis-cli -c -h 10.77.0.1 -p 7001 <<<'del plant:session:0:0
-        del plant:limit:0
-        decrby {plant:bank:0}b 1
-        zrem plant:board player:0'
+    operate net_in c redis-cli -c -h 10.77.0.1 -p 7001 < <(
+        printf '%s\n' 'del plant:session:'{0..9}:0 'del plant:limit:0' 'del {plant:bank:0}b' 'zrem plant:board player:1'
+    )
 }
 
 measure() {

@@ -83,7 +83,11 @@ SYSTEMS=quorate EVENTS=plant KEYS=1 PLAYERS=1000 tests/bench/operations.sh >"$TM
 case $? in
 77) ;; # no network namespaces
 0) fail "a planted loss passes: $(cat "$TMPDIR/out")" ;;
-*) [ "$(awk 'NR > 1 && $6 + $7 > 0' build/bench/operations/results | wc -l)" = 4 ] || fail "$(cat "$TMPDIR/out")" ;;
+*)
+    grep -q '^quorate has .* lost writes' "$TMPDIR/out" || fail "$(cat "$TMPDIR/out")"
+    awk 'NR > 1 && $6 + $7 == 0 { exit 1 }' build/bench/operations/results ||
+        fail "a checker misses the planted loss: $(cat build/bench/operations/results)"
+    ;;
 esac
 rm "$TMPDIR/table" "$TMPDIR/out"
 [ -z "$(ls -A "$TMPDIR")" ] || fail "left behind: $(ls -A "$TMPDIR")"
