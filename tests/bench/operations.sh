@@ -14,7 +14,7 @@ cd "$(dirname "$0")/../.." || exit 1
 . tests/lib/netns.sh
 # shellcheck source=tests/bench/applications/lib.sh
 . tests/bench/applications/lib.sh
-trap '{ net_end; cp "$bench_dir"/*.log "$kept"; bench_end; } 2>/dev/null' EXIT
+trap '{ kill -KILL "${bench_pids[@]}"; net_end; cp "$bench_dir"/*.log "$kept"; bench_end; } 2>/dev/null' EXIT
 
 systems=${SYSTEMS:-quorate valkey} events=${EVENTS:-${PARTS:-restart join leave kill link}} rate=${RATE:-200}
 fault_seconds=${FAULT_SECONDS:-10} node_timeout=${NODE_TIMEOUT:-2000} keys=${KEYS:-100}
