@@ -194,10 +194,11 @@ class Run:
         )
         if self.mistake == 'no-reset' or (self.mistake == 'put-no-reset' and is_put):
             seen = ()
+        is_fallback = node.name in FALLBACKS
 
         def is_superseded(origin: Dot, counter: int) -> bool:
             return any(
-                last >= counter and (new[0] == origin[0] if node.name in OWNERS else new == origin)
+                last >= counter and (new == origin if is_fallback else new[0] == origin[0])
                 for new, last, _ in seen
             )
 

@@ -127,7 +127,7 @@ class Run:
 
     def ask(self, sender: Node, handle: Callable[[Node], Any], term: int = 0) -> Steps:
         """Returns the answers of a majority. It never returns if too many owners refuse."""
-        answers = []
+        answers: list[Any] = []
 
         def message(node: Node) -> Steps:
             while not node.serves or node in self.held.get(sender, []) or self.chance(0.3):
@@ -286,28 +286,30 @@ class Run:
                     self.check_quorum_reads()
 
 
-def first_failure(variant: str, seeds: Iterable[int]) -> str:
-    for seed in seeds:
+def first_failure(model: type[Run], variant: str, runs: int) -> str:
+    for seed in range(runs):
         try:
-            Run(seed, variant).play()
+            model(seed, variant).play()
         except ViolationError as error:
             return f'{error} with seed {seed}'
     return ''
 
 
-def main() -> int:
-    runs = int(sys.argv[1]) if len(sys.argv) > 1 else 200
+def main(
+    model: type[Run], mistakes: dict[str, str], runs: int = 200, sound: Iterable[str] = ('rules',)
+) -> int:
+    runs = int(sys.argv[1]) if len(sys.argv) > 1 else runs
     is_good = True
-    for variant in ('rules', 'early'):
-        failure = first_failure(variant, range(runs))
+    for variant in sound:
+        failure = first_failure(model, variant, runs)
         print(f'{variant}: {failure or f"no violation in {runs} runs"}')
         is_good &= not failure
-    for mistake, meaning in MISTAKES.items():
-        failure = first_failure(mistake, range(1000))
+    for mistake, meaning in mistakes.items():
+        failure = first_failure(model, mistake, 3000)
         print(f'{meaning}: {failure or "not found"}')
         is_good &= bool(failure)
     return 0 if is_good else 1
 
 
 if __name__ == '__main__':
-    sys.exit(main())
+    sys.exit(main(Run, MISTAKES, sound=('rules', 'early')))

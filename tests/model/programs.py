@@ -6,8 +6,7 @@
 
 It adds commits of two records to leader.py, and keeps that model's terms, lost disks and moving
 replicas. Anti-entropy copies one record at a time, an apply can stop between the records, and plain
-writes go to the same records. A program extends the value of both, so it also stands for a strict
-increment, whose result is the length of that value. The checks are:
+writes go to the same records. A program extends the value of both. The checks are:
 
 - No reply shows a part of a commit, and no two programs extend the same value.
 - A program sees every write that was acknowledged before it arrived, including plain writes.
@@ -15,7 +14,6 @@ increment, whose result is the length of that value. The checks are:
 """
 
 import sys
-from collections.abc import Iterable
 from dataclasses import replace
 
 import leader
@@ -91,26 +89,5 @@ class Run(leader.Run):
         node.clock |= {write for write in other.clock if write.key == record}
 
 
-def first_failure(variant: str, seeds: Iterable[int]) -> str:
-    for seed in seeds:
-        try:
-            Run(seed, variant).play()
-        except ViolationError as error:
-            return f'{error} with seed {seed}'
-    return ''
-
-
-def main() -> int:
-    runs = int(sys.argv[1]) if len(sys.argv) > 1 else 200
-    failure = first_failure('rules', range(runs))
-    print(f'rules: {failure or f"no violation in {runs} runs"}')
-    is_good = not failure
-    for mistake, meaning in MISTAKES.items():
-        failure = first_failure(mistake, range(3000))
-        print(f'{meaning}: {failure or "not found"}')
-        is_good &= bool(failure)
-    return 0 if is_good else 1
-
-
 if __name__ == '__main__':
-    sys.exit(main())
+    sys.exit(leader.main(Run, MISTAKES))

@@ -7,4 +7,6 @@ cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=tests/lib/need.sh
 . tests/lib/need.sh
 need python3
-python3 -B tests/model/leader.py && python3 -B tests/model/programs.py
+for model in leader programs increments; do
+    python3 -B "tests/model/$model.py" || exit 1
+done
