@@ -194,6 +194,17 @@ bool reset_is_needed(const struct object *object, const struct version *reset)
     return false;
 }
 
+bool reset_is_of_commits(const struct version *reset)
+{
+    struct seen entry;
+
+    for (struct reader at = entries_of(reset); entry_next(&at, &entry);) {
+        if (entry.counter & SEEN_OF_COMMITS)
+            return true;
+    }
+    return false;
+}
+
 // Whether the object has a version that clients do not know.
 static bool needs_flattening(const struct object *object)
 {

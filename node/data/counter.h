@@ -52,6 +52,9 @@ const struct version *counter_host(const struct object *object, const struct ver
 bool sum_is_reset(const struct object *object, const struct version *sum);
 bool reset_is_needed(const struct object *object, const struct version *reset);
 
+// Whether a reset names a series that commits have written (core/overlay/seal.c).
+bool reset_is_of_commits(const struct version *reset);
+
 // Whether only this node can continue the series of a sum or merge it into another.
 bool sum_is_own(const struct typed_adder *adder, const struct version *version);
 

@@ -5,10 +5,15 @@
 // A reset that applies to no sum is deleted once no such sum can appear. A node that has the reset
 // no longer continues the series. It is therefore enough that all owners have offered the reset,
 // that this replica has everything in those offers, and that no fallback node has a replica.
+//
+// A leader may also have continued its series in a proposal that is still open, and so in no offer.
+// Its owners decide that proposal soon after they can reach each other (conditional/leftover.c).
+// The reset of such a series therefore stays until they have been connected for the cool-down.
 #include "node/core/types/api.h"
 
 #include "node/core/quorum/minted.h"
 #include "node/core/runtime/owners.h"
+#include "node/core/runtime/peers.h"
 #include "node/core/runtime/release.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/reports.h"
@@ -55,6 +60,17 @@ static bool owners_have(struct node *node, const struct own_copy *own, struct do
     return true;
 }
 
+static bool may_have_leftover(const struct node *node, const struct own_copy *own)
+{
+    for (uint32_t i = 0; i < own->other_count; i++) {
+        const struct peer *peer = peer_find(node, own->others[i]->node);
+
+        if (!peer || node->now_us < peer->changed_us + node->settings.repair_cool_down_us)
+            return true;
+    }
+    return false;
+}
+
 bool resets_reap(struct node *node, const struct key *key)
 {
     const struct own_copy *own = own_copy_find(node, key->shard);
@@ -71,7 +87,8 @@ bool resets_reap(struct node *node, const struct key *key)
         const struct version *version = &stored.object.versions[i];
 
         if (version_is_reset(version) && !reset_is_needed(&stored.object, version) &&
-            owners_have(node, own, version->dot))
+            owners_have(node, own, version->dot) &&
+            !(reset_is_of_commits(version) && may_have_leftover(node, own)))
             clock_add(&unneeded, version->dot);
     }
     return unneeded.count && minted_delete(node, key, &unneeded) == 0;
