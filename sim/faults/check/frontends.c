@@ -67,6 +67,7 @@ struct frontend *frontends_start(struct sim *sim, const struct knobs *knobs, uin
                                    .is_local = at[KNOB_LOCAL_DEFAULT],
                                    .is_everywhere = at[KNOB_EVERYWHERE],
                                    .has_tags = at[KNOB_REDIS_TAGS],
+                                   .has_tag_counters = at[KNOB_REDIS_TAGS] == 2,
                                    .has_watch = at[KNOB_REDIS_WATCH],
                                    .has_blind_puts = at[KNOB_DYNAMO_BLIND],
                                    .has_sorted_sets = at[KNOB_REDIS_SORTED],

@@ -54,7 +54,7 @@ static const struct {
     [KNOB_REDIS_SORTED] = {2, {0, 1}},
     [KNOB_DYNAMO] = {8, {0, 0, 0, 0, 0, 2, 3, 4}},
     [KNOB_RETRIERS] = {8, {0, 0, 0, 0, 0, 0, 0, 4}},
-    [KNOB_REDIS_TAGS] = {2, {0, 1}},
+    [KNOB_REDIS_TAGS] = {6, {0, 0, 0, 1, 1, 2}},
     [KNOB_REDIS_WATCH] = {2, {0, 1}},
     [KNOB_EVERYWHERE] = {3, {0, 1, 1}},
     [KNOB_SPEED_UP] = {8, {0, 1, 1, 1, 1, 1, 1, 1}},

@@ -21,7 +21,7 @@
     X(WAN_KIB, "wan-kib", 0, 1048576, "repair from other regions, in KiB/s; 0: the default")       \
     X(LOCAL, "local", 0, 100, "percent of operations at the level local")                          \
     X(LOCAL_DEFAULT, "local-default", 0, 1, "1: the default levels of buckets are local")          \
-    X(REDIS_TAGS, "redis-tags", 0, 1, "1: with redis, more clients run blocks on hash tags")       \
+    X(REDIS_TAGS, "redis-tags", 0, 2, "with redis, more clients: 1 tagged blocks, 2 and counters") \
     X(REDIS_WATCH, "redis-watch", 0, 1, "1: with redis, more clients use WATCH, EXPIRE")           \
     X(EVERYWHERE, "everywhere", 0, 1, "1: with local-default, Redis clients use all regions")      \
     X(EACH, "each", 0, 100, "percent of the other writes at the level each")                       \

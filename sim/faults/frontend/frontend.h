@@ -49,6 +49,7 @@ struct frontend_setup {
     bool is_local;         // the default levels are `local`
     bool is_everywhere;    // Redis clients use `local` in several regions
     bool has_tags;         // further Redis clients use several keys with one hash tag
+    bool has_tag_counters; // on half of the tags, they race proposed and plain increments
     bool has_watch;        // further Redis clients use WATCH
     bool has_blind_puts;   // DynamoDB clients race transactions with blind puts
     bool has_sorted_sets;  // further Redis clients use sorted sets

@@ -30,7 +30,7 @@ enum {
 
 // The first ones run at the leader as one program. Tags with odd numbers get no others, so faults
 // must not interleave or tear them. $q is a queue, and $c a counter.
-enum { PROGRAMS = 12 };
+enum { INCREMENTS_FROM = 10, PROGRAMS = 12 };
 
 static const char *const pipelines[] = {
     "multi|get $0|get $1|get $0|exec",
@@ -43,12 +43,16 @@ static const char *const pipelines[] = {
     BLOCK("eval " SET_LUA " 1 $0 $n|eval " SET_LUA " 1 $1 $n|set $2 $n"),
     BLOCK("client id|eval " SET_LUA " 1 $0 $n|mset $1 $n $2 $n"),
     "spop $q",
-    "eval return(redis.call('incr',KEYS[1])) 1 $c",
+    [INCREMENTS_FROM] = "eval return(redis.call('incr',KEYS[1])) 1 $c",
     "incr $c",
     [PROGRAMS] = "mget $0 $1 $2",
     "mget $0 $1 $0",
     "mset $0 $n $1 $n $2 $n",
 };
+
+// No leader proposes these. A node that is cut off can still acknowledge the second.
+#define PLAIN_INCREMENT "quorate level one quorum|incr $c"
+#define WEAK_INCREMENT  "quorate level one one|incr $c"
 
 enum trace { IN_HASH = 1, IN_SET = 2, IN_STRING = 4, IN_QUEUE = 8 };
 
@@ -64,8 +68,9 @@ struct tagged_write {
 struct tag {
     struct tagged_write writes[WRITES_MAX]; // by number; 0 stands for the absent strings
     uint32_t sent;
-    bool is_counted[WRITES_MAX]; // by the result of an increment
-    const struct redis_link *links[WRITES_MAX];
+    bool is_counted[WRITES_MAX];                // by the result of an increment
+    uint32_t count_min, count_max;              // of the final counter
+    const struct redis_link *links[WRITES_MAX]; // except those of plain increments
     uint32_t link_count;
     const char *anomaly; // the first violation of isolation
     uint64_t anomaly_us;
@@ -78,7 +83,8 @@ struct tagged_client {
     const struct redis_link *link; // of its request
     uint32_t requests;             // that remain
     uint32_t tag;
-    uint32_t number; // of its write; 0: it reads
+    uint32_t number;        // of its write; 0: it reads
+    bool is_plain, is_weak; // its increment
     bool is_active;
     bool has_failed; // a final read
 };
@@ -97,6 +103,11 @@ static void complain(const struct tagged_client *self, uint32_t number, const ch
 {
     verdict_add(self->all->run->frontend->setup.verdict, VERDICT_REDIS,
                 "tag {t%" PRIu32 "}, write %" PRIu32 ": %s", self->tag, number, why);
+}
+
+static bool only_counts(const struct tagged_client *self)
+{
+    return self->all->run->frontend->setup.has_tag_counters && self->tag % 2;
 }
 
 static bool has_incident(const struct tagged_client *self, unsigned kinds)
@@ -166,10 +177,14 @@ static void check_unique(struct tagged_client *self, const struct redis_reply *r
     struct tag *tag = &self->all->tags[self->tag];
     bool *is_taken;
 
-    if (reply->type == TYPE_NUMBER && (reply->number < 1 || reply->number > tag->link_count)) {
+    if (reply->type == TYPE_NUMBER &&
+        (reply->number < 1 ||
+         reply->number > (only_counts(self) ? tag->count_max : tag->link_count))) {
         complain(self, 0, "the counter exceeds its increments");
         return;
     }
+    if (self->is_plain)
+        return;
     is_taken = reply->type == TYPE_NUMBER ? &tag->is_counted[reply->number]
                                           : &trace_note(self, reply, IN_QUEUE)->is_popped;
     if (*is_taken)
@@ -194,6 +209,30 @@ static bool has_lost_quorum(const struct tagged_client *self)
            verdict_exempts(self->all->run->frontend->setup.verdict, EXEMPT_QUORUM_LOST_DISK);
 }
 
+static void increment_note(const struct tagged_client *self, enum redis_outcome outcome)
+{
+    const struct frontend_setup *setup = &self->all->run->frontend->setup;
+    struct tag *tag = &self->all->tags[self->tag];
+
+    tag->count_max -= outcome == OUTCOME_REFUSED;
+    tag->count_min += outcome == OUTCOME_ANSWERED && !(self->is_weak && setup->loses_disks);
+    setup->verdict->writes_judged += outcome == OUTCOME_ANSWERED;
+}
+
+static void check_total(const struct tagged_client *self, const struct redis_reply *list)
+{
+    const struct tag *tag = &self->all->tags[self->tag];
+    int64_t total = 0;
+
+    if (list->count != 1 ||
+        (list->items->type != TYPE_NULL && !typed_integer(list->items->text, &total)))
+        complain(self, 0, "the counter is not a number");
+    else if (total > tag->count_max)
+        complain(self, 0, "the counter has an increment that was refused or repeated");
+    else if (total < tag->count_min && !has_lost_quorum(self))
+        complain(self, 0, "the counter lacks an acknowledged increment");
+}
+
 static void check_reply(struct tagged_client *self, const struct redis_reply *reply)
 {
     struct tag *tag = &self->all->tags[self->tag];
@@ -210,6 +249,8 @@ static void check_reply(struct tagged_client *self, const struct redis_reply *re
     }
     if (self->number)
         tag->writes[self->number].outcome = outcome;
+    if (only_counts(self))
+        increment_note(self, outcome);
     if (outcome == OUTCOME_ANSWERED && reply->count)
         check_strings(self, reply->items->type == TYPE_LIST ? reply->items : reply);
     else if (outcome == OUTCOME_ANSWERED && !self->number)
@@ -295,7 +336,10 @@ static void take_final(struct tagged_client *self, uint32_t at, const struct red
         for (uint32_t i = 0; i < reply->count; i++)
             (void)trace_note(self, &reply->items[i], at ? IN_SET : IN_HASH);
     } else if (!self->has_failed) {
-        check_strings(self, reply);
+        if (only_counts(self))
+            check_total(self, reply);
+        else
+            check_strings(self, reply);
         check_tag(self);
         self->requests = ++self->tag < TAGS ? READS_MAX : 0;
     } else if (self->requests == 0) {
@@ -315,6 +359,18 @@ static void on_reply(void *data, uint32_t at, const struct redis_reply *reply)
         schedule(self);
 }
 
+static const char *increment_draw(struct tagged_client *self)
+{
+    struct rng *rng = &self->client.rng;
+
+    self->all->tags[self->tag].count_max += 1;
+    self->is_plain = rng_below(rng, 3) == 0;
+    self->is_weak = self->is_plain && rng_below(rng, 2);
+    if (self->is_plain)
+        return self->is_weak ? WEAK_INCREMENT : PLAIN_INCREMENT;
+    return pipelines[INCREMENTS_FROM + (self->all->run->is_strict && rng_below(rng, 4))];
+}
+
 static const char *request_draw(struct tagged_client *self)
 {
     const struct redis_run *run = self->all->run;
@@ -325,6 +381,8 @@ static const char *request_draw(struct tagged_client *self)
 
     self->tag = run->phase == FRONTEND_HEALTHY ? FAULT_TAGS : (uint32_t)(part % FAULT_TAGS);
     tag = &self->all->tags[self->tag];
+    if (only_counts(self))
+        return increment_draw(self);
     do
         text = pipelines[rng_below(
             &self->client.rng, self->tag % 2 ? PROGRAMS : sizeof pipelines / sizeof *pipelines)];
@@ -353,15 +411,17 @@ static void request(void *data, uint64_t number)
     }
     self->requests -= 1;
     self->number = 0;
-    self->has_failed = false;
+    self->has_failed = self->is_plain = self->is_weak = false;
     redis_client_roam(&self->client);
     if (run->phase == FRONTEND_FINAL) {
-        pipeline_send(self, "hkeys $h|smembers $s|mget $0 $1 $2");
+        pipeline_send(self, only_counts(self) ? "mget $c" : "hkeys $h|smembers $s|mget $0 $1 $2");
         return;
     }
     pipeline_send(self, request_draw(self));
     tag = &self->all->tags[self->tag];
-    self->link = tag->writes[self->number].link = tag->links[tag->link_count++] = self->client.link;
+    self->link = tag->writes[self->number].link = self->client.link;
+    if (!self->is_plain)
+        tag->links[tag->link_count++] = self->link;
 }
 
 static uint32_t requests_of(const struct redis_run *run, uint32_t client)
