@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // cluster status: a verdict, the table of members, and labelled lines that give the details.
+#include "client/cli/cluster/cli_status.h"
+
 #include "base/err.h"
 #include "base/plural.h"
 #include "base/text.h"
@@ -360,6 +362,24 @@ static void notes_text(const struct cluster_report *report, struct note_kind kin
     }
 }
 
+void status_show_notes(const struct cluster_report *report, struct output *output)
+{
+    notes_text(report, (struct note_kind){"gossip", gossip_note, NULL}, output);
+    notes_text(report, (struct note_kind){"config", config_note, NULL}, output);
+    notes_text(report, (struct note_kind){"disk", disk_note, NULL}, output);
+    notes_text(report, (struct note_kind){"expiry", expiry_note, expiry_figures}, output);
+    notes_text(report, (struct note_kind){"passes", pass_note, NULL}, output);
+    notes_text(report, (struct note_kind){"repair", repair_note, repair_figures}, output);
+    notes_text(report, (struct note_kind){"stalled", stalled_note, NULL}, output);
+    if (report->backlog) {
+        output_painted(output, COLOUR_DIM, "backlog ");
+        output_format(output, "%s that some owner lacks\n",
+                      count_of(report->backlog, "write").text);
+    }
+    notes_text(report, (struct note_kind){"clock", clock_note, NULL}, output);
+    notes_text(report, (struct note_kind){"waits", waits_note, NULL}, output);
+}
+
 // ---- the command --------------------------------------------------------------------------------
 
 static void moves_text(struct cli *cli, const struct survey *survey)
@@ -423,20 +443,7 @@ static void status_text(struct cli *cli, const struct survey *survey, const char
     regions_show_status(report, output);
     partners_text(report->topology, &output->buffer);
     links_text(report, output);
-    notes_text(report, (struct note_kind){"gossip", gossip_note, NULL}, output);
-    notes_text(report, (struct note_kind){"config", config_note, NULL}, output);
-    notes_text(report, (struct note_kind){"disk", disk_note, NULL}, output);
-    notes_text(report, (struct note_kind){"expiry", expiry_note, expiry_figures}, output);
-    notes_text(report, (struct note_kind){"passes", pass_note, NULL}, output);
-    notes_text(report, (struct note_kind){"repair", repair_note, repair_figures}, output);
-    notes_text(report, (struct note_kind){"stalled", stalled_note, NULL}, output);
-    if (report->backlog) {
-        output_painted(output, COLOUR_DIM, "backlog ");
-        output_format(output, "%s that some owner lacks\n",
-                      count_of(report->backlog, "write").text);
-    }
-    notes_text(report, (struct note_kind){"clock", clock_note, NULL}, output);
-    notes_text(report, (struct note_kind){"waits", waits_note, NULL}, output);
+    status_show_notes(report, output);
     security_text(cli, report);
     if (report->topology->epoch && report->topology->finalized < FINALIZED_RELEASE)
         output_labelled(output, "upgrade",

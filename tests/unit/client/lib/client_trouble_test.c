@@ -3,6 +3,8 @@
 // the connection ends or dies without a word.
 #include "base/err.h"
 #include "client/lib/link.h"
+#include "client/quorate.h"
+#include "client/quorate_changes.h"
 #include "tests/lib/asker.h"
 
 #include <setjmp.h>
@@ -509,6 +511,74 @@ static void a_slow_node_is_come_back_to(void **state)
     }
 }
 
+static struct buffer feed_requests; // the cursor or handle of each, in brackets
+
+// It has the handle h1, has dropped h2, and answers h3 with a patch that exceeds its base.
+static void answer_feed(struct guest *guest, const struct wire_request *request)
+{
+    struct slice sent = request->request.feed.cursor;
+    struct reply reply = {.method = METHOD_CHANGES, .after = slice_of_text("abc")};
+    struct buffer patch = {0};
+
+    if (request->request.method != METHOD_CHANGES) {
+        answer_well(guest, request);
+        return;
+    }
+    buffer_add_u8(&feed_requests, '[');
+    buffer_add_slice(&feed_requests, sent);
+    buffer_add_u8(&feed_requests, ']');
+    reply.feed.handle = slice_of_text(slice_is(sent, "old") ? "h3" : "h1");
+    reply.err = slice_is(sent, "h2") ? ERR_NOT_FOUND : 0;
+    if (slice_is(sent, "h1") || slice_is(sent, "h3")) {
+        buffer_add_u32(&patch, 1);
+        buffer_add_u32(&patch, slice_is(sent, "h1") ? 2 : 3);
+        buffer_add_u32(&patch, 1);
+        buffer_add_u8(&patch, 'd');
+        reply.after = buffer_slice(&patch);
+        reply.feed.handle = slice_of_text("h2");
+    }
+    guest_reply(guest, request->id, &reply);
+    buffer_done(&patch);
+}
+
+static void page_done(void *data, const struct quorate_result *result)
+{
+    struct asker *asker = data;
+
+    asker_done(asker, result);
+    if (!result->err)
+        (void)snprintf(asker->value, sizeof asker->value, "%.*s", (int)result->changes->cursor.size,
+                       (const char *)result->changes->cursor.data);
+}
+
+// Continues a feed at `cursor`. The node must receive `sent`, and the application `next`.
+static void page_check(struct asker *asker, const char *cursor, const char *sent, const char *next)
+{
+    struct quorate_changes_options options = {.cursor = quorate_text(cursor)};
+
+    quorate_changes_start(asker->client, &options, quorate_done(page_done, asker));
+    asker_wait(asker, asker->done + 1);
+    buffer_add_u8(&feed_requests, 0);
+    assert_string_equal((const char *)feed_requests.data, sent);
+    assert_string_equal(asker->value, next);
+    buffer_done(&feed_requests);
+}
+
+static void a_feed_handle_stands_only_for_the_last_cursor(void **state)
+{
+    struct asker asker;
+
+    (void)state;
+    asker_open(&asker, answer_feed);
+    page_check(&asker, "", "[]", "abc");
+    page_check(&asker, "abc", "[h1]", "bcd");
+    page_check(&asker, "bcd", "[h2][bcd]", "abc");
+    assert_int_equal(asker.attempts, 1);
+    page_check(&asker, "old", "[old]", "abc"); // the application goes back
+    page_check(&asker, "abc", "[h3][abc]", "abc");
+    asker_close(&asker);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -532,6 +602,7 @@ int main(void)
         cmocka_unit_test(a_full_node_says_so),
         cmocka_unit_test(what_was_held_has_no_effect),
         cmocka_unit_test(a_slow_node_is_come_back_to),
+        cmocka_unit_test(a_feed_handle_stands_only_for_the_last_cursor),
     };
 
     (void)signal(SIGPIPE, SIG_IGN);

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// What `quorate cluster` shows and advises about a member that is permanently lost.
+// What `quorate cluster` shows and advises about a lost member, and about an expiry backlog.
 #include "base/err.h"
 #include "client/cli/cluster/cli_balance.h"
 #include "client/cli/cluster/cli_moves.h"
+#include "client/cli/cluster/cli_status.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -96,6 +97,35 @@ static void a_preview_lists_a_replaced_node_once(void **state)
     arena_done(&survey.arena);
 }
 
+static void an_expiry_backlog_shows_its_cause_and_largest_lag(void **state)
+{
+    static const char *const causes[] = {"disk", "none", "disk", "command"};
+    static const uint64_t lags_ms[] = {95000, 9000, 31000, 40000};
+    struct cluster_member rows[4] = {0}, *sorted[4];
+    struct arena arena = {0};
+    struct cluster_report report = {&arena, &(struct topology){.epoch = 1}, rows, .sorted = sorted,
+                                    .count = 4};
+    struct output output = {0};
+
+    (void)state;
+    for (uint32_t i = 0; i < report.count; i++) {
+        rows[i].view.member.name[0] = (char)('a' + i);
+        rows[i].status.expiry_lag_cause = slice_of_text(causes[i]);
+        rows[i].status.expiry_lag_ms = lags_ms[i];
+        rows[i].trouble = rows[i].not_in_effect = "";
+        rows[i].first = sorted[i] = &rows[i];
+    }
+    status_show_notes(&report, &output);
+    buffer_add_u8(&output.buffer, 0);
+    assert_string_equal(
+        (const char *)output.buffer.data,
+        "expiry  a, c: expired keys remain on disk: the disk is slow or full (95 s behind)\n"
+        "expiry  d: expired keys remain on disk: a long Redis command may still read them "
+        "(40 s behind)\n");
+    buffer_done(&output.buffer);
+    arena_done(&arena);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -104,6 +134,7 @@ int main(void)
         cmocka_unit_test(an_unchanged_cluster_replaces),
         cmocka_unit_test(a_process_is_replaced_with_its_node),
         cmocka_unit_test(a_preview_lists_a_replaced_node_once),
+        cmocka_unit_test(an_expiry_backlog_shows_its_cause_and_largest_lag),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
