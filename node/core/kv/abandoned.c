@@ -358,6 +358,7 @@ static bool reply_hold(struct node *node, const struct origin *origin, const str
         held->result = *kv->versions;
         buffer_add_slice(&held->op.bytes, held->result.value);
     }
+    op_account(node, &held->op, held->op.bytes.size);
     held_step(node, &held->op);
     return true;
 }
@@ -503,6 +504,7 @@ void abandoned_watch(struct node *node, struct origin *origin, const struct requ
     op_expire_at(node, &watch->op, // if the client has left
                  origin->lease_end_us + (may_be_prolonged(request) ? PROLONGED_US_MAX : RETRY_US));
     buffer_add_slice(&watch->op.bytes, buffer_slice(&node->scratch));
+    op_account(node, &watch->op, watch->op.bytes.size);
     watch->is_program = request_is_program(request);
     watch->stamp = stamp_next(&node->stamp, node->stamp_us);
     watch->added = list->added;
