@@ -578,6 +578,9 @@ void store_sync_soon(struct store *store);
 // The end of the last position given out: what is read now depends on nothing behind it.
 uint64_t store_end(const struct store *store);
 
+// The same for a read of records, which depends neither on Paxos state nor on named records.
+uint64_t store_data_end(const struct store *store);
+
 // Disk work in the background, without which the store soon refuses writes.
 enum store_job_kind { STORE_JOB_CHECKPOINT, STORE_JOB_SEGMENT, STORE_JOBS };
 

@@ -28,6 +28,7 @@
 #include "node/core/quorum/deadlines.h"
 #include "node/core/quorum/pool.h"
 #include "node/core/quorum/read_repair.h"
+#include "node/core/runtime/disk_watch.h"
 #include "node/core/runtime/memory.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
@@ -38,6 +39,11 @@
 #include "node/core/shard/era.h"
 #include "node/core/shard/first.h"
 #include "node/core/time/api.h"
+
+enum {
+    TERM_PATIENCE_US = 500000, // after which a stalled disk counts as the reason for a late term
+    TERM_LOOK_US = 50000
+};
 
 static const struct op_form batch_form, task_form; // at the end of this file
 
@@ -378,6 +384,8 @@ void leader_start(struct node *node, const struct origin *origin, const struct r
     task_set_properties(node, task, properties);
     if (!term_leads(node, key->shard))
         task_withdraw(node, task);
+    if (request->method == METHOD_GET && request_is_program(request))
+        op_look_at(node, &task->poll.op, node->now_us + TERM_LOOK_US);
     if (batch) {
         batch_add(batch, task);
         return;
@@ -512,6 +520,37 @@ static void batch_renewed(struct node *node, struct op *op)
         batch_fail(node, batch, ERR_UNAVAILABLE, "the shard has doubled: nothing was done; retry");
     else if (batch->state == BATCH_MOVED)
         moved_begin(node, batch);
+}
+
+// Whether a term is late, and a majority could answer reads because only stalled disks delay it.
+static bool term_is_stalled(const struct node *node, const struct leading *leading)
+{
+    uint32_t readers = 0;
+
+    if (!leading || leading->phase > TERM_BEGINS ||
+        node->now_us - leading->asked_us < TERM_PATIENCE_US)
+        return false;
+    for (uint32_t rank = 0; rank < leading->poll.answer_count; rank++) {
+        const struct answer *answer = &leading->poll.answers[rank];
+
+        readers += answer->state == ANSWER_OK || disk_is_stalled(node, answer->node);
+    }
+    return readers >= leading->poll.quorum.needed;
+}
+
+// A program that only reads can run under locks, which need no term. That is slow for a large key
+// and is not atomic, so the program keeps waiting if its term is late for any other reason.
+static void task_look(struct node *node, struct op *op)
+{
+    struct task *task = (struct task *)op;
+    struct batch *batch = (struct batch *)task->rounds;
+
+    if (term_is_stalled(node, term_find(node, batch->poll.key.shard))) {
+        task_reply(node, task, reply_new(node, op->method)); // PROGRAM_OTHER_LEVEL
+        batch_shrunk(node, batch);
+    } else {
+        op_look_at(node, op, node->now_us + TERM_LOOK_US);
+    }
 }
 
 static void task_timed_out(struct node *node, struct op *op)
@@ -712,6 +751,7 @@ static const struct op_form task_form = {
     .kind = OP_TASK,
     .size = sizeof(struct task),
     .buffers = {offsetof(struct task, request), offsetof(struct task, held)},
+    .look = task_look,
     .timed_out = task_timed_out,
 };
 

@@ -199,7 +199,7 @@ static void diff_read(struct node *node, uint64_t from, const struct message *me
     if (!answer.err)
         answer.err = diff_answer(node, &key, message->payload, from == node->settings.self.id,
                                  &answer.payload);
-    answer_when_durable(node, from, &answer, store_end(node->store));
+    answer_when_durable(node, from, &answer, position_entered(node, store_data_end(node->store)));
 }
 
 static void group_read(struct node *node, uint64_t from, const struct message *message)

@@ -290,7 +290,7 @@ int ordered_read(struct node *node, const struct key *key, const struct range *r
     if (err)
         return err;
     page_encode(&reading.page, &bytes);
-    *out_position = store_end(node->store); // an absence depends on the log too
+    *out_position = store_data_end(node->store); // an absence depends on the log too
     if (bucket_class_of(key->bucket)->has_kinds)
         err = deadlines_attach(node, key, &bytes, out_position);
     *out = arena_copy(&node->arena, buffer_slice(&bytes));

@@ -193,7 +193,7 @@ int range_read(struct node *node, const struct key *key, const struct range *ran
     bool is_distinct = range->distinct && has_kinds && is_walk(key);
     struct buffer bytes = {0}, attached = {0};
     // What is not there any more depends on the log as much as what is.
-    uint64_t position = store_end(node->store);
+    uint64_t position = store_data_end(node->store);
     struct store_page found;
     int err = has_kinds && !is_walk(key) ? deadlines_attach(node, key, &attached, &position) : 0;
 

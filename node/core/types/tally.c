@@ -30,7 +30,7 @@ int tally_read(struct node *node, const struct key *key, struct slice *out, uint
     node->scratch.size = 0;
     tallied_encode(&tallied, &node->scratch);
     *out = arena_copy(&node->arena, buffer_slice(&node->scratch));
-    *out_position = store_end(node->store);
+    *out_position = store_data_end(node->store);
     return 0;
 }
 

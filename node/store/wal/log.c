@@ -140,6 +140,12 @@ int log_append_all(struct log *log, const struct log_record *records, uint32_t c
         log->group_at = at;
         return err;
     }
+    for (uint32_t i = 0; i < count; i++) {
+        enum log_type type = records[i].type;
+
+        if (type != LOG_ACCEPTOR && type != LOG_OPEN && type != LOG_META)
+            log->data_end = out_positions[i];
+    }
     if (log->filling.size - log->group_at >= log->group_bytes)
         group_close(log);
     return 0;
@@ -543,7 +549,7 @@ int log_open(struct log *log, struct disk *disk, const struct log_settings *sett
     recovered->segments = (struct buffer){0};
     log->previous_end = recovered->end;
     log->next_id = recovered->next_id;
-    log->filling_from = log->written = log->synced = log->syncing = from;
+    log->filling_from = log->data_end = log->written = log->synced = log->syncing = from;
     for (size_t i = 0; i < recovered->voids.size / sizeof *voids; i++)
         op_submit(log, DISK_DROP, voids[i]);
     while (!log->fatal && !log->full && (log->preparing || wants_segment(log))) {

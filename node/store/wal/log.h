@@ -55,7 +55,8 @@ struct log {
     uint8_t headers[LOG_SPARES + 1][SEGMENT_HEADER_SIZE]; // while the writer has them
     uint32_t next_header;
 
-    uint64_t written; // positions
+    uint64_t data_end; // of the last record that is neither Paxos state nor a named record
+    uint64_t written;  // positions
     uint64_t synced;
     uint64_t syncing;    // a sync up to here is under way
     bool want_sync;      // of all that was written, soon (mode interval; else it is anyway)

@@ -369,6 +369,11 @@ uint64_t store_end(const struct store *store)
     return log_end(&store->log);
 }
 
+uint64_t store_data_end(const struct store *store)
+{
+    return store->log.data_end;
+}
+
 struct store_buffers store_buffers(const struct store *store)
 {
     return (struct store_buffers){extent_pool_bytes(&store->extents),
