@@ -18,6 +18,7 @@
 #include "node/data/span.h"
 #include "node/data/term.h"
 
+struct lifetime;
 struct store;
 struct tally;
 
@@ -250,6 +251,22 @@ struct store_range {
 // above. ERR_DAMAGED: a record may be corrupt or hidden. ERR_IO.
 int store_range(struct store *store, const struct store_range *range, struct arena *arena,
                 struct store_page *out);
+
+// For one read of a Redis key that omits its members whose lifetime_end is at most `wall_ms`.
+struct store_omit {
+    const struct key *key;           // of any record of the group
+    const struct lifetime *lifetime; // need not be the register of this replica
+    uint64_t wall_ms;
+    uint64_t ended_ms; // the read sets this: no omitted member expires later; 0: none was omitted
+    uint32_t passed;   // and this: the expired members that it had to read
+};
+
+// As store_scan_group and store_range. The omitted members are still read, so a page can be short
+// or empty. A range that has `more` can end with an expired member.
+int store_scan_live(struct store *store, const struct store_scan *scan, struct store_omit *omit,
+                    struct arena *arena, struct store_page *out);
+int store_range_live(struct store *store, const struct store_range *range, struct store_omit *omit,
+                     struct arena *arena, struct store_page *out);
 
 // Members of a sorted set, without those that have expired by `wall_ms`.
 struct store_rank {

@@ -631,6 +631,7 @@ struct replica_params {
     bool is_survey;           // read of bucket properties: any member answers with what it knows
     bool is_clock_only;       // read: the answer has the shard clock and no versions
     bool distinct;            // range: the page may come from store_scan_distinct
+    bool omits;               // range: the page may omit expired members
     uint32_t items_max;       // range
     struct slice after;       // range: a tree key, or empty
     uint64_t generation;      // of the shard, as the sender knows it; 0 is 1

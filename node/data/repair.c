@@ -4,7 +4,7 @@
 #include "base/check.h"
 #include "base/err.h"
 
-enum { PAGE_MORE = 1, PAGE_UPTO = 2, PAGE_PART = 4, PAGE_AHEAD = 8 };
+enum { PAGE_MORE = 1, PAGE_UPTO = 2, PAGE_PART = 4, PAGE_AHEAD = 8, PAGE_OMITTED = 16 };
 enum { NEED_AFTER = 1, NEED_PARTS = 2 };
 enum {
     OFFERS_ASK = 1,
@@ -215,9 +215,12 @@ static void item_encode(const struct page_item *item, struct buffer *out)
 void page_encode(const struct page *page, struct buffer *out)
 {
     buffer_add_varint(out, page->shard);
-    buffer_add_u8(out, (uint8_t)((page->more ? PAGE_MORE : 0) | (page->has_upto ? PAGE_UPTO : 0) |
-                                 (page->is_part ? PAGE_PART : 0) |
-                                 (page->ahead.count ? PAGE_AHEAD : 0)));
+    buffer_add_u8(out,
+                  (uint8_t)((page->more ? PAGE_MORE : 0) | (page->has_upto ? PAGE_UPTO : 0) |
+                            (page->is_part ? PAGE_PART : 0) | (page->ahead.count ? PAGE_AHEAD : 0) |
+                            (page->omitted_ms ? PAGE_OMITTED : 0)));
+    if (page->omitted_ms)
+        buffer_add_varint(out, page->omitted_ms);
     clock_encode(&page->context, out);
     clock_encode(&page->start, out);
     if (page->ahead.count)
@@ -267,7 +270,9 @@ int page_decode(struct reader *reader, struct arena *arena, struct page *out)
 
     *out = (struct page){.shard = read_u32(reader, SHARD_NAMES_MAX - 1)};
     flags = reader_u8(reader);
-    if (flags & ~(PAGE_MORE | PAGE_UPTO | PAGE_PART | PAGE_AHEAD))
+    out->omitted_ms = flags & PAGE_OMITTED ? reader_varint(reader) : 0;
+    if (flags &
+        ~(PAGE_MORE | PAGE_UPTO | PAGE_PART | PAGE_AHEAD | (out->omitted_ms ? PAGE_OMITTED : 0)))
         return ERR_PROTOCOL;
     out->more = flags & PAGE_MORE;
     out->has_upto = flags & PAGE_UPTO;
@@ -295,6 +300,14 @@ bool page_has_upto(struct slice encoded)
 
     (void)reader_varint(&reader);
     return reader_u8(&reader) & PAGE_UPTO;
+}
+
+uint64_t page_omitted_ms(struct slice encoded)
+{
+    struct reader reader = reader_of(encoded);
+
+    (void)reader_varint(&reader);
+    return reader_u8(&reader) & PAGE_OMITTED ? reader_varint(&reader) : 0;
 }
 
 void page_item_delta(const struct page *page, const struct page_item *item, struct arena *arena,

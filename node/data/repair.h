@@ -130,6 +130,7 @@ struct page {
     bool more;
     struct clock context; // the giver's clock as of reading: of every item
     struct clock ahead;   // other dots whose effects the giver's keys can show (core/shard/ahead.h)
+    uint64_t omitted_ms;  // of a range: see store_omit.ended_ms
     // fill
     bool is_part; // some siblings of a large key, to be applied as in a sync
     bool has_upto;
@@ -141,13 +142,14 @@ struct page {
 
 enum { PAGE_ITEMS_MAX = 1024 };
 
-//   varint shard, u8 flags (1 more, 2 upto, 4 part, 8 ahead), clock context,
-//   clock start, with 8: clock ahead, with 2: 16 bytes upto, varint count, per item:
+//   varint shard, u8 flags (1 more, 2 upto, 4 part, 8 ahead, 16 omitted), with 16: varint omitted,
+//   clock context, clock start, with 8: clock ahead, with 2: 16 bytes upto, varint count, per item:
 //          u8 bucket size, bucket, then with 0: 16 bytes tree key, else varint key size, key
 //          object (versions and rest), clock dots without those of the versions
 void page_encode(const struct page *page, struct buffer *out);
 int page_decode(struct reader *reader, struct arena *arena, struct page *out);
 bool page_has_upto(struct slice encoded);
+uint64_t page_omitted_ms(struct slice encoded);
 
 // What an item is to its receiver: a delta whose context is the page's context, the item's rest and
 // the dots of its versions, and which stands for the item's dots. In the arena.

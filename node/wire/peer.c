@@ -27,7 +27,8 @@
 //      offer                       offers
 //      sync, fill                  need
 //      range                       role, bucket, key, count (varint), u8 flags, with 1 a tree key,
-//                                  with 2 a question of node/data/span_question.h; 16: distinct
+//                                  with 2 a question of node/data/span_question.h; 16: distinct;
+//                                  32: omits
 //      synced, filled, ranged      page, unless err says why there is none
 //      clock                       milliseconds since 1970 (varint)
 //      access                      digest (u64), list of users or nothing, to the end
@@ -158,7 +159,7 @@ static void write_bucket(struct slice bucket, struct buffer *out)
     buffer_add_slice(out, bucket);
 }
 
-enum { RANGE_AFTER = 1, RANGE_ORDERED = 2, RANGE_DISTINCT = 16 };
+enum { RANGE_AFTER = 1, RANGE_ORDERED = 2, RANGE_DISTINCT = 16, RANGE_OMITS = 32 };
 
 static void write_replica(const struct message *message, struct buffer *out)
 {
@@ -174,9 +175,9 @@ static void write_replica(const struct message *message, struct buffer *out)
     if (message->kind != MESSAGE_RANGE)
         return;
     buffer_add_varint(out, replica->items_max);
-    buffer_add_u8(out, (replica->after.size ? RANGE_AFTER : 0) |
-                           (message->payload.size ? RANGE_ORDERED : 0) |
-                           (replica->distinct ? RANGE_DISTINCT : 0));
+    buffer_add_u8(
+        out, (replica->after.size ? RANGE_AFTER : 0) | (message->payload.size ? RANGE_ORDERED : 0) |
+                 (replica->distinct ? RANGE_DISTINCT : 0) | (replica->omits ? RANGE_OMITS : 0));
     buffer_add_slice(out, replica->after);
     buffer_add_slice(out, message->payload);
 }
@@ -422,10 +423,11 @@ static int read_range(struct reader *reader, struct arena *arena, struct message
     struct span_question question;
 
     if (items_max < 1 || items_max > SCAN_ITEMS_MAX ||
-        flags & ~(RANGE_AFTER | RANGE_ORDERED | RANGE_DISTINCT))
+        flags & ~(RANGE_AFTER | RANGE_ORDERED | RANGE_DISTINCT | RANGE_OMITS))
         return ERR_PROTOCOL;
     out->replica.items_max = (uint32_t)items_max;
     out->replica.distinct = flags & RANGE_DISTINCT;
+    out->replica.omits = flags & RANGE_OMITS;
     out->replica.after = reader_slice(reader, flags & RANGE_AFTER ? TREE_KEY_SIZE : 0);
     out->payload = slice_of(reader->at, reader_left(reader));
     return flags & RANGE_ORDERED ? span_question_decode(reader, arena, &question) : 0;

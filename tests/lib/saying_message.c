@@ -140,6 +140,7 @@ static void some_page(struct saying *saying, struct message *out)
     page->start = some_clock(saying);
     page->ahead = some_clock(saying);
     page->is_part = coin(saying);
+    page->omitted_ms = page->shard / 2 * (page->shard % 2);
     page->has_upto = coin(saying);
     bytes_put_u64(page->upto, page->has_upto ? number(saying) : 0);
     page->count = below(saying, 4);
@@ -214,6 +215,7 @@ static void range_message(struct saying *saying, struct message *out)
 {
     out->replica.items_max = 1 + below(saying, SCAN_ITEMS_MAX);
     out->replica.distinct = out->replica.items_max % 2;
+    out->replica.omits = out->replica.items_max % 3;
     if (coin(saying))
         out->replica.after = slice_of("0123456789abcdef", TREE_KEY_SIZE);
 }

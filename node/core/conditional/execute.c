@@ -312,7 +312,8 @@ enum evaluation_stop execute(struct node *node, struct batch *batch)
     check(!batch->dot.counter && batch_term(node, batch)->phase == TERM_LEADS);
     if (!batch_only_reads(batch) && !room_suffices(node, batch))
         return STOP_ROOM;
-    self.overlay = overlay_new(node, &batch->poll.key, diffs, diffs_decode(node, batch, diffs));
+    self.overlay = overlay_new(node, &batch->poll.key, diffs, diffs_decode(node, batch, diffs),
+                               batch_only_reads(batch));
     for (struct task *task = batch_first(batch), *next; task && !stop; task = next) {
         next = task_next(task);
         stop = task_take(&self, task);

@@ -175,6 +175,7 @@ void ask(struct node *node, struct poll *poll, uint32_t rank)
         message.kind = MESSAGE_RANGE;
         message.replica.distinct =
             poll->range.distinct && peer_has(node, answer->node, FEATURE_0_6);
+        message.replica.omits = poll->range.omits && peer_has(node, answer->node, FEATURE_0_6);
         message.replica.items_max = poll->range.items_max;
         message.replica.after = arena_copy(
             &node->arena, slice_of(poll->range.after, poll->range.has_after * TREE_KEY_SIZE));

@@ -22,6 +22,7 @@
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/park.h"
 #include "node/core/runtime/peers.h"
+#include "node/core/runtime/release.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/runtime/send.h"
 #include "node/core/runtime/wait.h"
@@ -139,6 +140,11 @@ static void group_reply(struct node *node, struct get *get)
         poll_end(node, poll);
         return;
     }
+    if (poll->range.omits && !deadlines_confirm_omissions(node, poll)) {
+        poll->range.omits = false;
+        get_renewed(node, &poll->op);
+        return;
+    }
     if (poll->range.question.size ? !ordered_merge(node, poll, &get->write, reply)
                                   : lock_read_has_gap(node, poll)) {
         get_renewed(node, &poll->op);
@@ -147,7 +153,7 @@ static void group_reply(struct node *node, struct get *get)
     if (poll->counts) {
         tally_merge(node, poll, reply);
     } else if (!poll->range.question.size && !range_merge(node, poll, node->expiry_ms, reply)) {
-        poll->range.distinct = false;
+        poll->range.distinct = poll->range.omits = false;
         get_renewed(node, &poll->op);
         return;
     }
@@ -721,7 +727,7 @@ static void get_renewed(struct node *node, struct op *op)
     settle(node, get);
 }
 
-static struct range range_of(const struct request *request)
+static struct range range_of(const struct node *node, const struct request *request)
 {
     struct range range = {.items_max = request->list.items_max,
                           .has_after = request->list.after.size && !request_is_ordered(request)};
@@ -730,6 +736,7 @@ static struct range range_of(const struct request *request)
     range.lists_gone =
         request->lock.mode == LOCK_EXCLUSIVE || (request->lock.mode && !request->key.size);
     range.distinct = request->list.distinct && !range.lists_gone;
+    range.omits = !range.lists_gone && cluster_runs(node, RELEASE_0_6);
     if (range.items_max == 0 || range.items_max > SCAN_ITEMS_MAX)
         range.items_max = SCAN_ITEMS_MAX;
     if (range.has_after)
@@ -746,7 +753,7 @@ void get_start(struct node *node, const struct origin *origin, const struct requ
     get->poll.sloppy = guests_allowed(node, request->strict || properties->strict);
     get->poll.counts = request->method == METHOD_GROUP && request->list.counts;
     if (request->method == METHOD_GROUP && !get->poll.counts)
-        get->poll.range = range_of(request);
+        get->poll.range = range_of(node, request);
     if (request_is_ordered(request))
         ordered_begin(node, &get->poll, request, &get->write);
     get_begin(node, get, levels->wanted[0], levels->wanted[1]);

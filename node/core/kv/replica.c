@@ -209,6 +209,7 @@ static void group_read(struct node *node, uint64_t from, const struct message *m
     struct range range = {.items_max = message->replica.items_max,
                           .has_after = message->replica.after.size,
                           .distinct = message->replica.distinct,
+                          .omits = message->replica.omits,
                           .question = message->payload};
     uint64_t position = 0;
     struct key key;

@@ -38,7 +38,7 @@ struct overlay;
 
 // `key` names the database and the shard. The diffs must last as long as the overlay.
 struct overlay *overlay_new(struct node *node, const struct key *key, const struct diff *diffs,
-                            uint32_t count);
+                            uint32_t count, bool only_reads);
 void overlay_free(struct overlay *overlay);
 
 // Begins a program on these groups. New values get `ttl_ms` unless they have another expiry.

@@ -61,8 +61,23 @@ static uint32_t page_size(struct extent *extent)
     return (uint32_t)PAGE_MIN << (doublings < PAGE_DOUBLINGS ? doublings : PAGE_DOUBLINGS);
 }
 
-static void page_load(struct overlay *overlay, struct group *group, const struct store_page *page)
+// Expired members are omitted once as many are loaded as overlay_purge can delete. The merged
+// register decides, and the records that other owners have changed are loaded in any case.
+static struct store_omit omit_of(const struct overlay *overlay, const struct group *group)
 {
+    bool omits = group->gone_count >= (overlay->only_reads ? 1 : PURGED_MAX);
+
+    return (struct store_omit){.key = &group->key,
+                               .lifetime = &group->lifetime,
+                               .wall_ms = omits ? overlay->node->expiry_ms : 0};
+}
+
+static void page_load(struct overlay *overlay, struct group *group, const struct store_page *page,
+                      uint32_t passed)
+{
+    overlay->run.steps += passed;
+    overlay->passed += passed;
+    overlay_fail(overlay, overlay->passed > LOADED_MAX ? ERR_TOO_LARGE : 0);
     for (uint32_t i = 0; i < page->count && !overlay->run.err; i++) {
         const struct store_item *item = &page->items[i];
 
@@ -93,12 +108,13 @@ static void extend_by_hash(struct overlay *overlay, struct group *group, struct 
 {
     const struct store_scan scan = {overlay->shard, extent->far.size ? extent->far.data : NULL,
                                     page_size(extent), PAGE_BYTES};
+    struct store_omit omit = omit_of(overlay, group);
     struct store_page page;
 
-    overlay_fail(overlay, group_scan(overlay->node, &group->key, &scan, &page));
+    overlay_fail(overlay, group_scan_live(overlay->node, &omit, &scan, &page));
     if (overlay->run.err)
         return;
-    page_load(overlay, group, &page);
+    page_load(overlay, group, &page, omit.passed);
     extent->far = page.more
                       ? span_cursor(&(struct key_span){0}, slice_of(page.reached, TREE_KEY_SIZE),
                                     &overlay->node->arena)
@@ -142,19 +158,20 @@ static void extend_by_index(struct overlay *overlay, struct group *group, enum o
                                 .items_max = page_size(extent),
                                 .bytes_max = PAGE_BYTES,
                                 .by_score = order == ORDER_SCORE};
+    struct store_omit omit = omit_of(overlay, group);
     struct slice name, last;
     struct store_page page;
     int err;
 
     span_resume(&range.span, extent->far);
-    err = store_range(node->store, &range, &node->arena, &page);
+    err = store_range_live(node->store, &range, &omit, &node->arena, &page);
     if (err == ERR_NOT_SERVING) // there is no index
         load_all(overlay, group);
     else
         overlay_fail(overlay, err);
     if (err)
         return;
-    page_load(overlay, group, &page);
+    page_load(overlay, group, &page, omit.passed);
     if (!page.more) {
         extent->far = arena_copy(&node->arena, span.reverse ? span.from : span.to);
         return;

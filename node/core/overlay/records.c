@@ -13,7 +13,6 @@
 #include <inttypes.h>
 
 enum {
-    LOADED_MAX = 2 * COMMIT_RECORDS_MAX,
     LOADED_BYTES_MAX = 32 << 20, // unless there is only one record
     ARENA_BYTES_MAX = 96 << 20,
     LOAD_STEPS = 10
@@ -41,13 +40,14 @@ static void dots_skip(const struct overlay *overlay, const struct clock *seen)
 }
 
 struct overlay *overlay_new(struct node *node, const struct key *key, const struct diff *diffs,
-                            uint32_t count)
+                            uint32_t count, bool only_reads)
 {
     struct overlay *overlay = arena_alloc(&node->arena, sizeof *overlay);
 
     *overlay = (struct overlay){.node = node,
                                 .bucket = key->bucket,
                                 .shard = key->shard,
+                                .only_reads = only_reads,
                                 .context = clock_in(&node->arena),
                                 .arena_bytes_max = node->arena.total + ARENA_BYTES_MAX};
     overlay->stamp = overlay_stamp(overlay);
@@ -324,6 +324,7 @@ static void record_load(struct overlay *overlay, struct record *record, struct o
     if (is_stored && !record->shown.count) {
         record->next_gone = overlay->gone;
         overlay->gone = record;
+        group->gone_count += record->kind != GROUP_TEXT;
     }
     overlay->run.steps += LOAD_STEPS;
     overlay->loaded_bytes += record->was.bytes.size;

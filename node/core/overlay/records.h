@@ -7,6 +7,11 @@
 #include "node/data/expiry/lifetime.h"
 #include "node/data/span.h"
 
+enum {
+    LOADED_MAX = 2 * COMMIT_RECORDS_MAX,
+    PURGED_MAX = 1024 // by one program
+};
+
 // How a value relates to the stored versions.
 enum derivation {
     VALUE_STORED,
@@ -61,7 +66,8 @@ struct group {
     struct record *records;
     uint32_t present[KINDS]; // loaded records that have a value
     struct record *sample;   // the last one that got a value
-    bool is_whole;           // all records are loaded
+    uint32_t gone_count;     // its members in overlay.gone
+    bool is_whole;           // all records are loaded, except perhaps expired members
     bool may_linger;         // a majority may not have the deletes of its absent records
     bool is_disputed;        // the diffs may change records that are not loaded
     bool is_counting;        // the store has read one more part of it, which is enough for one step
@@ -88,10 +94,12 @@ struct overlay {
     struct clock context; // the shard clocks of all replicas
     struct clock scratch; // on the heap
     bool is_lagging;      // the local replica may lack writes of this slot
+    bool only_reads;      // none of its programs can write
     struct table remotes; // low half of a hash -> the diffs of that group
     struct table by_name; // hash of a key's string -> struct group
     struct table records; // hash -> struct record
     struct group *groups;
+    size_t passed; // expired members that were read but not loaded
     size_t loaded_bytes, arena_bytes_max;
     size_t changed, changed_bytes;
 

@@ -7,10 +7,7 @@
 #include "node/core/types/api.h"
 #include "node/data/typed.h"
 
-enum {
-    PURGED_MAX = 1024,         // by one program
-    CONTEXT_RUNS_MAX = 1 << 23 // in all deltas of a commit, each of which has the shard clock
-};
+enum { CONTEXT_RUNS_MAX = 1 << 23 }; // in all deltas of a commit, each of which has the shard clock
 
 static void refuse(struct reply *reply, int err, const char *text)
 {

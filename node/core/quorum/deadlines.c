@@ -64,6 +64,15 @@ int deadlines_attach(struct node *node, const struct key *record, struct buffer 
     return 0;
 }
 
+struct lifetime deadlines_attached(struct node *node, const struct buffer *attached)
+{
+    struct reader reader = reader_of(buffer_slice(attached));
+    struct object object = {0};
+
+    (void)lifetime_attachment_next(&reader, &node->arena, &object);
+    return lifetime_decode(&node->arena, &object);
+}
+
 // Groups with the same hash are interleaved, so the reader passes only lower hashes.
 void deadlines_take(struct node *node, struct reader *attached, const struct key *record,
                     struct object *lifetime)
@@ -120,6 +129,32 @@ bool deadlines_agree(struct node *node, const struct poll *poll)
 
         answer_lifetime_take(node, poll, rank, &own);
         if (!object_same_versions(&own, &merged))
+            return false;
+    }
+    return true;
+}
+
+static uint64_t digest_of(struct node *node, struct object stored, uint64_t ended_ms)
+{
+    struct lifetime lifetime = lifetime_decode(&node->arena, &stored);
+
+    return lifetime_digest(&node->arena, &lifetime, ended_ms);
+}
+
+bool deadlines_confirm_omissions(struct node *node, const struct poll *poll)
+{
+    for (uint32_t rank = 0; rank < poll->answer_count; rank++) {
+        const struct answer *answer = &poll->answers[rank];
+        struct object own = {.rest = clock_in(&node->arena)};
+        uint64_t ended_ms =
+            answer->state == ANSWER_OK ? page_omitted_ms(buffer_slice(&answer->object)) : 0;
+
+        if (!ended_ms)
+            continue;
+        answer_lifetime_take(node, poll, rank, &own);
+        if (ended_ms > node->expiry_ms ||
+            digest_of(node, own, ended_ms) !=
+                digest_of(node, deadlines_merge(node, poll), ended_ms))
             return false;
     }
     return true;

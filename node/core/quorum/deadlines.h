@@ -24,6 +24,9 @@ struct object deadlines_of_item(struct node *node, const struct store_item *item
 int deadlines_attach(struct node *node, const struct key *record, struct buffer *answer,
                      uint64_t *position);
 
+// The register that deadlines_attach has written into an empty buffer.
+struct lifetime deadlines_attached(struct node *node, const struct buffer *attached);
+
 // Merges the attached register of a record's group into `lifetime`. Calls must follow tree order.
 void deadlines_take(struct node *node, struct reader *attached, const struct key *record,
                     struct object *lifetime);
@@ -33,6 +36,10 @@ struct object deadlines_merge(struct node *node, const struct poll *poll);
 
 // Whether every replica of the poll has answered with the same versions of it.
 bool deadlines_agree(struct node *node, const struct poll *poll);
+
+// Whether the members that the replicas have omitted from their pages have also expired by the
+// merged register and by this node's time.
+bool deadlines_confirm_omissions(struct node *node, const struct poll *poll);
 
 // Applies that register to the record that was read.
 struct object deadlines_of_read(struct node *node, const struct poll *poll,

@@ -99,11 +99,15 @@ int range_scan(struct node *node, const struct key *key, struct store_scan *scan
 int group_scan(struct node *node, const struct key *key, const struct store_scan *scan,
                struct store_page *out);
 
+// The same without expired members.
+int group_scan_live(struct node *node, struct store_omit *omit, const struct store_scan *scan,
+                    struct store_page *out);
+
 // Whether a record belongs to the group of a key, or to its bucket if the key has no name.
 bool range_includes(const struct key *key, struct slice bucket, struct slice name);
 
 // Merges what has been answered, without the versions that have expired by wall_ms. Returns false
-// if the result depends on records that a distinct page has left out.
+// if the result depends on records that a page has left out.
 bool range_merge(struct node *node, const struct poll *poll, uint64_t wall_ms, struct reply *reply);
 
 // ---- resets.c -----------------------------------------------------------------------------------

@@ -101,18 +101,23 @@ static struct store_range index_range(const struct node *node, const struct key 
     return range;
 }
 
-static int index_read(struct reading *reading)
+// `lifetime` is NULL unless the page may omit expired members.
+static int index_read(struct reading *reading, const struct lifetime *lifetime)
 {
     struct node *node = reading->node;
     struct store_range range = index_range(node, reading->key, reading->span, reading->items_max);
+    struct store_omit omit = {
+        .key = reading->key, .lifetime = lifetime, .wall_ms = node->expiry_ms};
     struct store_page found;
-    int err = store_range(node->store, &range, &node->arena, &found);
+    int err = lifetime ? store_range_live(node->store, &range, &omit, &node->arena, &found)
+                       : store_range(node->store, &range, &node->arena, &found);
 
     if (err)
         return err;
     for (uint32_t i = 0; i < found.count; i++)
         page_add(reading, found.items[i].key, &found.items[i].object);
     reading->page.more = found.more;
+    reading->page.omitted_ms = omit.ended_ms;
     return 0;
 }
 
@@ -274,7 +279,9 @@ int ordered_read(struct node *node, const struct key *key, const struct range *r
         .span = question.span,
         .items_max = range->items_max,
         .page = {.shard = key->shard, .context = *store_clock(node->store, key->shard)}};
-    struct buffer bytes = {0};
+    bool has_kinds = bucket_class_of(key->bucket)->has_kinds;
+    struct buffer bytes = {0}, attached = {0};
+    struct lifetime lifetime;
     int err;
 
     if (!key->key.size && (question.span.reverse || !bucket_class_of(key->bucket)->is_walkable))
@@ -283,18 +290,23 @@ int ordered_read(struct node *node, const struct key *key, const struct range *r
         return ERR_STALE;
     reading.page.items =
         arena_alloc(&node->arena, (range->items_max + 1) * sizeof(struct page_item));
-    err = question.page && !question.page->has_upto ? names_read(&reading, question.page)
-                                                    : index_read(&reading);
-    if (err == ERR_NOT_SERVING)
-        err = tree_read(&reading, question.page);
+    *out_position = store_data_end(node->store); // an absence depends on the log too
+    err = has_kinds ? deadlines_attach(node, key, &attached, out_position) : 0;
     if (err)
         return err;
-    page_encode(&reading.page, &bytes);
-    *out_position = store_data_end(node->store); // an absence depends on the log too
-    if (bucket_class_of(key->bucket)->has_kinds)
-        err = deadlines_attach(node, key, &bytes, out_position);
-    *out = arena_copy(&node->arena, buffer_slice(&bytes));
+    lifetime = deadlines_attached(node, &attached);
+    err = question.page && !question.page->has_upto
+              ? names_read(&reading, question.page)
+              : index_read(&reading, range->omits && has_kinds && key->key.size ? &lifetime : NULL);
+    if (err == ERR_NOT_SERVING)
+        err = tree_read(&reading, question.page);
+    if (!err) {
+        page_encode(&reading.page, &bytes);
+        buffer_add_slice(&bytes, buffer_slice(&attached));
+        *out = arena_copy(&node->arena, buffer_slice(&bytes));
+    }
     buffer_done(&bytes);
+    buffer_done(&attached);
     return err;
 }
 

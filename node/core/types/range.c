@@ -5,6 +5,9 @@
 // A distinct page of a walk leaves each group at a member that has a value on its replica. If that
 // member survives the merge, the key exists. Otherwise the replicas disagree, and
 // the coordinator asks again for all records.
+//
+// A page of one key can omit expired members. If another replica has sent one of the records that
+// such a page lacks, the two cannot be merged, and the coordinator likewise asks for all records.
 #include "node/core/types/range.h"
 
 #include "node/core/quorum/answer.h"
@@ -85,6 +88,16 @@ int group_scan(struct node *node, const struct key *key, const struct store_scan
     if (err)
         return err;
     return out->broken || out->has_corrupt || group_hides_some(node, key) ? ERR_DAMAGED : 0;
+}
+
+int group_scan_live(struct node *node, struct store_omit *omit, const struct store_scan *scan,
+                    struct store_page *out)
+{
+    int err = store_scan_live(node->store, scan, omit, &node->arena, out);
+
+    if (err)
+        return err;
+    return out->broken || out->has_corrupt || group_hides_some(node, omit->key) ? ERR_DAMAGED : 0;
 }
 
 int range_scan(struct node *node, const struct key *key, struct store_scan *scan,
@@ -196,9 +209,13 @@ int range_read(struct node *node, const struct key *key, const struct range *ran
     uint64_t position = store_data_end(node->store);
     struct store_page found;
     int err = has_kinds && !is_walk(key) ? deadlines_attach(node, key, &attached, &position) : 0;
+    const struct lifetime lifetime = deadlines_attached(node, &attached);
+    struct store_omit omit = {.key = key, .lifetime = &lifetime, .wall_ms = node->expiry_ms};
 
     scan.items_max += attached.size > 0; // the register takes no room in the page
-    if (!err)
+    if (!err && range->omits && has_kinds && !is_walk(key))
+        err = group_scan_live(node, &omit, &scan, &found);
+    else if (!err)
         err = is_distinct ? distinct_scan(node, key, &scan, &found)
                           : range_scan(node, key, &scan, &found);
     if (!err && has_kinds && is_walk(key))
@@ -208,6 +225,7 @@ int range_read(struct node *node, const struct key *key, const struct range *ran
             page_of_distinct(node, &found, &page);
         else
             page_of_group(node, key, &found, range->items_max, &page);
+        page.omitted_ms = omit.ended_ms;
         page_encode(&page, &bytes);
         buffer_add_slice(&bytes, buffer_slice(&attached));
         *out = arena_copy(&node->arena, buffer_slice(&bytes));
@@ -248,6 +266,8 @@ struct merge {
     struct key group;         // of the last member
     struct lifetime lifetime; // of that group
     bool is_cut;              // a side has left out the rest of the group of the last record
+    bool may_lack;            // a side may have omitted the last record
+    bool has_versions;        // a side has sent versions of it
 };
 
 // Moves on to the next item of the group that lies in front of the end, from the present one on.
@@ -319,8 +339,10 @@ static struct object side_take(struct node *node, struct merge *merge, struct si
     bool has = side->at < side->page.count && memcmp(side->tree_key, tree_key, TREE_KEY_SIZE) == 0;
 
     clock_copy(&object.rest, &side->page.context);
+    merge->may_lack |= !has && side->page.omitted_ms;
     if (!has)
         return object;
+    merge->has_versions |= item->object.count > 0;
     clock_join(&object.rest, &item->object.rest);
     object.versions = item->object.versions;
     object.count = item->object.count;
@@ -353,6 +375,7 @@ static void item_merge(struct node *node, struct merge *merge, const struct side
     struct object merged;
 
     memcpy(tree_key, first->tree_key, TREE_KEY_SIZE);
+    merge->may_lack = merge->has_versions = false;
     merged = side_take(node, merge, &merge->sides[0], tree_key);
     for (uint32_t i = 1; i < merge->count; i++) {
         struct object other = side_take(node, merge, &merge->sides[i], tree_key);
@@ -450,6 +473,8 @@ bool range_merge(struct node *node, const struct poll *poll, uint64_t wall_ms, s
         }
         memcpy(last, first->tree_key, TREE_KEY_SIZE);
         item_merge(node, &merge, first, item);
+        if (merge.may_lack && merge.has_versions)
+            return false;
         typed_view(item->versions, item->version_count, &view);
         reply->scan.item_count += view.kind != TYPED_NOTHING || poll->range.lists_gone;
         if (merge.is_cut && (view.kind == TYPED_NOTHING || !group_pass(node, &merge, last)))

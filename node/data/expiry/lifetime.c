@@ -2,6 +2,7 @@
 #include "node/data/expiry/lifetime.h"
 
 #include "node/data/counter.h"
+#include "node/data/hash.h"
 
 enum { LIFETIME_TAG = 3, PERIOD_SIZE_MIN = 8 + 4 };
 
@@ -207,6 +208,32 @@ struct object lifetime_surviving(struct arena *arena, const struct lifetime *lif
             left.versions[left.count++] = member->versions[i];
     }
     return left;
+}
+
+uint64_t lifetime_end(const struct lifetime *lifetime, const struct object *member)
+{
+    uint64_t last_ms = 0;
+
+    for (uint32_t i = 0; i < member->count; i++) {
+        const struct version *version = &member->versions[i];
+        uint64_t end_ms = periods_apply(lifetime, 0, lifetime->count, version, version->expires_ms);
+
+        if (!end_ms || version_is_renewal(version))
+            return 0;
+        last_ms = end_ms > last_ms ? end_ms : last_ms;
+    }
+    return last_ms;
+}
+
+// A final period that begins and ends later can neither revive nor end such a member.
+uint64_t lifetime_digest(struct arena *arena, const struct lifetime *lifetime, uint64_t ended_ms)
+{
+    struct lifetime early = *lifetime;
+
+    while (early.count && early.periods[early.count - 1].since_ms >= ended_ms &&
+           deadline_outlasts(early.periods[early.count - 1].deadline_ms, ended_ms))
+        early.count -= 1;
+    return hash_64(lifetime_encode(arena, &early));
 }
 
 // ---- writing ------------------------------------------------------------------------------------

@@ -74,6 +74,14 @@ struct object lifetime_apply(struct arena *arena, const struct lifetime *lifetim
 struct object lifetime_surviving(struct arena *arena, const struct lifetime *lifetime,
                                  const struct object *member, uint64_t wall_ms);
 
+// When the last version of a member expires, if each is judged alone. Until a renewal is added, any
+// merge of such members has then expired too. 0: a version never expires, or is a renewal.
+uint64_t lifetime_end(const struct lifetime *lifetime, const struct object *member);
+
+// Two registers with the same digest agree on every lifetime_end up to ended_ms. An EXPIRE that
+// begins after that time does not change it.
+uint64_t lifetime_digest(struct arena *arena, const struct lifetime *lifetime, uint64_t ended_ms);
+
 // Appends a period, which becomes the newest and has seen all that the others have.
 void lifetime_append(struct arena *arena, struct lifetime *lifetime, struct period period);
 

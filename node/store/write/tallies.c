@@ -231,6 +231,7 @@ static void note(struct followed *followed, const struct key *key, const struct 
 
         if (expires_ms && expires_ms <= followed->judged_ms) {
             followed->expired += (uint64_t)one;
+            followed->may_revive |= !lifetime_end(&followed->lifetime, object);
             followed->since_ms = expires_ms > followed->since_ms ? expires_ms : followed->since_ms;
             continue;
         }
@@ -269,7 +270,12 @@ static bool lifetime_follow(struct followed *followed, const struct change *chan
         if (!deadline_outlasts(period->deadline_ms, followed->until_ms))
             followed->until_ms = period->deadline_ms;
     }
-    return next->count && !followed->expired && followed->until_ms > followed->judged_ms;
+    if (followed->expired &&
+        (followed->may_revive ||
+         lifetime_digest(change->arena, &old, followed->since_ms) !=
+             lifetime_digest(change->arena, &followed->lifetime, followed->since_ms)))
+        return false;
+    return next->count && followed->until_ms > followed->judged_ms;
 }
 
 void tallies_follow(struct store *store, const struct change *change, const struct object *next)

@@ -27,6 +27,7 @@ struct followed {
     uint32_t range_members;              // a rank splits a range instead of reading more
     bool is_sampling;                    // every member so far begins a range
     bool whole;
+    bool may_revive; // lifetime_digest does not decide about one of the expired versions
     uint8_t reached[TREE_KEY_SIZE];
     uint64_t judged_ms; // what expires up to then does not count
     uint64_t until_ms;  // and of the rest nothing before this

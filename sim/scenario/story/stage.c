@@ -365,6 +365,7 @@ void scene_cluster(struct stage *stage, struct phrase *words)
     settings.founders = settings.founders ? settings.founders : settings.nodes;
     settings.seed = stage_number(stage, phrase_value(words, "seed", "1"), UINT32_MAX);
     settings.finalizes = phrase_flag(words, "finalized");
+    settings.indexed = phrase_flag(words, "indexed");
     settings.old_nodes = last_nodes(stage, words, "old", settings.nodes) |
                          last_nodes(stage, words, "previous", settings.nodes) |
                          last_nodes(stage, words, "old_0_4", settings.nodes);

@@ -158,6 +158,95 @@ static void a_renewal_on_one_owner_survives_a_write_to_the_expired_key(void **st
     world_free(world);
 }
 
+// Reads all pages of the set "a".
+static uint32_t members_count(struct world *world, uint32_t via, int level)
+{
+    struct request read = typed_request(METHOD_GROUP, "a", "");
+    const struct reply *reply;
+    uint32_t count = 0;
+
+    read.r = level;
+    do {
+        reply = query(world, via, &read).reply;
+        assert_int_equal(reply->err, 0);
+        count += reply->scan.item_count;
+        read.list.after = reply->after;
+    } while (reply->more);
+    return count;
+}
+
+static void replicas_do_not_send_expired_members(void **state)
+{
+    struct world *world = world_of(3);
+    uint64_t before;
+
+    (void)state;
+    members_add(world, "a", 300);
+    set_expire(world, 2000, LEVEL_ALL);
+    world_crash(world, 2);
+    world_tell_members(world, 2);
+    world_run(world, 8 * SECOND_US);
+    members_add(world, "a", 3);
+    before = world_sent_bytes(world, MESSAGE_RANGED);
+    assert_int_equal(members_count(world, 0, 2), 3);
+    assert_in_range(world_sent_bytes(world, MESSAGE_RANGED) - before, 1, 600);
+    world_free(world);
+}
+
+static void first_owner_cut(struct world *world)
+{
+    world_set_mute(world, MESSAGE_SYNCED, true);
+    world_cut(world, 0, 1, true);
+    world_cut(world, 0, 2, true);
+}
+
+// The other two owners omit a member that the first one has renewed.
+static void renewed_member_expect(struct world *world)
+{
+    world_run(world, 8 * SECOND_US);
+    assert_int_equal(members_count(world, 1, 2), 0);
+    world_heal(world);
+    world_run(world, SECOND_US / 10);
+    assert_int_equal(members_count(world, 1, LEVEL_ALL), 1);
+    world_free(world);
+}
+
+static void an_omitted_member_is_not_taken_for_deleted(void **state)
+{
+    struct world *world = world_of(3);
+    struct request request = typed_put("", "", "");
+
+    (void)state;
+    request.write.ttl_ms = 2000;
+    members_ask(world, request, "a", 0, 2);
+    first_owner_cut(world);
+    request = typed_request(METHOD_EXPIRE, "", "");
+    request.r = request.w = 1;
+    request.set = EXPIRE_SET_TTL;
+    request.write.ttl_ms = 600000;
+    members_ask(world, request, "a", 0, 1);
+    renewed_member_expect(world);
+}
+
+// The first owner has only the register, so no page shows the member.
+static void a_merged_register_revives_an_omitted_member(void **state)
+{
+    struct world *world = world_of(3);
+    struct request request;
+
+    (void)state;
+    members_add(world, "a", 1);
+    set_expire(world, 2000, LEVEL_ALL);
+    first_owner_cut(world);
+    request = typed_put("a", "snew", "");
+    assert_int_equal(query(world, 1, &request).err, 0);
+    set_expire(world, 600000, 1);
+    request = typed_request(METHOD_DELETE, "", "");
+    request.r = request.w = 1;
+    members_ask(world, request, "a", 0, 1);
+    renewed_member_expect(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -165,6 +254,9 @@ int main(void)
         cmocka_unit_test(a_lagging_replica_neither_hides_nor_revives_a_key),
         cmocka_unit_test(a_walk_learns_to_skip_other_buckets),
         cmocka_unit_test(a_renewal_on_one_owner_survives_a_write_to_the_expired_key),
+        cmocka_unit_test(replicas_do_not_send_expired_members),
+        cmocka_unit_test(an_omitted_member_is_not_taken_for_deleted),
+        cmocka_unit_test(a_merged_register_revives_an_omitted_member),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Ranks against an array of scores, while members change and expire.
+// Ranks and live members against an array of scores, while members change and expire.
 #include "base/err.h"
 #include "node/data/sorted/score.h"
 #include "node/store/index/index_state.h"
@@ -8,6 +8,7 @@
 
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdlib.h>
 
 #include <cmocka.h>
 
@@ -17,6 +18,7 @@ static struct kit kit;
 static struct rng rng;
 static int scores[MEMBERS];
 static uint64_t stamp, wall_ms;
+static bool has_ended[MEMBERS]; // by the register of the tests that have one
 
 static int draw(int below)
 {
@@ -157,6 +159,123 @@ static void appended_members_are_read_once(void **state)
     assert_in_range(kit.store->writes->tallies.bytes, 1, 1000);
 }
 
+// ---- expired members ----------------------------------------------------------------------------
+
+// Stores a register whose first period covers what has been written by the first call. The second
+// period begins at 2 * DEADLINE_MS.
+static struct lifetime register_put(uint64_t first_ms, uint64_t second_ms)
+{
+    static struct period periods[2];
+    static struct run seen;
+    const struct key key = key_of("\1ge");
+    const struct lifetime lifetime = {periods, 2};
+    struct version version = {.dot = store_mint(kit.store, key.shard), .stamp = ++stamp};
+    struct delta delta = {.versions = &version,
+                          .count = 1,
+                          .context = clock_in(&kit.arena),
+                          .dots = clock_in(&kit.arena)};
+    uint64_t position;
+
+    if (!second_ms)
+        seen = (struct run){version.dot.actor, 1, version.dot.counter};
+    periods[0] = (struct period){1, 0, first_ms, 1, {&seen, 1, 1, NULL}};
+    periods[1] = (struct period){2, 2 * DEADLINE_MS, second_ms, 0, {0}};
+    version.expires_ms = EXPIRES_LIFETIME;
+    version.value = lifetime_encode(&kit.arena, &lifetime);
+    clock_copy(&delta.context, store_clock(kit.store, key.shard));
+    clock_add(&delta.context, version.dot);
+    clock_add(&delta.dots, version.dot);
+    assert_int_equal(store_apply(kit.store, &key, &delta, &kit.arena, &position), 0);
+    return lifetime;
+}
+
+// Marks the members of a page. Only its last item may have expired.
+static void page_mark(const struct store_page *page, const struct lifetime *lifetime, bool *found)
+{
+    for (uint32_t i = 0; i < page->count; i++) {
+        const struct store_item *item = &page->items[i];
+        const char *name = arena_text(&kit.arena, "%.*s", 5, item->key.data + item->key.size - 5);
+
+        if (item->key.size < 5)
+            continue; // the register
+        if (lifetime_surviving(&kit.arena, lifetime, &item->object, wall_ms).count)
+            found[strtol(name, NULL, 10)] = true;
+        else
+            assert_true(page->more && i + 1 == page->count);
+    }
+}
+
+// Reads all live members in one of five orders. Returns how many expired ones the store has read.
+static uint32_t live_check(const struct lifetime *lifetime, int order)
+{
+    const struct key key = key_of("\1g");
+    struct store_range range = {.shard = key.shard,
+                                .bucket = key.bucket,
+                                .group = key.key,
+                                .items_max = 1 + (uint32_t)draw(50),
+                                .bytes_max = SIZE_MAX,
+                                .by_score = order & 2};
+    struct store_scan scan = {key.shard, NULL, range.items_max, SIZE_MAX};
+    struct store_page page = {.more = true};
+    bool found[MEMBERS] = {0};
+    uint32_t passed = 0;
+
+    range.span = (struct key_span){slice_of_text(order & 2 ? "Z" : "z"),
+                                   slice_of_text(order & 2 ? "[" : "{"), order & 1};
+    while (page.more) {
+        struct store_omit omit = {.key = &key, .lifetime = lifetime, .wall_ms = wall_ms};
+        struct slice group, last;
+
+        assert_int_equal(order == 4 ? store_scan_live(kit.store, &scan, &omit, &kit.arena, &page)
+                                    : store_range_live(kit.store, &range, &omit, &kit.arena, &page),
+                         0);
+        page_mark(&page, lifetime, found);
+        passed += omit.passed;
+        scan.after = arena_copy(&kit.arena, slice_of(page.reached, TREE_KEY_SIZE)).data;
+        if (order < 4 && page.more && !group_decode(page.items[page.count - 1].key, &group, &last))
+            span_resume(&range.span, span_cursor(&range.span, last, &kit.arena));
+    }
+    for (int member = 0; member < MEMBERS; member++)
+        assert_int_equal(found[member], is_taken(member, false) && !has_ended[member]);
+    kit_turn(&kit);
+    return passed;
+}
+
+static void members_expire(void)
+{
+    wall_ms = 3 * DEADLINE_MS;
+    for (int member = 0; member < MEMBERS; member++) {
+        change(member, draw(SCORES));
+        has_ended[member] = true;
+    }
+    (void)register_put(DEADLINE_MS / 2, 0);
+}
+
+static void a_late_renewal_revives_omitted_members(void **state)
+{
+    const struct key key = key_of("\1g");
+    struct lifetime lifetime;
+    struct tally tally;
+
+    (void)state;
+    members_expire();
+    while (store_tally(kit.store, &key, wall_ms, &kit.arena, &tally) == ERR_AGAIN)
+        ;
+    lifetime = register_put(DEADLINE_MS / 2, 2 * wall_ms); // an ordinary EXPIRE keeps the count
+    assert_int_equal(store_tally(kit.store, &key, wall_ms, &kit.arena, &tally), 0);
+    assert_int_equal(tally.scored, 0);
+    for (int order = 0; order < 5; order++)
+        (void)live_check(&lifetime, order);
+    lifetime = register_put(2 * wall_ms, 2 * wall_ms);
+    memset(has_ended, 0, sizeof has_ended);
+    wall_ms = DEADLINE_MS - 1; // before the members' own deadlines, but after the first period's
+    for (int order = 0; order < 5; order++)
+        (void)live_check(&lifetime, order);
+    while (store_tally(kit.store, &key, wall_ms, &kit.arena, &tally) == ERR_AGAIN)
+        ;
+    assert_int_equal(tally.scored, MEMBERS);
+}
+
 static int setup(void **state)
 {
     (void)state;
@@ -183,6 +302,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(ranks_follow_changes, setup, teardown),
         cmocka_unit_test_setup_teardown(a_small_budget_makes_ranges_larger, setup, teardown),
         cmocka_unit_test_setup_teardown(appended_members_are_read_once, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_late_renewal_revives_omitted_members, setup, teardown),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
