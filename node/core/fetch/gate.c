@@ -248,6 +248,15 @@ static uint64_t program_fetch(struct node *node, struct slice groups)
     return ticket;
 }
 
+// The members that an open-ended commit deletes after its last record.
+static uint64_t followers_fetch(struct node *node, const struct key *last)
+{
+    struct range followers = {.items_max = PLAIN_COMMIT_FOLLOWERS_MAX, .has_after = true};
+
+    key_tree(last, followers.after);
+    return range_fetch(node, last, &followers);
+}
+
 static uint64_t records_fetch(struct node *node, const struct request *request)
 {
     struct request_records records = request_records(request);
@@ -256,12 +265,8 @@ static uint64_t records_fetch(struct node *node, const struct request *request)
 
     while (request_records_next(&records) && !request_locate(node, &records.record, &key))
         ticket = ticket_join(ticket, key_fetch(node, &key));
-    if (request_is_open_ended(request) && !request_locate(node, request, &key)) {
-        struct range followers = {.items_max = PLAIN_COMMIT_FOLLOWERS_MAX, .has_after = true};
-
-        key_tree(&key, followers.after);
-        ticket = ticket_join(ticket, range_fetch(node, &key, &followers));
-    }
+    if (request_is_open_ended(request) && !request_locate(node, request, &key))
+        ticket = ticket_join(ticket, followers_fetch(node, &key));
     return ticket;
 }
 
@@ -305,15 +310,22 @@ static uint64_t replica_fetch(struct node *node, const struct message *message)
                                : range_fetch(node, &key, &range);
 }
 
-static uint64_t commit_fetch(struct node *node, struct reader commit)
+// A leader's message names its first record. That of a plain commit names the last record of the
+// request, so any further ones are followers.
+static uint64_t commit_fetch(struct node *node, const struct message *message)
 {
+    struct reader commit = reader_of(message->payload);
     struct written written;
     uint64_t ticket = 0;
     struct key key;
 
-    while (written_next(&commit, &node->arena, &written) &&
-           !key_locate(node, written.bucket, written.key, &key))
+    for (uint32_t i = 0; written_next(&commit, &node->arena, &written); i++) {
+        if (key_locate(node, written.bucket, written.key, &key))
+            break;
         ticket = ticket_join(ticket, store_fetch_key(node->store, &key, &(size_t){0}));
+        if (i && reader_left(&commit) && slice_equal(written.key, message->replica.key))
+            return ticket_join(ticket, followers_fetch(node, &key));
+    }
     return ticket;
 }
 
@@ -327,7 +339,7 @@ static uint64_t message_fetch(struct node *node, uint64_t from, const struct mes
     case MESSAGE_TALLY:
         return node->topology ? replica_fetch(node, message) : 0;
     case MESSAGE_APPLY_ALL:
-        return node->topology ? commit_fetch(node, reader_of(message->payload)) : 0;
+        return node->topology ? commit_fetch(node, message) : 0;
     case MESSAGE_SYNC:
     case MESSAGE_SYNCED:
     case MESSAGE_FILL:
