@@ -145,13 +145,22 @@ const struct lmdb_node *lmdb_ahead_node(const struct lmdb_view *view, const stru
 }
 
 uint64_t lmdb_ahead_leaf(const struct lmdb_view *view, const struct lmdb_table *table,
-                         const uint8_t *key)
+                         const uint8_t *key, uint8_t out_below[TREE_KEY_SIZE])
 {
     struct search search = {.key = {bytes_u64_big(key), bytes_u64_big(key + 8)}};
 
+    memset(out_below, 0xff, TREE_KEY_SIZE);
     page_go(view, &search, table->root);
     for (int level = 1; level < table->depth; level++) {
+        const struct lmdb_node *next = NULL;
+        int index;
+
         level_search(view, &search, 1, LMDB_BRANCH);
+        index = 1 + (search.at >= 0 ? search.at : search.high);
+        if (search.page && index < (int)lmdb_page_nodes(search.page))
+            next = node_at(view, &search, index, TREE_KEY_SIZE);
+        if (next)
+            memcpy(out_below, next->key, TREE_KEY_SIZE);
         page_leave(view, &search);
     }
     return search.page ? (uint64_t)((const uint8_t *)search.page - view->bytes) / view->page_size

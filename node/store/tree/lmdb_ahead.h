@@ -33,9 +33,9 @@ int lmdb_ahead_seek(const struct lmdb_view *view, const struct lmdb_page *page,
                     enum lmdb_page_kind kind, const uint8_t *key);
 
 // The number of the leaf for a tree key, found without touching that leaf. LMDB_NO_PAGE if the
-// table is empty or looks corrupt.
+// table is empty or looks corrupt. The keys of that leaf are less than `out_below`.
 uint64_t lmdb_ahead_leaf(const struct lmdb_view *view, const struct lmdb_table *table,
-                         const uint8_t *key);
+                         const uint8_t *key, uint8_t out_below[TREE_KEY_SIZE]);
 
 // A node of a page that lmdb_ahead_seek has accepted. NULL if the index is -1, or if the node and
 // its key do not lie within the page.

@@ -34,7 +34,8 @@ struct tree_lmdb {
     struct lmdb_ahead ahead;       // of objects; without places: pages are not aligned
     // The thread's.
     MDB_txn *write;
-    uint64_t put_bytes; // by it
+    uint64_t put_bytes;                // by it
+    uint8_t prefetched[TREE_KEY_SIZE]; // its keys ascend, and those below this need no prefetch
     struct lmdb_guard guard;
     struct lmdb_seal seal;            // of the last commit of this life
     MDB_cursor *writers[TREE_TABLES]; // at the last change; NULL: none yet

@@ -72,6 +72,7 @@ static int lmdb_begin(struct tree *tree)
     if (err)
         return err;
     lmdb->put_bytes = 0;
+    memset(lmdb->prefetched, 0, TREE_KEY_SIZE);
     guard_must(lmdb,
                lmdb_guard_begin(&lmdb->guard, lmdb->env.seen, file_size(lmdb), lmdb_env_names));
     if (!lmdb_seal_holds(&lmdb->seal, &lmdb->guard.commit.seal))
@@ -194,9 +195,12 @@ static void lmdb_prefetch(struct tree *tree, const uint8_t tree_key[TREE_KEY_SIZ
 {
     struct tree_lmdb *lmdb = lmdb_of(tree);
     const struct lmdb_guard *guard = &lmdb->guard;
-    uint64_t leaf =
-        lmdb_ahead_leaf(&guard->commit.view, &guard->routes[TREE_OBJECTS].table, tree_key);
+    uint64_t leaf;
 
+    if (tree_key_compare(tree_key, lmdb->prefetched) < 0)
+        return;
+    leaf = lmdb_ahead_leaf(&guard->commit.view, &guard->routes[TREE_OBJECTS].table, tree_key,
+                           lmdb->prefetched);
     if (leaf != LMDB_NO_PAGE)
         lmdb_env_prefetch(&lmdb->env, leaf * tree->page_bytes, tree->page_bytes);
 }

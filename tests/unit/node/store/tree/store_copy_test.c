@@ -183,13 +183,13 @@ static void a_failed_copy_does_not_fail_transactions(void **state)
 static uint64_t leaf_at(const struct lmdb_env *env, uint32_t number)
 {
     uint64_t size = (uint64_t)lmdb_env_status(env).st_size;
-    uint8_t key[TREE_KEY_SIZE];
+    uint8_t key[TREE_KEY_SIZE], below[TREE_KEY_SIZE];
     struct lmdb_guard guard;
 
     assert_int_equal(lmdb_guard_begin(&guard, env->seen, size, lmdb_env_names), 0);
     return guard.commit.view.page_size * lmdb_ahead_leaf(&guard.commit.view,
                                                          &guard.routes[TREE_OBJECTS].table,
-                                                         key_of(number, key).data);
+                                                         key_of(number, key).data, below);
 }
 
 static void flip(const struct lmdb_env *env, uint64_t at)
