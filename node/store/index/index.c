@@ -157,7 +157,8 @@ static void run_add(struct store *store, struct index_run *run)
 
 void index_note(struct store *store, const struct key *key, struct memtable_entry *entry)
 {
-    index_maps_note(&store->index->maps, key, entry->tree_key);
+    if (entry->record)
+        index_maps_note(&store->index->maps, key, entry->tree_key);
     if (store->index->state == INDEX_OFF || entry->noted || !key_is_named(key))
         return;
     entry->noted = true;

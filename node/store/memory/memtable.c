@@ -157,6 +157,11 @@ static void memtable_expect_record(const struct memtable_entry *entry)
     expect_bytes(entry->record, entry->size < EXPECT_BYTES ? entry->size : EXPECT_BYTES);
 }
 
+void memtable_expect_slot(const struct memtable *table, const uint8_t tree_key[TREE_KEY_SIZE])
+{
+    expect_bytes(slot_at(table, hash_of(tree_key)), 3 * sizeof(struct slot));
+}
+
 size_t memtable_expect(const struct memtable *table, uint8_t (*tree_keys)[TREE_KEY_SIZE],
                        size_t count)
 {

@@ -43,6 +43,9 @@ struct memtable_entry *memtable_find(const struct memtable *table,
 size_t memtable_expect(const struct memtable *table, uint8_t (*tree_keys)[TREE_KEY_SIZE],
                        size_t count);
 
+// Prefetches only the key's place in the hash table, and does not wait for it.
+void memtable_expect_slot(const struct memtable *table, const uint8_t tree_key[TREE_KEY_SIZE]);
+
 // Adds or replaces; the record is copied (an empty slice: erased). `erasures` is the shard's number
 // of now. The entry's position never falls.
 struct memtable_entry *memtable_set(struct memtable *table, const uint8_t tree_key[TREE_KEY_SIZE],

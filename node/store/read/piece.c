@@ -25,7 +25,7 @@ static uint32_t search(const void *items, uint32_t count, size_t size, const uin
     while (high - low > 1) {
         uint32_t middle = low + (high - low) / 2;
 
-        if (memcmp((const uint8_t *)items + middle * size, tree_key, TREE_KEY_SIZE) <= 0)
+        if (tree_key_compare((const uint8_t *)items + middle * size, tree_key) <= 0)
             low = middle;
         else
             high = middle;

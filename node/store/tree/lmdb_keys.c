@@ -6,9 +6,10 @@ enum { OUT_OF_ORDER_MAX = 4096 }; // records: more than fit on a page
 
 static bool is_sound(enum tree_table table, struct slice key, struct slice after)
 {
-    bool is_tree_key = table == TREE_OBJECTS || table == TREE_RESTS;
-
-    return slice_compare(key, after) > 0 && (!is_tree_key || key.size == TREE_KEY_SIZE);
+    if (key.size == TREE_KEY_SIZE && after.size == TREE_KEY_SIZE)
+        return tree_key_compare(key.data, after.data) > 0;
+    return slice_compare(key, after) > 0 &&
+           (key.size == TREE_KEY_SIZE || (table != TREE_OBJECTS && table != TREE_RESTS));
 }
 
 int lmdb_keys_go(MDB_cursor *cursor, enum tree_table table, struct slice after, MDB_cursor_op place,

@@ -115,29 +115,33 @@ static int next_grow(struct log *log, size_t size)
     return err;
 }
 
-int log_append_all(struct log *log, const struct log_record *records, uint32_t count,
-                   enum log_use use, uint64_t *out_positions)
-{
-    size_t size = log->filling.size;
-    size_t at = log->group_at;
-    size_t added;
-    int err;
+// Where the buffer ended before an append, and where the records of that append begin.
+struct append {
+    size_t size, group_at, first;
+};
 
-    if (log->fatal)
-        return log->fatal;
+static struct append append_begin(struct log *log)
+{
+    struct append append = {.size = log->filling.size, .group_at = log->group_at};
+
     group_open(log);
-    added = log->filling.size;
-    for (uint32_t i = 0; i < count; i++) {
-        log_record_encode(&records[i], &log->filling);
-        out_positions[i] = filling_end(log);
-    }
-    added = log->filling.size - added;
-    err = added > log->record_max ? next_grow(log, added) : 0;
+    append.first = log->filling.size;
+    return append;
+}
+
+// Takes the records back if there is no room for them.
+static int append_end(struct log *log, struct append append, enum log_use use)
+{
+    size_t added = log->filling.size - append.first;
+    int err = log->fatal;
+
+    if (!err && added > log->record_max)
+        err = next_grow(log, added);
     if (!err && log_pending(log) + GROUP_ALIGN > log_room(log, use))
         err = log->full ? ERR_DISK_FULL : ERR_OVERLOADED;
     if (err) {
-        log->filling.size = size;
-        log->group_at = at;
+        log->filling.size = append.size;
+        log->group_at = append.group_at;
         return err;
     }
     for (uint32_t i = 0; i < count; i++) {
@@ -154,12 +158,30 @@ int log_append_all(struct log *log, const struct log_record *records, uint32_t c
 int log_append(struct log *log, const struct log_record *record, enum log_use use,
                uint64_t *out_position)
 {
+    struct append append = append_begin(log);
     uint64_t position;
-    int err = log_append_all(log, record, 1, use, &position);
+    int err;
 
+    log_record_encode(record, &log->filling);
+    position = filling_end(log);
+    err = append_end(log, append, use);
     if (!err)
         *out_position = position;
     return err;
+}
+
+int log_append_all(struct log *log, struct log_apply *applies, uint32_t count, enum log_use use)
+{
+    struct append append = append_begin(log);
+    struct log_record record = {.type = LOG_APPLY};
+
+    for (uint32_t i = 0; i < count; i++) {
+        record.key = *applies[i].key;
+        record.delta = *applies[i].delta;
+        log_record_encode(&record, &log->filling);
+        applies[i].position = filling_end(log);
+    }
+    return append_end(log, append, use);
 }
 
 uint64_t log_cut(struct log *log)

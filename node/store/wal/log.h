@@ -124,10 +124,16 @@ enum log_use {
 int log_append(struct log *log, const struct log_record *record, enum log_use use,
                uint64_t *out_position);
 
-// The same for several records, with a position for each. They share a group, whose checksum makes
-// recovery replay all of them or none.
-int log_append_all(struct log *log, const struct log_record *records, uint32_t count,
-                   enum log_use use, uint64_t *out_positions);
+// A record of type LOG_APPLY.
+struct log_apply {
+    const struct key *key;
+    const struct delta *delta;
+    uint64_t position; // its end, once it is appended
+};
+
+// The same for several applies. They share a group, whose checksum makes recovery replay all of
+// them or none.
+int log_append_all(struct log *log, struct log_apply *applies, uint32_t count, enum log_use use);
 
 // Whether the prepared segments have no room for a group of puts.
 bool log_is_short(const struct log *log);

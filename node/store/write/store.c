@@ -116,11 +116,11 @@ static int append_refusal(const struct store *store, int err)
     return err == ERR_DISK_FULL && soon ? ERR_OVERLOADED : err;
 }
 
-static void apply_logged(struct store *store, struct change *change,
-                         const struct log_record *record, uint64_t position)
+static void apply_logged(struct store *store, struct change *change, const struct log_apply *apply)
 {
-    const struct key *key = &record->key;
-    const struct delta *delta = &record->delta;
+    const struct key *key = apply->key;
+    const struct delta *delta = apply->delta;
+    uint64_t position = apply->position;
 
     if (store->settings.watch)
         store->settings.watch(store->settings.watch_data, key, delta);
@@ -133,9 +133,8 @@ static void apply_logged(struct store *store, struct change *change,
 int store_apply(struct store *store, const struct key *key, const struct delta *delta,
                 struct arena *arena, uint64_t *out_position)
 {
-    struct log_record record = {.type = LOG_APPLY, .key = *key, .delta = *delta};
+    struct log_apply apply = {.key = key, .delta = delta};
     struct change change;
-    uint64_t position;
     enum log_use use = delta_use(delta);
     int err = !key_is_named(key) && delta->count ? ERR_INVALID : 0;
 
@@ -151,17 +150,17 @@ int store_apply(struct store *store, const struct key *key, const struct delta *
     err = apply_admit(store, &change, delta, use);
     if (err)
         return err;
-    err = log_append(&store->log, &record, append_use(store, use), &position);
+    err = log_append_all(&store->log, &apply, 1, append_use(store, use));
     if (err)
         return append_refusal(store, err);
-    apply_logged(store, &change, &record, position);
-    *out_position = position;
+    apply_logged(store, &change, &apply);
+    *out_position = apply.position;
     return 0;
 }
 
 // The records of a commit that are new to this replica.
 struct admitted {
-    struct log_record *records;
+    struct log_apply *records;
     struct change *changes;
     uint32_t count;
     uint64_t dots;
@@ -181,7 +180,7 @@ static int commit_admit(struct store *store, const struct store_write *write, st
     if (change_is_nothing(store, change, &write->delta))
         return 0;
     admitted->records[admitted->count++] =
-        (struct log_record){.type = LOG_APPLY, .key = write->key, .delta = write->delta};
+        (struct log_apply){.key = &write->key, .delta = &write->delta};
     admitted->dots += clock_size(&change->dots);
     if (use == LOG_USE_PUT)
         admitted->use = use;
@@ -190,18 +189,17 @@ static int commit_admit(struct store *store, const struct store_write *write, st
 }
 
 // If the record has become unreadable since its admission, it is left to repair, as in a replay.
-static void commit_apply(struct store *store, const struct log_record *record,
-                         struct change *change, uint64_t position)
+static void commit_apply(struct store *store, const struct log_apply *record, struct change *change)
 {
     if (!change_resume(store, change)) {
-        if (change_begin_anyway(store, &record->key, change->arena, change))
+        if (change_begin_anyway(store, record->key, change->arena, change))
             return;
-        change_new_dots(store, change, &record->delta);
+        change_new_dots(store, change, record->delta);
     }
     if (change->damaged)
-        dots_enter(store, change, position);
+        dots_enter(store, change, record->position);
     else
-        apply_logged(store, change, record, position);
+        apply_logged(store, change, record);
 }
 
 // Prefetches the memtable entries of the next few records.
@@ -223,7 +221,6 @@ int store_apply_all(struct store *store, const struct store_write *writes, uint3
     struct admitted admitted = {.records = arena_alloc(arena, count * sizeof *admitted.records),
                                 .changes = arena_alloc(arena, count * sizeof *admitted.changes),
                                 .use = LOG_USE_RESERVE};
-    uint64_t *positions = arena_alloc(arena, count * sizeof *positions);
     int err = 0;
 
     for (uint32_t i = 0; i < count && !err; i++) {
@@ -234,13 +231,13 @@ int store_apply_all(struct store *store, const struct store_write *writes, uint3
     }
     if (!err && admitted.count)
         err = append_refusal(store, log_append_all(&store->log, admitted.records, admitted.count,
-                                                   append_use(store, admitted.use), positions));
+                                                   append_use(store, admitted.use)));
     if (err)
         return err;
     for (uint32_t i = 0; i < admitted.count; i++) {
-        if (i % STORE_EXPECT_MAX == 0)
-            commit_expect(store, &writes[i], count - i);
-        commit_apply(store, &admitted.records[i], &admitted.changes[i], positions[i]);
+        if (i + STORE_EXPECT_MAX < admitted.count)
+            memtable_expect_slot(store->active, admitted.changes[i + STORE_EXPECT_MAX].tree_key);
+        commit_apply(store, &admitted.records[i], &admitted.changes[i]);
     }
     *out_position = log_end(&store->log);
     return 0;
