@@ -9,6 +9,8 @@
 // a checkpoint meets are mostly about to go: it writes the newest into one record, the tail, which
 // the next checkpoint replaces, and only what has grown old gets a record of its own.
 //
+// Only anti-entropy asks by key, so the newest entries, from `unkeyed` on, enter that table later.
+//
 // Notes enter the list shard by shard, so among them age is kept within a shard only. They are an
 // eighth of the budget at most: a log that has to evict has none.
 #include "node/store/memory/dot_log.h"
@@ -26,8 +28,9 @@ enum {
     DOT_LOG_GROWTH = 8,
     DOT_LOG_COUNT_MAX = 1 << 28,
     DOT_ENTRY_COST = sizeof(struct dot_entry) + 2 * sizeof(uint32_t),
-    NOTES_SHARE = 8,  // of the budget, up to which dots are noted
-    NOTES_MAX = 1024, // of one shard: they are looked through whenever some go
+    NOTES_SHARE = 8,       // of the budget, up to which dots are noted
+    NOTES_MAX = 1024,      // of one shard: they are looked through whenever some go
+    UNKEYED_MAX = 1 << 17, // linking them takes a few milliseconds
 };
 
 struct note {
@@ -96,18 +99,35 @@ static uint32_t index_of(const struct dot_log *log, const struct dot_entry *entr
     return (uint32_t)(entry - log->entries) + 1;
 }
 
-static void chains_link(struct dot_log *log, struct dot_entry *entry)
+static void dot_link(struct dot_log *log, struct dot_entry *entry)
 {
     uint32_t *dot = &log->dots[dot_slot(log, entry->shard, entry->dot)];
-    uint32_t *key = &log->keys[key_slot(log, entry->tree_key)];
 
     entry->by_dot = *dot;
     *dot = index_of(log, entry);
+}
+
+static void key_link(struct dot_log *log, struct dot_entry *entry)
+{
+    uint32_t *key = &log->keys[key_slot(log, entry->tree_key)];
+
     entry->by_key = *key;
     entry->by_key_back = 0;
     if (*key)
         entry_at(log, *key)->by_key_back = index_of(log, entry);
     *key = index_of(log, entry);
+}
+
+// Links the oldest unkeyed entries by key, until at most `left` remain.
+static void keys_catch_up(struct dot_log *log, uint32_t left)
+{
+    for (; log->unkeyed_count > left; log->unkeyed_count--) {
+        struct dot_entry *entry = entry_at(log, log->unkeyed);
+
+        key_link(log, entry);
+        entry->keyed = true;
+        log->unkeyed = entry->newer;
+    }
 }
 
 // In few large steps: each one stops the loop while all entries are linked anew.
@@ -118,8 +138,11 @@ static void chains_grow(struct dot_log *log)
     free(log->keys);
     log->dots = memory_new(log->slots * sizeof *log->dots);
     log->keys = memory_new(log->slots * sizeof *log->keys);
-    for (uint32_t at = log->oldest; at; at = entry_at(log, at)->newer)
-        chains_link(log, entry_at(log, at));
+    for (uint32_t at = log->oldest; at; at = entry_at(log, at)->newer) {
+        dot_link(log, entry_at(log, at));
+        if (entry_at(log, at)->keyed)
+            key_link(log, entry_at(log, at));
+    }
 }
 
 static struct dot_entry *entry_take(struct dot_log *log)
@@ -163,17 +186,21 @@ static void entry_add(struct dot_log *log, uint32_t shard, struct dot dot,
     log->newest = index;
     if (!log->unsaved)
         log->unsaved = index;
-    chains_link(log, entry);
+    if (!log->unkeyed)
+        log->unkeyed = index;
+    dot_link(log, entry);
     log->count += 1;
+    log->unkeyed_count += 1;
+    keys_catch_up(log, UNKEYED_MAX);
 }
 
-const struct dot_entry *dot_log_of_key(const struct dot_log *log,
-                                       const uint8_t tree_key[TREE_KEY_SIZE],
+const struct dot_entry *dot_log_of_key(struct dot_log *log, const uint8_t tree_key[TREE_KEY_SIZE],
                                        const struct dot_entry *after)
 {
-    const struct dot_entry *entry =
-        entry_at(log, after ? after->by_key : log->keys[key_slot(log, tree_key)]);
+    const struct dot_entry *entry;
 
+    keys_catch_up(log, 0);
+    entry = entry_at(log, after ? after->by_key : log->keys[key_slot(log, tree_key)]);
     while (entry && memcmp(entry->tree_key, tree_key, TREE_KEY_SIZE) != 0)
         entry = entry_at(log, entry->by_key);
     return entry;
@@ -187,6 +214,10 @@ static void chains_unlink(struct dot_log *log, struct dot_entry *entry)
     while (*dot != index)
         dot = &entry_at(log, *dot)->by_dot;
     *dot = entry->by_dot;
+    if (!entry->keyed) {
+        log->unkeyed_count -= 1;
+        return;
+    }
     if (entry->by_key)
         entry_at(log, entry->by_key)->by_key_back = entry->by_key_back;
     if (entry->by_key_back)
@@ -201,6 +232,8 @@ static void age_unlink(struct dot_log *log, struct dot_entry *entry)
         log->kept = entry->older;
     if (log->unsaved == index_of(log, entry))
         log->unsaved = entry->newer;
+    if (log->unkeyed == index_of(log, entry))
+        log->unkeyed = entry->newer;
     if (entry->older)
         entry_at(log, entry->older)->newer = entry->newer;
     else
@@ -296,8 +329,6 @@ void dot_log_index(struct dot_log *log, uint32_t shard)
 {
     uint32_t count = notes_count(log, shard);
 
-    for (uint32_t i = 0; i < count; i++)
-        __builtin_prefetch(&log->keys[key_slot(log, note_at(log, shard, i)->tree_key)]);
     for (uint32_t i = 0; i < count; i++)
         entry_add(log, shard, note_at(log, shard, i)->dot, note_at(log, shard, i)->tree_key);
     notes_cut(log, shard, 0);

@@ -22,6 +22,7 @@ struct dot_entry {
     uint32_t older;
     uint32_t newer;
     bool saved; // has a record of its own in the tree
+    bool keyed; // is in the table by key
 };
 
 struct dot_log {
@@ -40,9 +41,11 @@ struct dot_log {
     uint32_t slots;
     uint32_t oldest;
     uint32_t newest;
-    uint32_t kept;        // the newest of those that eviction has passed by; 0: it begins anew
-    uint32_t unsaved;     // the oldest entry that is not saved; all newer ones are not either
-    uint32_t saved;       // how many are
+    uint32_t kept;    // the newest of those that eviction has passed by; 0: it begins anew
+    uint32_t unsaved; // the oldest entry that is not saved; all newer ones are not either
+    uint32_t saved;   // how many are
+    uint32_t unkeyed; // the oldest entry that is not keyed; all newer ones are not either
+    uint32_t unkeyed_count;
     struct buffer gone;   // of TREE_DOTS: keys of those saved that were removed since
     struct clock scratch; // of one call that takes dots out, kept for its memory
 };
@@ -72,8 +75,7 @@ const uint8_t *dot_log_find(const struct dot_log *log, uint32_t shard, struct do
 
 // The first dot of a key when `after` is NULL, else the next one; NULL at the end. Its shard has
 // been indexed.
-const struct dot_entry *dot_log_of_key(const struct dot_log *log,
-                                       const uint8_t tree_key[TREE_KEY_SIZE],
+const struct dot_entry *dot_log_of_key(struct dot_log *log, const uint8_t tree_key[TREE_KEY_SIZE],
                                        const struct dot_entry *after);
 
 // Removes a dot of the index. False when it is not in that.

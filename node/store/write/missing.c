@@ -25,7 +25,7 @@ bool store_prune(struct store *store, uint32_t shard, const struct clock *known,
 
 // The dots that the dot log has of a key, less what the receiver has (NULL: nothing). False when
 // they are too many for a message.
-static bool key_dots(const struct store *store, const uint8_t *tree_key, const struct clock *known,
+static bool key_dots(struct store *store, const uint8_t *tree_key, const struct clock *known,
                      struct clock *out)
 {
     const struct dot_entry *entry = NULL;
