@@ -63,14 +63,25 @@ static int dot_compare_keys(const void *left, const void *right)
     return memcmp(left, right, DOT_KEY_SIZE);
 }
 
+// The dots of one shard mostly come and go in order.
+static void dots_sort(void *dots, size_t count, size_t size)
+{
+    const uint8_t *bytes = dots;
+    size_t sorted = 1;
+
+    while (sorted < count &&
+           dot_compare_keys(bytes + (sorted - 1) * size, bytes + sorted * size) <= 0)
+        sorted += 1;
+    if (sorted < count)
+        qsort(dots, count, size, dot_compare_keys);
+}
+
 static int dots_write(struct tree *tree, struct checkpoint_load *load)
 {
     int err = 0;
 
-    if (load->dot_count)
-        qsort(load->dots, load->dot_count, sizeof *load->dots, dot_compare_keys);
-    if (load->gone.size)
-        qsort(load->gone.data, load->gone.size / DOT_KEY_SIZE, DOT_KEY_SIZE, dot_compare_keys);
+    dots_sort(load->dots, load->dot_count, sizeof *load->dots);
+    dots_sort(load->gone.data, load->gone.size / DOT_KEY_SIZE, DOT_KEY_SIZE);
     for (size_t at = 0; at < load->gone.size && !err; at += DOT_KEY_SIZE)
         err = tree->calls->remove(tree, TREE_DOTS, slice_of(load->gone.data + at, DOT_KEY_SIZE));
     for (size_t i = 0; i < load->dot_count && !err; i++) {

@@ -151,12 +151,17 @@ void feed_log_open(struct store *store)
 
 static void block_open(struct store *store, uint64_t position)
 {
+    enum { GROWN_BYTES = 256 << 10 };
     struct feed_log *log = store->feed;
+    size_t expected =
+        at_most(store->settings.memtable_bytes / MEMTABLE_SHARE + GROWN_BYTES, log->segment_bytes);
 
     if (log->open.size >= log->segment_bytes - log->block_bytes)
         segment_close(store);
     if (log->open.size)
         block_close(log);
+    if (log->open.size > GROWN_BYTES && log->open.capacity < expected) // saves a copy for each step
+        buffer_reserve(&log->open, expected - log->open.size);
     log->block_at = log->open.size;
     bytes_put_u64(buffer_reserve(&log->open, BLOCK_HEADER_SIZE) + BLOCK_FROM, position);
     log->open.size += BLOCK_HEADER_SIZE;

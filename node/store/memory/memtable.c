@@ -377,8 +377,8 @@ static bool fronts_ascend(const struct memtable_order *order, size_t count)
 }
 
 // Keys are hashes: a radix sort by their fronts takes a few milliseconds for a full table, where
-// comparing takes tens.
-static void fronts_sort(struct memtable_order *order, size_t count)
+// comparing takes tens. It sorts by the 32 bits from `shift` on. The upper ones leave few ties.
+static void fronts_sort(struct memtable_order *order, size_t count, unsigned shift)
 {
     struct memtable_order *copy;
 
@@ -390,11 +390,17 @@ static void fronts_sort(struct memtable_order *order, size_t count)
     if (fronts_ascend(order, count))
         return;
     copy = memory_grow(NULL, count * sizeof *copy);
-    for (unsigned shift = 0; shift < 64; shift += 16) {
-        order_pass(order, copy, count, shift);
-        order_pass(copy, order, count, shift + 8);
+    for (unsigned at = shift; at < shift + 32; at += 16) {
+        order_pass(order, copy, count, at);
+        order_pass(copy, order, count, at + 8);
     }
     free(copy);
+    for (size_t i = 0, end; shift && i < count; i = end) {
+        for (end = i + 1; end < count && !((order[end].front ^ order[i].front) >> shift); end++)
+            ;
+        if (!fronts_ascend(&order[i], end - i))
+            fronts_sort(&order[i], end - i, 0);
+    }
 }
 
 // The records of a group have equal fronts, so the second halves of their keys stand in for those.
@@ -404,14 +410,14 @@ static void group_sort(struct memtable_order *order, size_t count)
 
     for (size_t i = 0; i < count; i++)
         order[i].front = bytes_u64_big(order[i].entry->tree_key + sizeof front);
-    fronts_sort(order, count);
+    fronts_sort(order, count, 32);
     for (size_t i = 0; i < count; i++)
         order[i].front = front;
 }
 
 void memtable_sort(struct memtable_order *order, size_t count)
 {
-    fronts_sort(order, count);
+    fronts_sort(order, count, 32);
     for (size_t i = 0, end; count >= MEMTABLE_RADIX_MIN && i < count; i = end) {
         for (end = i + 1; end < count && order[end].front == order[i].front; end++)
             ;

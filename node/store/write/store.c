@@ -202,11 +202,17 @@ static void commit_apply(struct store *store, const struct log_apply *record, st
         apply_logged(store, change, record);
 }
 
-// Prefetches the memtable entries of the next few records.
+// Prefetches the memtable entries of the next few records, and the slots of as many after those.
 static void commit_expect(const struct store *store, const struct store_write *writes, size_t count)
 {
     uint8_t tree_keys[STORE_EXPECT_MAX][TREE_KEY_SIZE];
 
+    for (size_t i = STORE_EXPECT_MAX; i < count && i < 2 * STORE_EXPECT_MAX; i++) {
+        key_tree(&writes[i].key, tree_keys[0]);
+        memtable_expect_slot(store->active, tree_keys[0]);
+        if (store->frozen)
+            memtable_expect_slot(store->frozen, tree_keys[0]);
+    }
     count = count < STORE_EXPECT_MAX ? count : STORE_EXPECT_MAX;
     for (size_t i = 0; i < count; i++)
         key_tree(&writes[i].key, tree_keys[i]);
