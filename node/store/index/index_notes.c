@@ -10,7 +10,8 @@
 enum {
     STRETCH = 4096,            // sorting one takes some tenths of a millisecond
     JOINED_MAX = 16 * STRETCH, // merging up to it takes some milliseconds
-    RADIX_MIN = 256,
+    RADIX_MIN = 24,
+    RADIX_DEPTH_MAX = 16,
     INSERTS_MAX = 64 // so many new notes are put into place one by one
 };
 
@@ -44,79 +45,82 @@ static uint64_t front_of(struct slice name, size_t at)
     return bytes_u64_big(bytes);
 }
 
-// A radix sort that skips the bytes in which all fronts agree.
-static void fronts_sort(struct index_note *notes, size_t count, uint64_t differing)
-{
-    struct index_note *copy = memory_grow(NULL, count * sizeof *copy), *from = notes;
-
-    for (unsigned shift = 0; shift < 64; shift += 8) {
-        struct index_note *to = from == notes ? copy : notes;
-        size_t places[256 + 1] = {0};
-
-        if (!(differing >> shift & 0xff))
-            continue;
-        for (size_t i = 0; i < count; i++)
-            places[(from[i].front >> shift & 0xff) + 1] += 1;
-        for (size_t byte = 1; byte < 256; byte++)
-            places[byte] += places[byte - 1];
-        for (size_t i = 0; i < count; i++)
-            to[places[from[i].front >> shift & 0xff]++] = from[i];
-        from = to;
-    }
-    if (from != notes)
-        memcpy(notes, from, count * sizeof *notes);
-    free(copy);
-}
-
 // Names of neighbours begin alike. Behind that a few bytes tell most of them apart, and comparing
 // those is much cheaper than comparing names.
-static void notes_sort_fronts(struct index_note *notes, size_t count)
+static void fronts_read(struct index_note *notes, size_t count)
 {
-    uint64_t differing = 0;
     size_t common = count ? notes[0].name.size : 0;
 
-    for (size_t i = 1; i < count; i++) {
-        struct slice begins = slice_of(notes[0].name.data, common);
-
-        common = index_name_common(begins, notes[i].name);
-    }
-    for (size_t i = 0; i < count; i++) {
+    for (size_t i = 1; i < count; i++)
+        common = index_name_common(slice_of(notes[0].name.data, common), notes[i].name);
+    for (size_t i = 0; i < count; i++)
         notes[i].front = front_of(notes[i].name, common);
-        differing |= notes[i].front ^ notes[0].front;
+}
+
+static uint64_t fronts_differing(const struct index_note *notes, size_t count)
+{
+    uint64_t bits = 0;
+
+    for (size_t i = 1; i < count; i++)
+        bits |= notes[i].front ^ notes[0].front;
+    return bits;
+}
+
+static void insertion_sort(struct index_note *notes, size_t count)
+{
+    for (size_t i = 1; i < count; i++) {
+        struct index_note note = notes[i];
+        size_t at = i;
+
+        for (; at > 0 && note_order(&notes[at - 1], &note) > 0; at--)
+            notes[at] = notes[at - 1];
+        notes[at] = note;
     }
-    if (count >= RADIX_MIN)
-        fronts_sort(notes, count, differing);
-    else if (count > 1)
+}
+
+// Distributes the notes by the first byte in which their fronts differ, and then sorts each part.
+// Notes with equal fronts get new ones. `spare` has room for all.
+static void radix_sort(struct index_note *notes, struct index_note *spare, size_t count, int depth)
+{
+    uint32_t places[256 + 1];
+    uint64_t differing = fronts_differing(notes, count);
+    unsigned shift;
+
+    if (!differing) {
+        fronts_read(notes, count);
+        differing = fronts_differing(notes, count);
+    }
+    if (count < RADIX_MIN) {
+        insertion_sort(notes, count);
+        return;
+    }
+    if (!differing || depth == RADIX_DEPTH_MAX) {
         qsort(notes, count, sizeof *notes, note_order);
-}
-
-// Sorts by fronts, and then each run of equal fronts with `sort`.
-static void notes_refine(struct index_note *notes, size_t count,
-                         void (*sort)(struct index_note *notes, size_t count))
-{
-    notes_sort_fronts(notes, count);
-    for (size_t i = 0, end; count >= RADIX_MIN && i < count; i = end) {
-        for (end = i + 1; end < count && notes[end].front == notes[i].front; end++)
-            ;
-        if (end - i > 1)
-            sort(&notes[i], end - i);
+        return;
+    }
+    shift = (63 - (unsigned)__builtin_clzll(differing)) / 8 * 8;
+    memset(places, 0, sizeof places);
+    for (size_t i = 0; i < count; i++)
+        places[(notes[i].front >> shift & 0xff) + 1] += 1;
+    for (size_t byte = 1; byte < 256; byte++)
+        places[byte] += places[byte - 1];
+    for (size_t i = 0; i < count; i++)
+        spare[places[notes[i].front >> shift & 0xff]++] = notes[i];
+    memcpy(notes, spare, count * sizeof *notes);
+    for (size_t byte = 0, first = 0; first < count; first = places[byte++]) {
+        if (places[byte] - first > 1)
+            radix_sort(&notes[first], spare, places[byte] - first, depth + 1);
     }
 }
 
-static void notes_sort_names(struct index_note *notes, size_t count)
-{
-    qsort(notes, count, sizeof *notes, note_order);
-}
-
-static void notes_sort_run(struct index_note *notes, size_t count)
-{
-    notes_refine(notes, count, notes_sort_names);
-}
-
-// The first fronts often tell only buckets or keys apart, so each run gets fronts of its own.
 static void notes_sort(struct index_note *notes, size_t count)
 {
-    notes_refine(notes, count, notes_sort_run);
+    struct index_note *spare = memory_grow(NULL, (count + 1) * sizeof *spare);
+
+    check(count <= UINT32_MAX);
+    fronts_read(notes, count);
+    radix_sort(notes, spare, count, 0);
+    free(spare);
 }
 
 // ---------------------------------------------------------------- noting

@@ -136,12 +136,41 @@ static void test_dot_log_has_dots_whether_noted_or_indexed(void **state)
     dot_log_done(&log);
 }
 
+// Each key has two dots. Every third dot is removed, some before they are linked by key.
+static void test_dot_log_finds_the_dots_of_a_key(void **state)
+{
+    enum { KEYS = 100000 };
+    uint8_t key[TREE_KEY_SIZE] = {0};
+    struct dot_log log;
+
+    (void)state;
+    dot_log_init(&log, 64 << 20);
+    for (uint64_t n = 1; n <= 2 * KEYS; n++) {
+        bytes_put_u64(key, n % KEYS);
+        dot_log_add(&log, 0, (struct dot){7, n}, key);
+        if (n == 1000)
+            assert_non_null(dot_log_of_key(&log, key, NULL));
+    }
+    for (uint64_t n = 3; n <= 2 * KEYS; n += 3)
+        assert_true(dot_log_remove(&log, 0, (struct dot){7, n}));
+    for (uint64_t n = 1; n <= KEYS; n++) {
+        uint64_t sum = 0;
+
+        bytes_put_u64(key, n % KEYS);
+        for (const struct dot_entry *at = NULL; (at = dot_log_of_key(&log, key, at));)
+            sum += at->dot.counter;
+        assert_int_equal(sum, (n % 3 ? n : 0) + ((n + KEYS) % 3 ? n + KEYS : 0));
+    }
+    dot_log_done(&log);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_memtable_uses_replaced_records_again_after_the_turn),
         cmocka_unit_test(test_a_large_memtable_holds_each_record),
         cmocka_unit_test(test_dot_log_has_dots_whether_noted_or_indexed),
+        cmocka_unit_test(test_dot_log_finds_the_dots_of_a_key),
         cmocka_unit_test(test_extents_are_used_again),
     };
 
