@@ -261,8 +261,8 @@ struct store_omit {
     uint32_t passed;   // and this: the expired members that it had to read
 };
 
-// As store_scan_group and store_range. The omitted members are still read, so a page can be short
-// or empty. A range that has `more` can end with an expired member.
+// As store_scan_group and store_range. The store remembers long runs of omitted members and does
+// not read them again. A page can be short, and a short range can end with an expired member.
 int store_scan_live(struct store *store, const struct store_scan *scan, struct store_omit *omit,
                     struct arena *arena, struct store_page *out);
 int store_range_live(struct store *store, const struct store_range *range, struct store_omit *omit,

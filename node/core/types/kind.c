@@ -89,11 +89,13 @@ struct neighbour neighbour_look(struct node *node, const struct key *key, bool i
         lifetime = lifetime_decode(&node->arena, &stored.object);
     // Expired records and resets may precede the live ones until the sweep removes them.
     for (bool is_glance = true;; is_glance = false) {
+        struct store_omit omit = {.key = key, .lifetime = &lifetime, .wall_ms = node->expiry_ms};
+
         neighbour = page_look(node, key, &lifetime, &page);
         if (neighbour.found || !page.more || !(is_thorough || is_glance))
             return neighbour;
         memcpy(after, page.reached, sizeof after);
-        if (store_scan_group(node->store, &scan, tree_key, &node->arena, &page))
+        if (store_scan_live(node->store, &scan, &omit, &node->arena, &page))
             return neighbour;
     }
 }

@@ -1,58 +1,329 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reads a group without its expired members, which stay stored while an owner is unreachable.
-#include "node/core/store.h"
+// Reads a group without its expired members, which stay stored while an owner is unreachable. Each
+// long run of them becomes a gap (index_gaps.h), and later reads seek past it.
+//
+// A write splits the gaps at its record. A group's gaps apply only while the reader's expiry
+// register has the same digest, so a late renewal discards them and an ordinary EXPIRE does not.
+//
+//     name of a position      u64 serial number of the group, u8 order, position
+#include "base/check.h"
 #include "node/data/expiry/lifetime.h"
+#include "node/data/hash.h"
 #include "node/data/sorted/score.h"
+#include "node/store/index/index_state.h"
+#include "node/store/read/lookup.h"
 
-// When a member of this group has expired; 0 for any other item.
-static uint64_t item_end(const struct store_omit *omit, const struct store_item *item)
+#include <stdlib.h>
+
+enum { GROUPS = 1024, GAP_SETS = 8, PREFIX_SIZE = 9 };
+enum { CHUNK_MIN = 2, CHUNK_MAX = 256, LOOKS_MAX = 1024 }; // the last is in addition to a page
+enum order { BY_HASH, BY_NAME, BY_SCORE };
+
+struct expired_group {
+    uint64_t low;      // of its records' hashes
+    uint64_t serial;   // 0: the entry is unused
+    uint64_t ended_ms; // no member in its gaps expires later
+    uint64_t digest;   // of its name, and of its register for that time
+};
+
+// The gaps of a replaced entry stay until they are evicted, but no read finds them.
+struct index_expired {
+    uint64_t serials;
+    struct expired_group groups[GROUPS];
+    struct index_gaps gaps[GAP_SETS];
+};
+
+struct reading {
+    struct store *store;
+    struct store_omit *omit;
+    struct arena *arena;
+    enum order order;
+    struct store_range range;    // its span is what remains to be read
+    struct expired_group *group; // NULL: no gap is known
+    struct slice run_start;      // a bound, after which all members so far have expired
+    uint32_t run_length;
+    size_t bytes, arena_max;
+    uint32_t looks;
+    bool is_full;
+    struct store_page page;
+};
+
+// ---- gaps ---------------------------------------------------------------------------------------
+
+static struct expired_group *slot_of(struct index_expired *all, uint64_t low)
 {
-    uint64_t end_ms = lifetime_end(omit->lifetime, &item->object);
-    struct slice group, other, rest;
-
-    if (!end_ms || end_ms > omit->wall_ms || !slice_equal(item->bucket, omit->key->bucket) ||
-        group_decode(omit->key->key, &group, &rest) || group_decode(item->key, &other, &rest) ||
-        !slice_equal(group, other))
-        return 0;
-    return record_is_member(item->bucket, item->key) || record_is_alias(item->bucket, item->key)
-               ? end_ms
-               : 0;
+    return &all->groups[(low >> 32) % GROUPS];
 }
 
-static void page_filter(struct store_page *page, struct store_omit *omit, bool keeps_last)
+static struct index_gaps *gaps_of(const struct store *store, const struct expired_group *group)
 {
-    uint32_t kept = 0;
+    return &store->index->expired->gaps[group->serial % GAP_SETS];
+}
 
-    for (uint32_t i = 0; i < page->count; i++) {
-        uint64_t end_ms = keeps_last && i + 1 == page->count ? 0 : item_end(omit, &page->items[i]);
+static struct expired_group *group_find(const struct store *store, uint64_t low)
+{
+    struct expired_group *group =
+        store->index->expired ? slot_of(store->index->expired, low) : NULL;
 
-        omit->ended_ms = end_ms > omit->ended_ms ? end_ms : omit->ended_ms;
-        if (!end_ms)
-            page->items[kept++] = page->items[i];
+    return group && group->serial && group->low == low ? group : NULL;
+}
+
+// A zero byte follows the result in memory.
+static struct slice name_of(struct arena *arena, const struct expired_group *group,
+                            enum order order, struct slice position)
+{
+    uint8_t *name = arena_new(arena, PREFIX_SIZE + position.size + 1);
+
+    bytes_put_u64(name, group->serial);
+    name[PREFIX_SIZE - 1] = (uint8_t)order;
+    if (position.size)
+        memcpy(name + PREFIX_SIZE, position.data, position.size);
+    return slice_of(name, PREFIX_SIZE + position.size);
+}
+
+static struct slice position_of(enum order order, struct slice key, const uint8_t *tree_key)
+{
+    struct slice group, rest = slice_of(tree_key, TREE_KEY_SIZE);
+
+    if (order != BY_HASH)
+        (void)group_decode(key, &group, &rest);
+    return rest;
+}
+
+void index_expired_note(struct store *store, const struct key *key, const uint8_t *tree_key,
+                        const struct object *next, struct arena *arena)
+{
+    const struct expired_group *group = next->count ? group_find(store, key->low) : NULL;
+    struct aliases aliases;
+
+    if (!group)
+        return;
+    aliases = aliases_of(arena, key->bucket, key->key, next);
+    for (uint32_t i = 0; i < BY_SCORE + aliases.count; i++) {
+        enum order order = i < BY_SCORE ? (enum order)i : BY_SCORE;
+        struct slice text = i < BY_SCORE ? key->key : aliases.keys[i - BY_SCORE];
+        struct slice name = name_of(arena, group, order, position_of(order, text, tree_key));
+
+        index_gaps_split(gaps_of(store, group), slice_of(name.data, name.size + 1));
     }
-    omit->passed = page->count - kept;
-    page->count = kept;
+}
+
+void index_expired_clear(struct index *index)
+{
+    for (int i = 0; index->expired && i < GAP_SETS; i++)
+        index_gaps_clear(&index->expired->gaps[i]);
+    free(index->expired);
+    index->expired = NULL;
+}
+
+static uint64_t digest_of(const struct reading *self, uint64_t ended_ms)
+{
+    return hash_128(self->range.group, hash_64(self->range.bucket)).low ^
+           lifetime_digest(self->arena, self->omit->lifetime, ended_ms);
+}
+
+static struct slice *near_bound(struct reading *self)
+{
+    return self->range.span.reverse ? &self->range.span.to : &self->range.span.from;
+}
+
+static void run_end(struct reading *self, struct slice end)
+{
+    struct index *index = self->store->index;
+    bool reverse = self->range.span.reverse;
+    struct slice from = reverse ? end : self->run_start, to = reverse ? self->run_start : end;
+    struct expired_group *group = self->group;
+
+    if (self->run_length < self->store->settings.rank_members || slice_compare(from, to) >= 0)
+        return;
+    if (!index->expired)
+        index->expired = memory_new(sizeof *index->expired);
+    if (!group) {
+        group = self->group = slot_of(index->expired, self->omit->key->low);
+        *group = (struct expired_group){self->omit->key->low, ++index->expired->serials, 0, 0};
+    }
+    if (group->ended_ms < self->omit->ended_ms) {
+        group->ended_ms = self->omit->ended_ms;
+        group->digest = digest_of(self, group->ended_ms);
+    }
+    index_gaps_add(gaps_of(self->store, group), name_of(self->arena, group, self->order, from),
+                   name_of(self->arena, group, self->order, to));
+}
+
+static void run_extend(struct reading *self, uint32_t members, uint64_t ended_ms)
+{
+    self->run_length += members;
+    if (self->omit->ended_ms < ended_ms)
+        self->omit->ended_ms = ended_ms;
+}
+
+// Returns the far end of the gap in which the read continues, or NULL.
+static const struct slice *gap_find(struct reading *self)
+{
+    const struct index_gap *gap;
+    const struct slice *end;
+    struct slice name;
+
+    if (!self->group)
+        return NULL;
+    name = name_of(self->arena, self->group, self->order, *near_bound(self));
+    gap = index_gaps_find(gaps_of(self->store, self->group), name);
+    end = !gap ? NULL : self->range.span.reverse ? &gap->low : &gap->high;
+    return end && !slice_equal(*end, name) ? end : NULL;
+}
+
+static bool gap_skip(struct reading *self)
+{
+    const struct slice *end = gap_find(self);
+
+    if (!end)
+        return false;
+    *near_bound(self) =
+        arena_copy(self->arena, slice_of(end->data + PREFIX_SIZE, end->size - PREFIX_SIZE));
+    run_extend(self, self->store->settings.rank_members, self->group->ended_ms);
+    return true;
+}
+
+// ---- reading ------------------------------------------------------------------------------------
+
+// When a member of this group has expired; 0 for any other item.
+static uint64_t item_end(const struct reading *self, const struct store_item *item)
+{
+    struct slice prefix = self->range.group;
+    uint64_t end_ms = lifetime_end(self->omit->lifetime, &item->object);
+
+    if (!end_ms || end_ms > self->omit->wall_ms || item->key.size < prefix.size ||
+        !slice_equal(item->bucket, self->range.bucket) ||
+        !slice_equal(slice_of(item->key.data, prefix.size), prefix))
+        return 0;
+    return self->order == BY_SCORE || record_is_member(item->bucket, item->key) ? end_ms : 0;
+}
+
+// A bound in hash order is empty, a tree key, or a tree key followed by a zero byte.
+static int chunk_read(const struct reading *self, uint32_t size, struct store_page *out)
+{
+    struct store_range range = self->range;
+    struct store_scan scan = {range.shard, NULL, size, range.bytes_max};
+    uint8_t after[TREE_KEY_SIZE], tree_key[TREE_KEY_SIZE];
+
+    range.items_max = size;
+    if (self->order != BY_HASH)
+        return store_range(self->store, &range, self->arena, out);
+    if (range.span.from.size) {
+        memcpy(after, range.span.from.data, TREE_KEY_SIZE);
+        scan.after = range.span.from.size > TREE_KEY_SIZE || key_down(after) ? after : NULL;
+    }
+    key_tree(self->omit->key, tree_key);
+    return store_scan_group(self->store, &scan, tree_key, self->arena, out);
+}
+
+// `is_last`: the page must end here. Returns false if the rest of the chunk is not needed.
+static bool item_take(struct reading *self, const struct store_item *item, bool is_last)
+{
+    struct slice position = position_of(self->order, item->key, item->tree_key);
+    struct key_span back = {.reverse = !self->range.span.reverse};
+    uint64_t end_ms = item_end(self, item);
+
+    *near_bound(self) = span_cursor(&self->range.span, position, self->arena);
+    memcpy(self->page.reached, item->tree_key, TREE_KEY_SIZE);
+    if (end_ms) {
+        run_extend(self, 1, end_ms);
+        self->omit->passed += 1;
+    } else {
+        run_end(self, span_cursor(&back, position, self->arena));
+        self->run_start = *near_bound(self);
+        self->run_length = 0;
+        self->bytes += item->key.size + object_bytes(&item->object);
+    }
+    if (!end_ms || (is_last && self->order != BY_HASH)) // such a page ends with its last item
+        self->page.items[self->page.count++] = *item;
+    self->is_full =
+        is_last || self->page.count == self->range.items_max || self->bytes > self->range.bytes_max;
+    return !self->is_full && !(end_ms && gap_find(self));
+}
+
+static void chunk_take(struct reading *self, const struct store_page *chunk, uint32_t size)
+{
+    bool is_last;
+    uint32_t at = 0;
+
+    self->looks += chunk->count;
+    is_last = chunk->more && (chunk->count < size || self->arena->total > self->arena_max ||
+                              self->looks > self->range.items_max + LOOKS_MAX);
+    for (bool goes_on = true; goes_on && at < chunk->count; at++)
+        goes_on = item_take(self, &chunk->items[at], is_last && at + 1 == chunk->count);
+    self->page.more = chunk->more || at < chunk->count;
+}
+
+static bool has_expired(const struct reading *self, const struct store_page *chunk)
+{
+    for (uint32_t i = 0; i < chunk->count; i++) {
+        if (item_end(self, &chunk->items[i]))
+            return true;
+    }
+    return false;
+}
+
+static int page_read(struct reading *self, struct store_page *out)
+{
+    const struct key_span *span = &self->range.span;
+    struct expired_group *group = group_find(self->store, self->omit->key->low);
+    uint32_t size = self->range.items_max;
+
+    if (group && group->ended_ms <= self->omit->wall_ms &&
+        group->digest == digest_of(self, group->ended_ms))
+        self->group = group;
+    self->run_start = *near_bound(self);
+    self->arena_max = self->arena->total + PAGE_MEMORY_MAX;
+    self->page.items = arena_alloc(self->arena, size * sizeof *self->page.items);
+    do {
+        int err;
+
+        size = gap_skip(self) ? CHUNK_MIN : size;
+        self->page.more = slice_compare(span->from, span->to) < 0;
+        if (!self->page.more)
+            break;
+        err = chunk_read(self, size, out);
+        if (err || out->broken || out->has_corrupt ||
+            (!self->omit->ended_ms && !has_expired(self, out)))
+            return err;
+        chunk_take(self, out, size);
+        size = 2 * size < CHUNK_MAX ? 2 * size : CHUNK_MAX;
+    } while (self->page.more && !self->is_full);
+    run_end(self, self->page.more ? *near_bound(self) : span->reverse ? span->from : span->to);
+    *out = self->page;
+    return 0;
 }
 
 int store_scan_live(struct store *store, const struct store_scan *scan, struct store_omit *omit,
                     struct arena *arena, struct store_page *out)
 {
-    uint8_t tree_key[TREE_KEY_SIZE];
-    int err;
+    uint8_t first[TREE_KEY_SIZE + 1] = {0}, last[TREE_KEY_SIZE + 1];
+    struct reading self = {.store = store, .omit = omit, .arena = arena, .order = BY_HASH};
+    struct slice group, rest = {0};
 
-    key_tree(omit->key, tree_key);
-    err = store_scan_group(store, scan, tree_key, arena, out);
-    if (!err)
-        page_filter(out, omit, false);
-    return err;
+    (void)group_decode(omit->key->key, &group, &rest);
+    if (scan->after)
+        memcpy(first, scan->after, TREE_KEY_SIZE);
+    self.range = (struct store_range){
+        .shard = scan->shard,
+        .bucket = omit->key->bucket,
+        .group = slice_of(omit->key->key.data, omit->key->key.size - rest.size),
+        .span.from = slice_of(first, scan->after ? sizeof first : 0),
+        .span.to = slice_of(memset(last, 0xff, sizeof last), sizeof last),
+        .items_max = scan->items_max,
+        .bytes_max = scan->bytes_max};
+    return page_read(&self, out);
 }
 
 int store_range_live(struct store *store, const struct store_range *range, struct store_omit *omit,
                      struct arena *arena, struct store_page *out)
 {
-    int err = store_range(store, range, arena, out);
+    struct reading self = {.store = store,
+                           .omit = omit,
+                           .arena = arena,
+                           .order = range->by_score ? BY_SCORE : BY_NAME,
+                           .range = *range};
 
-    if (!err)
-        page_filter(out, omit, out->more); // such a page ends with its last item
-    return err;
+    return range->span.to.size ? page_read(&self, out) : store_range(store, range, arena, out);
 }

@@ -46,6 +46,10 @@ void index_note(struct store *store, const struct key *key, struct memtable_entr
 void index_note_scores(struct store *store, const struct key *key, const struct object *old,
                        const struct object *next, struct arena *arena);
 
+// Any record changes. Reads that skip expired members must not skip it.
+void index_expired_note(struct store *store, const struct key *key, const uint8_t *tree_key,
+                        const struct object *next, struct arena *arena);
+
 // Notes the names of all objects in a range. An index that was built while the tree hid some of
 // them lacks their names.
 void index_note_range(struct store *store, const struct key_range *range);

@@ -52,6 +52,9 @@ struct index {
     struct index_cursor *cursors[INDEX_RUNS_MAX]; // heap; one for each run, kept between pages
     struct index_gaps gaps;
     struct index_maps maps;
+    struct index_expired *expired; // NULL until a read has found a run of expired members
 };
+
+void index_expired_clear(struct index *index);
 
 #endif

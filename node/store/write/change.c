@@ -191,6 +191,7 @@ void change_put(struct store *store, const struct change *change, const struct o
     if (store->writes->tallies.by_half.count)
         tallies_follow(store, change, next);
     provisional_follow(store, change, next);
+    index_expired_note(store, &change->key, change->tree_key, next, change->arena);
     if (record_is_scored(change->key.bucket, change->key.key))
         index_note_scores(store, &change->key, &change->old, next, change->arena);
     entry = object_replace(store, &change->key, change->tree_key, next, &old);

@@ -251,6 +251,31 @@ static void members_expire(void)
     (void)register_put(DEADLINE_MS / 2, 0);
 }
 
+static void expired_members_are_read_once(void **state)
+{
+    struct lifetime lifetime;
+
+    (void)state;
+    kit.store->settings.rank_members = 1;
+    members_expire();
+    for (int round = 0; round < 100; round++) {
+        int member = draw(MEMBERS / 3) * 3 + 1;
+
+        change(member, draw(SCORES + 1) - 1);
+        has_ended[member] = false;
+        lifetime = register_put(DEADLINE_MS / 2, wall_ms + 1 + (uint64_t)round);
+        assert_in_range(live_check(&lifetime, round % 5), round ? 0 : MEMBERS - 1,
+                        round < 5 ? MEMBERS : 3 * round);
+    }
+    memset(has_ended, 0, sizeof has_ended);
+    for (int order = 0; order < 5; order++) {
+        lifetime = register_put(DEADLINE_MS / 2, wall_ms + 1);
+        wall_ms = 1; // the clock has gone back
+        (void)live_check(&lifetime, order);
+        wall_ms = 3 * DEADLINE_MS;
+    }
+}
+
 static void a_late_renewal_revives_omitted_members(void **state)
 {
     const struct key key = key_of("\1g");
@@ -302,6 +327,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(ranks_follow_changes, setup, teardown),
         cmocka_unit_test_setup_teardown(a_small_budget_makes_ranges_larger, setup, teardown),
         cmocka_unit_test_setup_teardown(appended_members_are_read_once, setup, teardown),
+        cmocka_unit_test_setup_teardown(expired_members_are_read_once, setup, teardown),
         cmocka_unit_test_setup_teardown(a_late_renewal_revives_omitted_members, setup, teardown),
     };
 
