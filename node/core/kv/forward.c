@@ -285,9 +285,9 @@ static void forward_resend(struct node *node, struct forward *forward, struct an
     if (lease_has_ended(node, &op->origin)) {
         reply_lease_ended(node, &op->origin, op->method);
         poll_end(node, &forward->poll);
-    } else if (forward->request.lock.id && forward->request.lock.releases &&
-               transition_find(node, forward->poll.key.shard)) {
-        forward_restart(node, forward, 0);           // see succession_keep_order
+    } else if (forward->request.lock.id && forward->request.lock.releases) {
+        op->origin.was_refused = true; // see succession_keep_order
+        forward_restart(node, forward, 0);
     } else if (node_reachable(node, answer->node)) { // our one-way link may have broken meanwhile
         forward_send(node, forward, answer);
     } else if (!forward_further(node, forward)) {

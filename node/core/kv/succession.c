@@ -330,10 +330,11 @@ bool succession_keep_order(struct node *node, const struct origin *origin,
     uint64_t leader;
     struct op *op;
 
-    if (!transition_find(node, shard) || origin->kind != ORIGIN_CLIENT || !request->lock.id ||
-        request->lock.is_bare || !transition_concerns(node, request, shard))
+    if (!(origin->was_refused || transition_find(node, shard)) || origin->kind != ORIGIN_CLIENT ||
+        !request->lock.id || request->lock.is_bare || !transition_concerns(node, request, shard))
         return false;
-    leader = leader_among(node, shard, RANKS_ALL);
+    // After one refusal, the requests that are still unanswered may have been refused too.
+    leader = origin->was_refused ? 0 : leader_among(node, shard, RANKS_ALL);
     for (size_t at = 0; (op = table_next(&node->ops, &at));) {
         const struct request *other = request_astray(op, leader);
 

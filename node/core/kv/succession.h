@@ -15,8 +15,9 @@ bool succession_admit(struct node *node, const struct origin *origin, const stru
 void succession_redirect(struct node *node, const struct origin *origin,
                          const struct request *request, uint32_t shard);
 
-// Parks the last request of a command while an earlier one has not reached the new leader, because
-// it would release the lock too soon. Returns whether it has done so.
+// Parks the last request of a command while an earlier one has not reached the leader, because it
+// would release the lock too soon. That can happen in a transition, and after leases were refused.
+// Returns whether it has done so.
 bool succession_keep_order(struct node *node, const struct origin *origin,
                            const struct request *request, uint32_t shard);
 

@@ -101,7 +101,8 @@ struct peer {
 enum { ORIGIN_NONE, ORIGIN_CLIENT, ORIGIN_PEER };
 // Who gets the reply, and the core's own state of a request. It survives waits and restarts.
 struct origin {
-    uint8_t kind;
+    uint8_t kind : 7;
+    bool was_refused : 1;  // a coordinator found its lease expired, and it has started again
     bool may_not_read : 1; // the client is not told what is there when his condition does not hold
     bool is_applied : 1;   // with `claim`: the local replica has applied the write
     bool is_past_gate : 1; // the request does not wait for uncached pages again (fetch/)
