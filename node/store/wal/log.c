@@ -118,11 +118,15 @@ static int next_grow(struct log *log, size_t size)
 // Where the buffer ended before an append, and where the records of that append begin.
 struct append {
     size_t size, group_at, first;
+    bool has_data;
 };
 
-static struct append append_begin(struct log *log)
+static struct append append_begin(struct log *log, enum log_type type)
 {
-    struct append append = {.size = log->filling.size, .group_at = log->group_at};
+    struct append append = {.size = log->filling.size,
+                            .group_at = log->group_at,
+                            .has_data =
+                                type != LOG_ACCEPTOR && type != LOG_OPEN && type != LOG_META};
 
     group_open(log);
     append.first = log->filling.size;
@@ -144,12 +148,8 @@ static int append_end(struct log *log, struct append append, enum log_use use)
         log->group_at = append.group_at;
         return err;
     }
-    for (uint32_t i = 0; i < count; i++) {
-        enum log_type type = records[i].type;
-
-        if (type != LOG_ACCEPTOR && type != LOG_OPEN && type != LOG_META)
-            log->data_end = out_positions[i];
-    }
+    if (append.has_data)
+        log->data_end = filling_end(log);
     if (log->filling.size - log->group_at >= log->group_bytes)
         group_close(log);
     return 0;
@@ -158,7 +158,7 @@ static int append_end(struct log *log, struct append append, enum log_use use)
 int log_append(struct log *log, const struct log_record *record, enum log_use use,
                uint64_t *out_position)
 {
-    struct append append = append_begin(log);
+    struct append append = append_begin(log, record->type);
     uint64_t position;
     int err;
 
@@ -172,7 +172,7 @@ int log_append(struct log *log, const struct log_record *record, enum log_use us
 
 int log_append_all(struct log *log, struct log_apply *applies, uint32_t count, enum log_use use)
 {
-    struct append append = append_begin(log);
+    struct append append = append_begin(log, LOG_APPLY);
     struct log_record record = {.type = LOG_APPLY};
 
     for (uint32_t i = 0; i < count; i++) {
