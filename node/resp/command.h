@@ -9,16 +9,17 @@ struct task;
 
 enum {
     COMMAND_WRITES = 1,
-    COMMAND_KEEPS = 2,        // looks at its arguments after its first requests
-    COMMAND_ALL = 4,          // may touch any key
-    COMMAND_AT_ONCE = 8,      // within MULTI, too
-    COMMAND_ALONE = 16,       // neither beside an earlier one nor beside a later one
-    COMMAND_OPEN = 32,        // also for who has not logged in
-    COMMAND_COUNTS_KEYS = 64, // the second argument says how many keys follow it
-    COMMAND_ADDS = 128,       // an increment, which runs at the leader in a strict database
-    COMMAND_DERIVES = 256,    // what it writes depends on what it reads, so it runs at the leader
-    COMMAND_COMPARES = 512,   // it does so at any level, because it is a compare-and-set
-    COMMAND_IF_OPTIONS = 1024 // it does so only with an option such as NX
+    COMMAND_KEEPS = 2,          // looks at its arguments after its first requests
+    COMMAND_ALL = 4,            // may touch any key
+    COMMAND_AT_ONCE = 8,        // within MULTI, too
+    COMMAND_ALONE = 16,         // neither beside an earlier one nor beside a later one
+    COMMAND_OPEN = 32,          // also for who has not logged in
+    COMMAND_COUNTS_KEYS = 64,   // the second argument says how many keys follow it
+    COMMAND_ADDS = 128,         // an increment, which runs at the leader in a strict database
+    COMMAND_DERIVES = 256,      // what it writes depends on what it reads, so it runs at the leader
+    COMMAND_COMPARES = 512,     // it does so at any level, because it is a compare-and-set
+    COMMAND_IF_OPTIONS = 1024,  // it does so only with an option such as NX
+    COMMAND_LINEARIZABLE = 2048 // even as a read, it keeps its place in a pipeline
 };
 
 struct command {

@@ -73,23 +73,26 @@ static bool filters_meet(const struct filter *a, const struct filter *b)
     return both != 0;
 }
 
+// Only plain reads of a key may overtake each other.
+enum { ORDERED = COMMAND_WRITES | COMMAND_LINEARIZABLE };
+
 static void note_filter(struct session *session, const struct command *command,
                         const struct filter *filter)
 {
-    filter_join(command->flags & COMMAND_WRITES ? &session->writes : &session->reads, filter);
+    filter_join(command->flags & ORDERED ? &session->writes : &session->reads, filter);
 }
 
 static bool must_wait(const struct session *session, const struct command *command,
                       const struct filter *filter)
 {
     return filters_meet(&session->writes, filter) ||
-           (command->flags & COMMAND_WRITES && filters_meet(&session->reads, filter));
+           (command->flags & ORDERED && filters_meet(&session->reads, filter));
 }
 
 static bool conflicts(const struct task *task, const struct command *command,
                       const struct filter *filter)
 {
-    if (!((task->command->flags | command->flags) & COMMAND_WRITES))
+    if (!((task->command->flags | command->flags) & ORDERED))
         return false;
     if (task->filter.only && filter->only && task->session->count <= COMPARED_MAX)
         return task->filter.only == filter->only;

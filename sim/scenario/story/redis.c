@@ -22,7 +22,7 @@ struct stage_client {
     struct session session;
     struct buffer input, output, notes;
     struct buffer ids; // of the session's requests, each a u32
-    bool is_pausing;
+    bool is_pausing, is_pipelined;
     struct stage_client *next;
 };
 
@@ -183,7 +183,7 @@ static void on_arrival(void *data, uint64_t number)
     }
     self->all = (struct sessions){.calls = &calls,
                                   .value_max = VALUE_MAX,
-                                  .commands_max = 1,
+                                  .commands_max = self->is_pipelined ? 16 : 1,
                                   .held_max = HELD_MAX,
                                   .may_flush = true,
                                   .started_ms = number}; // it keeps the ids of locks apart
@@ -339,6 +339,7 @@ void scene_redis(struct stage *stage, struct phrase *words)
     self = memory_new(sizeof *self);
     *self = (struct stage_client){stage, node, .ticket = asked->ticket, .next = stage->clients};
     stage->clients = self;
+    self->is_pipelined = phrase_flag(words, "pipelined");
     pipeline_encode(words, &self->input);
     call_after(self, 0, on_arrival);
     if (close_us)
