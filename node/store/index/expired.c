@@ -13,25 +13,9 @@
 #include "node/store/index/index_state.h"
 #include "node/store/read/lookup.h"
 
-#include <stdlib.h>
-
-enum { GROUPS = 1024, GAP_SETS = 8, PREFIX_SIZE = 9 };
+enum { PREFIX_SIZE = 9 };
 enum { CHUNK_MIN = 2, CHUNK_MAX = 256, LOOKS_MAX = 1024 }; // the last is in addition to a page
 enum order { BY_HASH, BY_NAME, BY_SCORE };
-
-struct expired_group {
-    uint64_t low;      // of its records' hashes
-    uint64_t serial;   // 0: the entry is unused
-    uint64_t ended_ms; // no member in its gaps expires later
-    uint64_t digest;   // of its name, and of its register for that time
-};
-
-// The gaps of a replaced entry stay until they are evicted, but no read finds them.
-struct index_expired {
-    uint64_t serials;
-    struct expired_group groups[GROUPS];
-    struct index_gaps gaps[GAP_SETS];
-};
 
 struct reading {
     struct store *store;
@@ -52,12 +36,12 @@ struct reading {
 
 static struct expired_group *slot_of(struct index_expired *all, uint64_t low)
 {
-    return &all->groups[(low >> 32) % GROUPS];
+    return &all->groups[(low >> 32) % EXPIRED_GROUPS];
 }
 
 static struct index_gaps *gaps_of(const struct store *store, const struct expired_group *group)
 {
-    return &store->index->expired->gaps[group->serial % GAP_SETS];
+    return &store->index->expired->gaps[group->serial % EXPIRED_GAP_SETS];
 }
 
 static struct expired_group *group_find(const struct store *store, uint64_t low)
@@ -106,14 +90,6 @@ void index_expired_note(struct store *store, const struct key *key, const uint8_
 
         index_gaps_split(gaps_of(store, group), slice_of(name.data, name.size + 1));
     }
-}
-
-void index_expired_clear(struct index *index)
-{
-    for (int i = 0; index->expired && i < GAP_SETS; i++)
-        index_gaps_clear(&index->expired->gaps[i]);
-    free(index->expired);
-    index->expired = NULL;
 }
 
 static uint64_t digest_of(const struct reading *self, uint64_t ended_ms)
@@ -275,7 +251,6 @@ static int page_read(struct reading *self, struct store_page *out)
         self->group = group;
     self->run_start = *near_bound(self);
     self->arena_max = self->arena->total + PAGE_MEMORY_MAX;
-    self->page.items = arena_alloc(self->arena, size * sizeof *self->page.items);
     do {
         int err;
 
@@ -287,6 +262,8 @@ static int page_read(struct reading *self, struct store_page *out)
         if (err || out->broken || out->has_corrupt ||
             (!self->omit->ended_ms && !has_expired(self, out)))
             return err;
+        if (!self->page.items) // most reads have returned by now
+            self->page.items = arena_alloc(self->arena, self->range.items_max * sizeof *out->items);
         chunk_take(self, out, size);
         size = 2 * size < CHUNK_MAX ? 2 * size : CHUNK_MAX;
     } while (self->page.more && !self->is_full);

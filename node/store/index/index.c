@@ -73,6 +73,14 @@ void index_state_init(struct store *store)
     store->index = memory_new(sizeof *store->index);
 }
 
+static void expired_clear(struct index *index)
+{
+    for (int i = 0; index->expired && i < EXPIRED_GAP_SETS; i++)
+        index_gaps_clear(&index->expired->gaps[i]);
+    free(index->expired);
+    index->expired = NULL;
+}
+
 void index_state_done(struct store *store)
 {
     struct index *index = store->index;
@@ -91,7 +99,7 @@ void index_state_done(struct store *store)
     index_notes_done(&index->stale);
     index_gaps_clear(&index->gaps);
     index_maps_clear(&index->maps);
-    index_expired_clear(index);
+    expired_clear(index);
     for (int i = 0; i < INDEX_RUNS_MAX; i++)
         free(index->cursors[i]);
     free(index);
@@ -121,7 +129,7 @@ static void away(struct store *store, uint64_t ms)
     passes_end(store->passes, PASS_INDEX);
     index_gaps_clear(&index->gaps);
     index_maps_clear(&index->maps);
-    index_expired_clear(index);
+    expired_clear(index);
     index->idle = false;
     index->due_ms = store->now_ms;
     index->again_ms = store->now_ms + ms;
@@ -222,7 +230,7 @@ void index_note_range(struct store *store, const struct key_range *range)
 
     index_gaps_clear(&store->index->gaps);
     index_maps_clear(&store->index->maps);
-    index_expired_clear(store->index);
+    expired_clear(store->index);
     while (store->index->state != INDEX_OFF && walk_next(store, &left, &walk) == 0) {
         if (!walk.damaged && object_record_names(walk.found.body, &key).size && key_is_named(&key))
             record_note(store, &store->index->active, &key, walk.tree_key, walk.found.body);

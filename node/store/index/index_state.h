@@ -26,6 +26,23 @@ struct index_check {
     struct key_range left;
 };
 
+// See expired.c.
+enum { EXPIRED_GROUPS = 1024, EXPIRED_GAP_SETS = 8 };
+
+struct expired_group {
+    uint64_t low;      // of its records' hashes
+    uint64_t serial;   // 0: the entry is unused
+    uint64_t ended_ms; // no member in its gaps expires later
+    uint64_t digest;   // of its name, and of its register for that time
+};
+
+// The gaps of a replaced entry stay until they are evicted, but no read finds them.
+struct index_expired {
+    uint64_t serials;
+    struct expired_group groups[EXPIRED_GROUPS];
+    struct index_gaps gaps[EXPIRED_GAP_SETS];
+};
+
 struct index {
     enum index_state state;
     struct index_folder folder;
@@ -54,7 +71,5 @@ struct index {
     struct index_maps maps;
     struct index_expired *expired; // NULL until a read has found a run of expired members
 };
-
-void index_expired_clear(struct index *index);
 
 #endif
