@@ -188,14 +188,16 @@ static bool record_awaits_reaping(struct store *store, struct arena *arena,
 }
 
 // The sweep finds a counter's unneeded reset at its timestamp. If a wrong clock has dated it ahead,
-// that takes up to a minute, or until the next start.
-static bool has_postdated_reset(const struct object *object, uint64_t now_ms)
+// that takes up to a minute, or until the next start. The reset of a proposed sum also stays for the
+// cool-down after a link has changed.
+static bool has_delayed_reset(const struct object *object, uint64_t now_ms)
 {
     for (uint32_t i = 0; i < object->count; i++) {
         const struct version *version = &object->versions[i];
 
         if (version_is_reset(version) && !reset_is_needed(object, version) &&
-            (version->stamp >> STAMP_LOGICAL_BITS) + 2 * STORE_LOCKABLE_DELAY_MS > now_ms)
+            (reset_is_of_commits(version) ||
+             (version->stamp >> STAMP_LOGICAL_BITS) + 2 * STORE_LOCKABLE_DELAY_MS > now_ms))
             return true;
     }
     return false;
@@ -214,7 +216,7 @@ bool inspect_awaits_reaping(struct sim *sim, uint32_t node, uint64_t wall_ms)
 
         while (!awaits && page.more && !store_scan(store, &scan, &arena, &page)) {
             for (const struct store_item *at = page.items; at < page.items + page.count; at++)
-                awaits |= has_postdated_reset(&at->object, sim_wall_ms(sim)) ||
+                awaits |= has_delayed_reset(&at->object, sim_wall_ms(sim)) ||
                           (at->object.count && record_awaits_reaping(store, &arena, at, wall_ms));
             scan.after = memcpy(after, page.reached, sizeof after);
             arena_reset(&arena);
