@@ -188,8 +188,8 @@ static bool record_awaits_reaping(struct store *store, struct arena *arena,
 }
 
 // The sweep finds a counter's unneeded reset at its timestamp. If a wrong clock has dated it ahead,
-// that takes up to a minute, or until the next start. The reset of a proposed sum also stays for the
-// cool-down after a link has changed.
+// that takes up to a minute, or until the next start. The reset of a proposed sum also stays for
+// the cool-down after a link has changed.
 static bool has_delayed_reset(const struct object *object, uint64_t now_ms)
 {
     for (uint32_t i = 0; i < object->count; i++) {
