@@ -9,7 +9,10 @@
 // one before it. A read after every write thus moves some dozens of entries on average, even in a
 // large table, and writes without ordered reads never sort.
 //
-// The array has no entries of erased shards: they leave it once, when their shard is erased, and no
+// The members of a deleted Redis key arrive in ascending order. Such a *series* is appended to an
+// array of its own instead of the hash table, where each entry would cost a cache miss.
+//
+// `order` has no entries of erased shards: they leave it once, when their shard is erased, and no
 // walk has to pass them by.
 #include "node/store/memory/memtable.h"
 
@@ -50,6 +53,12 @@ struct slot {
     struct memtable_entry *entry; // NULL: free
 };
 
+struct series {
+    uint64_t group;               // the first half of the keys
+    struct memtable_order *items; // their fronts are the second halves
+    size_t count, capacity;
+};
+
 struct memtable {
     struct arena arena;                         // the first entries and records
     struct extents extents;                     // the others
@@ -57,9 +66,12 @@ struct memtable {
     struct spare *spares[SPARE_GRAINS_MAX + 1]; // by their grains
     struct slot *slots;
     size_t slot_count; // a power of two; a quarter at least are free
-    size_t keys;       // entries ever added
-    uint64_t grains;   // of their records
-    uint64_t large;    // bytes of large records, replaced ones too
+    size_t slots_used;
+    struct series series[2];
+    uint64_t removed_group; // of the last entry that was added as a removal
+    size_t keys;            // entries ever added
+    uint64_t grains;        // of their records
+    uint64_t large;         // bytes of large records, replaced ones too
     struct memtable_order *order;
     size_t count;
     size_t capacity;
@@ -88,6 +100,8 @@ void memtable_free(struct memtable *table)
     extents_done(&table->extents);
     huge_free(table->slots, table->slot_count * sizeof *table->slots);
     free(table->order);
+    free(table->series[0].items);
+    free(table->series[1].items);
     free(table);
 }
 
@@ -146,10 +160,36 @@ static struct slot *slot_find(const struct memtable *table, uint64_t hash, const
     }
 }
 
+static bool series_is_of(const struct series *series, const uint8_t *tree_key)
+{
+    return series->count && series->group == bytes_u64_big(tree_key);
+}
+
+static bool series_ends_before(const struct series *series, const uint8_t *tree_key)
+{
+    return series->items[series->count - 1].front < bytes_u64_big(tree_key + 8);
+}
+
+static struct memtable_entry *series_find(const struct series *series, const uint8_t *tree_key)
+{
+    const struct memtable_order *item = series->items;
+    uint64_t sought = bytes_u64_big(tree_key + 8);
+
+    if (!series_is_of(series, tree_key) || series_ends_before(series, tree_key))
+        return NULL;
+    for (size_t count = series->count; count > 1; count -= count / 2)
+        item += item[count / 2].front <= sought ? count / 2 : 0;
+    return item->front == sought ? item->entry : NULL;
+}
+
 struct memtable_entry *memtable_find(const struct memtable *table,
                                      const uint8_t tree_key[TREE_KEY_SIZE])
 {
-    return slot_find(table, hash_of(tree_key), tree_key)->entry;
+    struct memtable_entry *entry = slot_find(table, hash_of(tree_key), tree_key)->entry;
+
+    for (int i = 0; i < 2 && !entry; i++)
+        entry = series_find(&table->series[i], tree_key);
+    return entry;
 }
 
 static void memtable_expect_record(const struct memtable_entry *entry)
@@ -209,16 +249,49 @@ static void slots_grow(struct memtable *table)
     huge_free(old, old_count * sizeof *old);
 }
 
-static struct memtable_entry *entry_add(struct memtable *table, const uint8_t *tree_key)
+static void entry_hash(struct memtable *table, struct memtable_entry *entry)
+{
+    table->slots_used += 1;
+    if (4 * table->slots_used > 3 * table->slot_count)
+        slots_grow(table);
+    slot_add(table, (struct slot){hash_of(entry->tree_key), entry});
+}
+
+// Returns the series that a removal continues, or NULL. A group's second removal in a row begins
+// one, and moves the shorter series to the hash table.
+static struct series *series_take(struct memtable *table, const uint8_t *tree_key)
+{
+    struct series *shorter = &table->series[table->series[1].count < table->series[0].count];
+    uint64_t previous = table->removed_group;
+
+    table->removed_group = bytes_u64_big(tree_key);
+    for (struct series *series = table->series; series < table->series + 2; series++) {
+        if (series_is_of(series, tree_key))
+            return series_ends_before(series, tree_key) ? series : NULL;
+    }
+    if (previous != table->removed_group)
+        return NULL;
+    while (shorter->count)
+        entry_hash(table, shorter->items[--shorter->count].entry);
+    shorter->group = previous;
+    return shorter;
+}
+
+static struct memtable_entry *entry_add(struct memtable *table, const uint8_t *tree_key,
+                                        bool is_removal)
 {
     struct memtable_entry *entry = grains_take(table, grains_of(sizeof *entry));
+    struct series *series = is_removal ? series_take(table, tree_key) : NULL;
 
     *entry = (struct memtable_entry){0};
     memcpy(entry->tree_key, tree_key, TREE_KEY_SIZE);
     table->keys += 1;
-    if (4 * table->keys > 3 * table->slot_count)
-        slots_grow(table);
-    slot_add(table, (struct slot){hash_of(tree_key), entry});
+    if (!series) {
+        entry_hash(table, entry);
+        return entry;
+    }
+    array_reserve(series->items, series->count, series->capacity, MEMTABLE_ORDER_MIN);
+    series->items[series->count++] = (struct memtable_order){bytes_u64_big(tree_key + 8), entry};
     return entry;
 }
 
@@ -265,7 +338,7 @@ struct memtable_entry *memtable_set(struct memtable *table, const uint8_t tree_k
 
     check(record.size <= UINT32_MAX);
     if (!entry)
-        entry = entry_add(table, tree_key);
+        entry = entry_add(table, tree_key, !record.size);
     if (!in_order)
         order_add(table, entry);
     entry->erasures = erasures;
@@ -322,7 +395,9 @@ uint32_t memtable_keys(const struct memtable *table)
 
 uint64_t memtable_bytes(const struct memtable *table)
 {
-    return table->arena.total + table->extents.used + table->capacity * sizeof *table->order +
+    size_t ordered = table->capacity + table->series[0].count + table->series[1].count;
+
+    return table->arena.total + table->extents.used + ordered * sizeof *table->order +
            table->slot_count * sizeof *table->slots;
 }
 

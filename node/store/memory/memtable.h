@@ -23,8 +23,8 @@ struct memtable_entry {
     uint32_t grains;                        // of memory that the record lies in
     bool in_rest;                           // is in the list of records with a rest
     bool has_rest;
-    bool noted;   // see index_notes.h
-    bool beneath; // there was a record of this key below (tree or frozen table) when it came
+    uint8_t noted; // enum index_noted
+    bool beneath;  // there was a record of this key below (tree or frozen table) when it came
 };
 
 struct memtable;

@@ -462,6 +462,41 @@ static void test_memtable_walks_in_order(void **state)
     memtable_free(table);
 }
 
+static struct memtable_entry *member_set(struct memtable *table, uint64_t group, uint64_t high,
+                                         struct slice record)
+{
+    uint8_t key[TREE_KEY_SIZE];
+
+    bytes_put_u64_big(key, group);
+    bytes_put_u64_big(key + 8, high);
+    return memtable_set(table, key, 0, record, 1);
+}
+
+// Later groups displace the series of earlier ones, and every tenth removal is out of order.
+static void test_memtable_finds_removals_of_a_series(void **state)
+{
+    enum { GROUPS = 4, MEMBERS = 300 };
+    struct memtable_entry *entries[GROUPS][2 * MEMBERS] = {0};
+    struct memtable *table = memtable_new(&pool);
+    uint8_t key[TREE_KEY_SIZE];
+
+    (void)state;
+    for (uint64_t group = 0; group < GROUPS; group++) {
+        for (uint64_t i = 1; i < MEMBERS; i++) {
+            uint64_t high = i % 10 ? 2 * i : i + 1;
+
+            entries[group][high] = member_set(table, group, high, (struct slice){0});
+        }
+        assert_ptr_equal(member_set(table, group, 22, slice_of_text("again")), entries[group][22]);
+    }
+    for (uint64_t i = 0; i < GROUPS * 2 * MEMBERS; i++) {
+        bytes_put_u64_big(key, i % GROUPS);
+        bytes_put_u64_big(key + 8, i / GROUPS);
+        assert_ptr_equal(memtable_find(table, key), entries[i % GROUPS][i / GROUPS]);
+    }
+    memtable_free(table);
+}
+
 // A read after each write fills every run. Erasing half of the keys then shortens all of them.
 static void test_memtable_reads_after_each_write(void **state)
 {
@@ -632,6 +667,7 @@ int main(void)
         cmocka_unit_test(test_dot_log_keeps_its_budget_and_floor),
         cmocka_unit_test(test_meta_shards_and_birth_marks_last),
         cmocka_unit_test(test_memtable_walks_in_order),
+        cmocka_unit_test(test_memtable_finds_removals_of_a_series),
         cmocka_unit_test(test_memtable_reads_after_each_write),
         cmocka_unit_test(test_memtable_walks_pass_no_void_entries),
         cmocka_unit_test(test_sweep_is_bounded),
