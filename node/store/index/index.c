@@ -167,12 +167,17 @@ static void run_add(struct store *store, struct index_run *run)
 
 void index_note(struct store *store, const struct key *key, struct memtable_entry *entry)
 {
+    enum index_noted noted = entry->record ? NOTED_NAME : NOTED_REMOVAL;
+
     if (entry->record)
         index_maps_note(&store->index->maps, key, entry->tree_key);
-    if (store->index->state == INDEX_OFF || entry->noted || !key_is_named(key))
+    if (store->index->state == INDEX_OFF || entry->noted >= noted || !key_is_named(key))
         return;
-    entry->noted = true;
-    index_notes_add(&store->index->active, key, entry->tree_key, entry);
+    entry->noted = (uint8_t)noted;
+    if (entry->record)
+        index_notes_add(&store->index->active, key, entry->tree_key, entry);
+    else
+        index_notes_add_removal(&store->index->active, key, entry->tree_key);
 }
 
 void index_note_scores(struct store *store, const struct key *key, const struct object *old,
@@ -278,7 +283,7 @@ void index_gather(struct store *store, struct index_load *load)
     index->active = (struct index_notes){0};
     if (index->purge == PURGE_NOTES)
         index->purge = PURGE_FROZEN;
-    if (!load->told || index->frozen.count == 0)
+    if (!load->told || index_notes_total(&index->frozen) == 0)
         return;
     load->notes = &index->frozen;
     load->number = ++index->last;
@@ -438,9 +443,9 @@ static void purge_begin(struct store *store)
     index->purge_ms = store->now_ms + PURGE_PAUSE_MS;
     for (uint32_t i = 0; i < index->runs.count; i++)
         index->purge_ms += (uint64_t)PURGE_BLOCK_MS * index->runs.each[i].blocks;
-    index->purge = index->active.count   ? PURGE_NOTES
-                   : index->frozen.count ? PURGE_FROZEN
-                                         : PURGE_RUNS;
+    index->purge = index_notes_total(&index->active)   ? PURGE_NOTES
+                   : index_notes_total(&index->frozen) ? PURGE_FROZEN
+                                                       : PURGE_RUNS;
     store->checkpoint.requested |= index->purge == PURGE_NOTES;
 }
 

@@ -15,9 +15,17 @@ enum {
     INSERTS_MAX = 64 // so many new notes are put into place one by one
 };
 
+// Each name follows its size, a u16.
+struct removed_names {
+    struct removed_names *older;
+    size_t size;
+    uint8_t bytes[4 * INDEX_NAME_MAX];
+};
+
 void index_notes_done(struct index_notes *notes)
 {
     arena_done(&notes->arena);
+    arena_done(&notes->scratch);
     free(notes->items);
     *notes = (struct index_notes){0};
 }
@@ -143,6 +151,29 @@ void index_notes_add(struct index_notes *notes, const struct key *key, const uin
 
     for (size_t i = 0; i < count; i++)
         note_add(notes, (struct index_note){.name = names[i], .entry = entry});
+}
+
+void index_notes_add_removal(struct index_notes *notes, const struct key *key,
+                             const uint8_t *tree_key)
+{
+    struct slice names[INDEX_NAMES];
+    size_t count = index_names_of(&notes->scratch, key->bucket, key->key, tree_key, names);
+
+    for (const struct slice *name = names; name < names + count; name++) {
+        struct removed_names *chunk = notes->removed;
+
+        if (!chunk || chunk->size + 2 + name->size > sizeof chunk->bytes) {
+            chunk = arena_alloc(&notes->arena, sizeof *chunk);
+            chunk->older = notes->removed;
+            chunk->size = 0;
+            notes->removed = chunk;
+        }
+        bytes_put_u16(chunk->bytes + chunk->size, (uint16_t)name->size);
+        memcpy(chunk->bytes + chunk->size + 2, name->data, name->size);
+        chunk->size += 2 + name->size;
+    }
+    notes->removed_count += count;
+    arena_reset(&notes->scratch);
 }
 
 struct slice index_notes_add_alias(struct index_notes *notes, struct slice bucket,
@@ -312,21 +343,32 @@ static size_t alias_write(const struct index_note *notes, size_t count, struct i
     return same;
 }
 
+static void removed_list(const struct removed_names *chunk, struct index_note *out)
+{
+    for (; chunk; chunk = chunk->older) {
+        for (size_t at = 0; at < chunk->size; at += 2 + out++->name.size)
+            *out = (struct index_note){
+                .name = slice_of(chunk->bytes + at + 2, bytes_u16(chunk->bytes + at))};
+    }
+}
+
 void index_notes_write(const struct index_notes *notes, struct index_writer *writer)
 {
     enum { AHEAD = 8 };
-    struct index_note *sorted = memory_grow(NULL, (notes->count + 1) * sizeof *sorted);
+    size_t count = index_notes_total(notes);
+    struct index_note *sorted = memory_grow(NULL, (count + 1) * sizeof *sorted);
 
     if (notes->count > 0)
         memcpy(sorted, notes->items, notes->count * sizeof *sorted);
-    notes_sort(sorted, notes->count);
-    for (size_t i = 0; i < notes->count;) {
-        if (i + AHEAD < notes->count) {
+    removed_list(notes->removed, sorted + notes->count);
+    notes_sort(sorted, count);
+    for (size_t i = 0; i < count;) {
+        if (i + AHEAD < count) {
             __builtin_prefetch(sorted[i + AHEAD].name.data);
             expect_bytes(sorted[i + AHEAD].entry, sizeof(struct memtable_entry));
         }
-        i += (index_name_is_alias(sorted[i].name) ? alias_write : name_write)(
-            &sorted[i], notes->count - i, writer);
+        i += (index_name_is_alias(sorted[i].name) ? alias_write : name_write)(&sorted[i], count - i,
+                                                                              writer);
     }
     free(sorted);
 }

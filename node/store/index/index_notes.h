@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 // Names that the index has to gain or to lose, until they are written as a run: those of a memtable
 // that came or went. They are sorted in stretches as they come, so that a listing finds the new
-// ones among them in their order.
+// ones among them in their order. Listings need no removed names, so those stay unsorted.
 #ifndef NODE_STORE_INDEX_INDEX_NOTES_H
 #define NODE_STORE_INDEX_INDEX_NOTES_H
 
 #include "node/store/index/index_run.h"
 #include "node/store/memory/memtable.h"
+
+// What the notes of a memtable have about one of its entries.
+enum index_noted { NOTED_NOTHING, NOTED_REMOVAL, NOTED_NAME };
 
 struct index_note {
     struct slice name; // lives as long as the notes
@@ -25,9 +28,12 @@ struct index_notes {
     struct index_note *items; // heap
     size_t count;
     size_t room;
-    size_t sorted;       // notes that are in order within their stretch
-    size_t joined;       // notes in stretches that index_notes_join has taken
-    uint32_t hints[256]; // by stretch: where the last search ended
+    size_t sorted;                 // notes that are in order within their stretch
+    size_t joined;                 // notes in stretches that index_notes_join has taken
+    uint32_t hints[256];           // by stretch: where the last search ended
+    struct removed_names *removed; // the newest chunk
+    size_t removed_count;
+    struct arena scratch;
     size_t churn_bytes; // of aliases that came and went, which the memtable's size does not reflect
 };
 
@@ -35,6 +41,15 @@ void index_notes_done(struct index_notes *notes);
 
 void index_notes_add(struct index_notes *notes, const struct key *key, const uint8_t *tree_key,
                      struct memtable_entry *entry);
+
+// Notes that a key has lost its record. A note from index_notes_add overrides this.
+void index_notes_add_removal(struct index_notes *notes, const struct key *key,
+                             const uint8_t *tree_key);
+
+static inline size_t index_notes_total(const struct index_notes *notes)
+{
+    return notes->count + notes->removed_count;
+}
 
 // Notes that an alias has come into use or gone out of use. Returns its name.
 struct slice index_notes_add_alias(struct index_notes *notes, struct slice bucket,
