@@ -166,6 +166,7 @@ static void block_open(struct store *store, uint64_t position)
     bytes_put_u64(buffer_reserve(&log->open, BLOCK_HEADER_SIZE) + BLOCK_FROM, position);
     log->open.size += BLOCK_HEADER_SIZE;
     log->block_end = log->open.size + log->block_bytes;
+    log->base = (struct feed_base){0};
 }
 
 static enum store_change_kind nameless_kind(const struct key *key)
@@ -176,16 +177,46 @@ static enum store_change_kind nameless_kind(const struct key *key)
     return dot_log_is_void(tree_key) ? STORE_CHANGE_VOID : STORE_CHANGE_NAMELESS;
 }
 
+// Returns false if the entry cannot be short. A reader resumes at the start of a block, so the
+// bytes that are saved still count towards its end.
+static bool short_entry_add(struct store *store, const struct key *key, struct dot dot)
+{
+    struct feed_log *log = store->feed;
+    struct feed_base *base = &log->base;
+    const uint8_t *name = log->open.data + base->name_at;
+    size_t common = 0, common_max;
+    uint8_t *at;
+
+    if (base->low != key->low || dot_compare(base->next, dot) || base->shards != store->shards ||
+        store->format < ENTRY_SHORT_FORMAT || !slice_equal(slice_of(name + 3, *name), key->bucket))
+        return false;
+    common_max = at_most(bytes_u16(name + 1), key->key.size);
+    while (common < common_max && name[3 + *name + common] == key->key.data[common])
+        common += 1;
+    at = buffer_reserve(&log->open, 1 + 2 * VARINT_SIZE_MAX + key->key.size);
+    at[0] = ENTRY_SHORT;
+    at = bytes_put_varint(bytes_put_varint(at + 1, common), key->key.size - common);
+    memcpy(at, key->key.data + common, key->key.size - common);
+    buffer_end_at(&log->open, at + key->key.size - common);
+    log->block_end -= at_most(ENTRY_FIXED_MAX + key->bucket.size + common, log->block_end);
+    base->next.counter += 1;
+    return true;
+}
+
 static inline void entry_add(struct store *store, enum store_change_kind kind,
                              const struct key *key, const struct clock *dots, uint64_t position)
 {
     struct feed_log *log = store->feed;
     const struct slice bucket = key->bucket, name = key->key;
+    bool is_simple =
+        kind == STORE_CHANGE_KEY && dots->count == 1 && dots->runs->first == dots->runs->last;
     uint8_t *at;
 
     if (log->open.size >= log->block_end)
         block_open(store, position);
     log->upto = position;
+    if (is_simple && short_entry_add(store, key, (struct dot){dots->runs->actor, dots->runs->last}))
+        return;
     at = buffer_reserve(&log->open, ENTRY_FIXED_MAX + (size_t)dots->count * RUN_SIZE_MAX +
                                         bucket.size + name.size);
     at[0] = (uint8_t)(kind << ENTRY_KIND_SHIFT | (unsigned)__builtin_ctz(store->shards));
@@ -195,6 +226,9 @@ static inline void entry_add(struct store *store, enum store_change_kind kind,
         bytes_put_u64(at, run->actor);
         at = bytes_put_varint(bytes_put_varint(at + 8, run->first), run->last - run->first);
     }
+    log->base = (struct feed_base){key->low, {0}, (size_t)(at - log->open.data), store->shards};
+    if (is_simple)
+        log->base.next = (struct dot){dots->runs->actor, dots->runs->last + 1};
     if (entry_has_name(kind)) {
         at[0] = (uint8_t)bucket.size;
         bytes_put_u16(at + 1, (uint16_t)name.size);

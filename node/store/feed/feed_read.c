@@ -9,6 +9,8 @@ struct reading {
     struct store *store;
     const struct store_changes *ask;
     struct buffer runs; // of the present entry
+    struct slice base;  // the key of the block's last full entry
+    struct buffer key;  // of a short entry
     size_t bytes;
     uint64_t stopped; // the position at which to continue; 0: not stopped
 };
@@ -30,20 +32,40 @@ static void runs_read(struct reader *reader, struct buffer *runs, struct clock *
     *out = (struct clock){(void *)runs->data, (uint32_t)count, (uint32_t)count, NULL};
 }
 
-static bool entry_read(struct reader *reader, struct buffer *runs, struct store_change *out)
+static bool short_entry_read(struct reader *reader, struct reading *reading,
+                             struct store_change *change)
+{
+    uint64_t common = reader_varint(reader);
+    struct slice rest = reader_slice(reader, reader_varint(reader));
+
+    if (reader->failed || change->kind != STORE_CHANGE_KEY || change->dots.count != 1 ||
+        common > reading->base.size)
+        return false;
+    reading->key.size = 0;
+    buffer_add(&reading->key, reading->base.data, common);
+    buffer_add_slice(&reading->key, rest);
+    change->key = buffer_slice(&reading->key);
+    change->dots.runs->first = ++change->dots.runs->last;
+    return true;
+}
+
+// `out` has the previous entry of the block.
+static bool entry_read(struct reader *reader, struct reading *reading, struct store_change *out)
 {
     uint8_t first = reader_u8(reader);
 
+    if (first == ENTRY_SHORT)
+        return short_entry_read(reader, reading, out);
     *out = (struct store_change){.kind = (enum store_change_kind)(first >> ENTRY_KIND_SHIFT),
                                  .shards = 1U << (first & ((1 << ENTRY_KIND_SHIFT) - 1))};
     out->low = reader_u16(reader);
-    runs_read(reader, runs, &out->dots);
+    runs_read(reader, &reading->runs, &out->dots);
     if (entry_has_name(out->kind)) {
         uint8_t bucket_size = reader_u8(reader);
         uint16_t key_size = reader_u16(reader);
 
         out->bucket = reader_slice(reader, bucket_size);
-        out->key = reader_slice(reader, key_size);
+        out->key = reading->base = reader_slice(reader, key_size);
     }
     if (out->kind == STORE_CHANGE_FOLD && !reader->failed)
         out->fold = out->dots.runs[--out->dots.count];
@@ -61,14 +83,14 @@ static void block_take(struct reading *reading, const uint8_t *block)
     struct reader reader =
         reader_of(slice_of(block + BLOCK_HEADER_SIZE, bytes_u32(block + BLOCK_SIZE)));
     uint64_t from = bytes_u64(block + BLOCK_FROM);
-    struct store_change change;
+    struct store_change change = {0};
 
     if (reading->bytes >= reading->ask->bytes_max && from > reading->ask->from) {
         stop_at(reading, from);
         return;
     }
     reading->bytes += reader_left(&reader);
-    while (reader_left(&reader) && entry_read(&reader, &reading->runs, &change)) {
+    while (reader_left(&reader) && entry_read(&reader, reading, &change)) {
         if (!reading->ask->take(reading->ask->data, &change)) {
             stop_at(reading, from);
             return;
@@ -139,5 +161,6 @@ uint64_t store_changes(struct store *store, const struct store_changes *ask)
         memory_take(&reading, log->open.data, log->open.size);
     }
     buffer_done(&reading.runs);
+    buffer_done(&reading.key);
     return reading.stopped ? reading.stopped : log_end(&store->log) + 1;
 }

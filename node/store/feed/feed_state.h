@@ -16,6 +16,12 @@
 //     then, if the kind has a name: u8 bucket size, u16 key size, bucket, key
 //
 // The runs of a fold are those that it replaced, followed by the fold itself.
+//
+// From format 6 on, an entry for the next dot and another key of the same group is short:
+//
+//     u8      ENTRY_SHORT
+//     varint  bytes that the key shares with that of the block's last full entry
+//     varint  size of the rest; the rest
 #ifndef NODE_STORE_FEED_FEED_STATE_H
 #define NODE_STORE_FEED_FEED_STATE_H
 
@@ -24,7 +30,15 @@
 #include "node/store/feed/feed_files.h"
 
 enum { BLOCK_FROM = 8, BLOCK_UPTO = 16, BLOCK_SIZE = 24, BLOCK_HEADER_SIZE = 28 };
-enum { ENTRY_KIND_SHIFT = 5 };
+enum { ENTRY_KIND_SHIFT = 5, ENTRY_SHORT = 7 << ENTRY_KIND_SHIFT, ENTRY_SHORT_FORMAT = 6 };
+
+// What a short entry would continue.
+struct feed_base {
+    uint64_t low;
+    struct dot next; // zero: the next entry must be a full one
+    size_t name_at;  // in the open segment
+    uint32_t shards;
+};
 
 struct feed_segment {
     struct feed_file file;
@@ -45,6 +59,7 @@ struct feed_log {
     size_t block_at;    // of its last block, whose header is complete only after block_close
     size_t block_end;   // that block takes no entry from here on; 0: no block is open
     uint64_t upto;      // position of the last entry
+    struct feed_base base;
 
     struct feed_files *files;
     size_t block_bytes, segment_bytes; // at which they are closed

@@ -201,6 +201,77 @@ static void a_corrupt_byte_hides_entries_and_invents_none(void **state)
     assert_int_equal(read_all(bench).count, 20);
 }
 
+enum { MEMBERS = 600 };
+
+static struct key member_of(int number, char name[16])
+{
+    int size = snprintf(name, 16, "\1%cs%d", number < MEMBERS / 2 ? 'a' : 'b', number * 7 % 1000);
+    struct key key;
+
+    assert_int_equal(
+        key_make(0, KIT_SHARDS, slice_of_text("$redis.0"), slice_of(name, (size_t)size), &key), 0);
+    return key;
+}
+
+// The dots skip a counter now and then.
+static struct dot member_dot(int number)
+{
+    return (struct dot){99, (uint64_t)(1 + number + number / 50)};
+}
+
+static bool member_take(void *data, const struct store_change *change)
+{
+    int *count = data;
+    char name[16];
+    struct key key = member_of(*count, name);
+
+    assert_true(slice_equal(change->bucket, key.bucket) && slice_equal(change->key, key.key));
+    assert_int_equal(change->low, (uint16_t)key.low);
+    assert_int_equal(clock_size(&change->dots), 1);
+    assert_true(clock_contains(&change->dots, member_dot(*count)));
+    *count += 1;
+    return true;
+}
+
+// Returns by how many bytes the files have grown.
+static uint64_t members_log(struct bench *bench)
+{
+    struct kit *kit = &bench->kit;
+    uint64_t before = file_bytes(bench), position;
+    int count = 0;
+    const struct store_changes ask = {0, SIZE_MAX, member_take, &count};
+
+    for (int i = 0; i < MEMBERS; i++) {
+        struct delta delta = {.context = clock_in(&kit->arena), .dots = clock_in(&kit->arena)};
+        char name[16];
+        struct key key = member_of(i, name);
+
+        clock_add(&delta.context, member_dot(i));
+        clock_add(&delta.dots, member_dot(i));
+        assert_int_equal(store_apply(kit->store, &key, &delta, &kit->arena, &position), 0);
+    }
+    assert_int_equal(kit_checkpoint(kit), 0);
+    store_changes(kit->store, &ask);
+    assert_int_equal(count, MEMBERS);
+    return file_bytes(bench) - before;
+}
+
+static void members_have_full_entries_before_format_6(void **state)
+{
+    struct bench *bench = *state;
+
+    store_finalize(bench->kit.store, 5);
+    assert_true(members_log(bench) > 28 * MEMBERS);
+}
+
+static void members_have_short_entries_in_format_6(void **state)
+{
+    struct bench *bench = *state;
+
+    store_finalize(bench->kit.store, 6);
+    assert_true(members_log(bench) < 10 * MEMBERS);
+}
+
 #define IN_BOTH(test)                                                                              \
     cmocka_unit_test_setup_teardown(test, in_memory, bench_free),                                  \
         cmocka_unit_test_setup_teardown(test, in_directory, bench_free)
@@ -211,6 +282,8 @@ int main(void)
         IN_BOTH(a_crash_loses_no_entry_and_repeats_none),
         IN_BOTH(reading_continues_at_the_entry_that_was_refused),
         IN_BOTH(the_oldest_entries_are_trimmed),
+        IN_BOTH(members_have_full_entries_before_format_6),
+        IN_BOTH(members_have_short_entries_in_format_6),
         IN_BOTH(the_files_of_other_data_are_removed),
         cmocka_unit_test_setup_teardown(a_corrupt_byte_hides_entries_and_invents_none, in_memory,
                                         bench_free),
