@@ -14,7 +14,8 @@
 // A zero byte before the records makes a commit of deletes open-ended. Its coordinator may then
 // also delete the next members of the same set or sorted set, in tree order, with the request's
 // causal context. If it does, the reply's token ends with their number as a varint. The sender must
-// still read on from its own last record, because other replicas may have further members.
+// still read on from its own last record, because other replicas may have further members. But if
+// they are known to have none, a u64 follows: the high half of the hash after which to read on.
 #ifndef NODE_DATA_PLAIN_COMMIT_H
 #define NODE_DATA_PLAIN_COMMIT_H
 

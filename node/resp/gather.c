@@ -159,12 +159,12 @@ static void read_end(struct task *task)
     gather->then(task);
 }
 
-void gather_place(struct task *task, struct slice rest, uint8_t out[TREE_KEY_SIZE])
+void gather_place(struct task *task, uint32_t arg, struct slice rest, uint8_t out[TREE_KEY_SIZE])
 {
     struct request request;
     struct key key = {0};
 
-    task_record(task, METHOD_GET, task->args[1], rest, &request);
+    task_record(task, METHOD_GET, task->args[arg], rest, &request);
     (void)key_make(task->session->all->seed, 1, request.bucket, request.key, &key);
     key_tree(&key, out);
 }

@@ -63,8 +63,8 @@ static inline struct slice record_name(const struct record *record)
     return slice_of(record->rest.data + 1, record->rest.size - 1);
 }
 
-// Where a record of the command's first key lies in the order in which groups are read.
-void gather_place(struct task *task, struct slice rest, uint8_t out[TREE_KEY_SIZE]);
+// Where a record of the key at `arg` lies in the order in which groups are read.
+void gather_place(struct task *task, uint32_t arg, struct slice rest, uint8_t out[TREE_KEY_SIZE]);
 
 // Puts the records of a small group into the order in which they were written, or by score.
 void gathered_sort(struct gathered *group);

@@ -141,7 +141,7 @@ static void keep(struct task *task, struct pick *pick, const struct record *reco
     uint8_t place[TREE_KEY_SIZE];
 
     if (pick->has_wrapped) {
-        gather_place(task, record->rest, place);
+        gather_place(task, 1, record->rest, place);
         if (memcmp(place, pick->start, TREE_KEY_SIZE) > 0)
             return;
     }
@@ -252,7 +252,7 @@ static void pick_start(struct task *task, enum group_kind kind, bool pops)
         !task_lock(task, pops ? ACCESS_READ | ACCESS_WRITE : ACCESS_READ))
         return;
     rng_init(&pick->rng, all->self ^ (task->lock.id + (all->commands << 32)));
-    gather_place(task, (struct slice){0}, pick->start);
+    gather_place(task, 1, (struct slice){0}, pick->start);
     bytes_put_u64_big(pick->start + TREE_KEY_SIZE / 2, rng_u64(&pick->rng));
     page_read(task, (struct slice){0});
 }

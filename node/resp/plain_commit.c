@@ -69,6 +69,7 @@ static void commit_take(struct task *task, uint32_t part, const struct reply *re
 
         (void)reader_slice(&followers, self->count);
         each.kv.number = reader_left(&followers) ? (int64_t)reader_varint(&followers) : 0;
+        each.kv.token = reader_slice(&followers, reader_left(&followers));
     }
     for (uint32_t i = 0; i < self->count && self->round->take && !task->err; i++) {
         if (self->count > 1)

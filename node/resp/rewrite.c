@@ -6,7 +6,8 @@
 // have reached only a minority, or another node's clock may not have passed the expiry yet.
 //
 // The commits for a large set are open-ended, so most members never travel to this node. The read
-// of the next page passes the deleted range on a quorum, and finds whatever is left in it.
+// of the next page passes the deleted range on a quorum, and finds whatever is left in it. It skips
+// that range if the previous read has found the replicas in sync.
 //
 // In a finalized cluster, one request for the first record changes the expiry of the whole key.
 #include "node/resp/rewrite.h"
@@ -21,6 +22,7 @@ struct rewriting {
     const struct record **records; // of this page
     struct slice bucket;
     uint8_t after[TREE_KEY_SIZE];
+    uint64_t cleared;   // the high half up to which the next read may skip; 0: none
     uint32_t live;      // the first ones; the others are gone
     uint32_t items_max; // of the next page; 0: as many as fit
     bool has_changed;
@@ -58,6 +60,23 @@ static void record_take(struct task *task, uint32_t part, const struct reply *re
     rewriting->has_changed |=
         part < rewriting->live && (reply->kv.found || !rewriting->wish.expires);
     rewriting->items_max = !rewriting->wish.expires && reply->kv.number ? SHORT_PAGE_ITEMS : 0;
+    if (rewriting->items_max && reply->kv.token.size == sizeof rewriting->cleared)
+        rewriting->cleared = bytes_u64(reply->kv.token.data);
+}
+
+// Replicas with equal clocks can differ in an expired string, which each removes by itself.
+static void cleared_skip(struct task *task)
+{
+    enum { HALF = TREE_KEY_SIZE / 2 };
+    struct rewriting *rewriting = task->rewriting;
+    uint64_t read = bytes_u64_big(rewriting->after + HALF), string;
+    uint8_t place[TREE_KEY_SIZE];
+
+    gather_place(task, rewriting->wish.arg, (struct slice){0}, place);
+    string = bytes_u64_big(place + HALF);
+    if (rewriting->cleared > read && (string <= read || string > rewriting->cleared))
+        bytes_put_u64_big(rewriting->after + HALF, rewriting->cleared);
+    rewriting->cleared = 0;
 }
 
 static void page_read(struct task *task, struct slice after);
@@ -76,6 +95,7 @@ static void page_end(struct task *task)
         return;
     }
     memcpy(rewriting->after, page->after.data, TREE_KEY_SIZE);
+    cleared_skip(task);
     page_read(task, slice_of(rewriting->after, TREE_KEY_SIZE));
 }
 

@@ -215,7 +215,7 @@ static uint64_t cursor_of(struct task *task, const struct record *record)
 {
     uint8_t place[TREE_KEY_SIZE];
 
-    gather_place(task, record->rest, place);
+    gather_place(task, 1, record->rest, place);
     return bytes_u64_big(place + HALF) >> CURSOR_SHIFT;
 }
 
@@ -295,7 +295,7 @@ static void records_read(struct task *task, enum group_kind kind, uint32_t least
                                 .only = kind,
                                 .then = answer_records};
 
-    gather_place(task, (struct slice){0}, after);
+    gather_place(task, 1, (struct slice){0}, after);
     bytes_put_u64_big(after + HALF, (scan->cursor << CURSOR_SHIFT) - 1);
     gather_start(task, &wish);
 }

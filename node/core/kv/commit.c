@@ -96,6 +96,7 @@ struct commit {
     uint64_t first;           // the counter of the first dot
     struct dot spare;         // the next dot after those of the request's records
     const struct key *closed; // a member whose expiry register the commit has closed, or NULL
+    uint64_t cleared;         // the followers leave no record of the key up to this high half
 };
 
 // As prolong_admit, but the register's new version becomes a record of the commit.
@@ -171,14 +172,18 @@ static uint32_t followers_add(struct node *node, struct commit *commit, const st
 {
     uint32_t before = commit->count;
     size_t bytes = 0;
+    bool has_left = false;
 
     for (uint32_t i = 0; i < page->count && bytes < PLAIN_COMMIT_BYTES; i++) {
         const struct store_item *item = &page->items[i];
         struct delta delta = {.context = clock_in(&node->arena), .dots = clock_in(&node->arena)};
         struct key key = key_locate_tree(node, item->tree_key);
 
-        if (!range_includes(last->key, item->bucket, item->key) || !may_follow(item->key))
+        if (!range_includes(last->key, item->bucket, item->key) || !may_follow(item->key)) {
+            has_left |= !record_is_lifetime(item->bucket, item->key);
             continue;
+        }
+        commit->cleared = has_left ? commit->cleared : key.high;
         key.bucket = last->key->bucket;
         key.key = arena_copy(&node->arena, item->key);
         clock_copy(&delta.context, &last->delta.context);
@@ -213,6 +218,8 @@ int commit_apply(struct node *node, struct put *put, struct write *writes, uint3
     put->total = followers_add(node, &commit, &writes[count - 1], &followers);
     if (put->total)
         buffer_add_varint(&put->token, (uint64_t)put->total);
+    if (commit.cleared && range_is_agreed(node, &put->poll))
+        buffer_add_u64(&put->token, commit.cleared);
     for (const struct store_write *at = commit.records; at < commit.records + commit.count; at++)
         written_encode(&(struct written){at->key.bucket, at->key.key, at->delta}, &put->delta);
     return store_apply_all(node->store, commit.records, commit.count, &node->arena, out_position);

@@ -286,6 +286,7 @@ struct node {
     struct table stand_ins; // by shard: the cached order of its fallback nodes (owners.c)
 
     struct buffer claim_events; // of this step
+    uint64_t agreed_read;       // see range_is_agreed
 
     const struct event *uncounted; // the client's request of this step, until observe/ counts it
     struct detached detached;

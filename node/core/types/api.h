@@ -110,6 +110,10 @@ bool range_includes(const struct key *key, struct slice bucket, struct slice nam
 // if the result depends on records that a page has left out.
 bool range_merge(struct node *node, const struct poll *poll, uint64_t wall_ms, struct reply *reply);
 
+// Whether the last read for a removal ran under the same lock as `poll`, and all its replicas had
+// the shard clock that this one has now. Such a read would have found exactly the local records.
+bool range_is_agreed(const struct node *node, const struct poll *poll);
+
 // ---- resets.c -----------------------------------------------------------------------------------
 
 // counter_remove for any put or delete, in a cluster that is finalized for 0.5.

@@ -15,6 +15,7 @@
 #include "node/core/runtime/owners.h"
 #include "node/core/types/api.h"
 #include "node/core/types/kind.h"
+#include "node/data/hash.h"
 
 enum { RANGE_BYTES = 256 << 10, HALF = TREE_KEY_SIZE / 2 };
 
@@ -452,6 +453,19 @@ static bool group_pass(struct node *node, struct merge *merge, const uint8_t *tr
     return true;
 }
 
+static uint64_t agreement_digest(const struct poll *poll, const struct clock *clock)
+{
+    struct slice runs = slice_of(clock->runs, clock->count * sizeof *clock->runs);
+
+    return hash_128(runs, poll->op.origin.claim).low ^ poll->key.low;
+}
+
+bool range_is_agreed(const struct node *node, const struct poll *poll)
+{
+    return poll->op.origin.claim &&
+           node->agreed_read == agreement_digest(poll, store_clock(node->store, poll->key.shard));
+}
+
 bool range_merge(struct node *node, const struct poll *poll, uint64_t wall_ms, struct reply *reply)
 {
     struct merge merge = {.poll = poll, .wall_ms = wall_ms};
@@ -459,6 +473,9 @@ bool range_merge(struct node *node, const struct poll *poll, uint64_t wall_ms, s
     const struct side *first;
 
     sides_begin(node, &merge);
+    if (poll->range.lists_gone && poll->op.origin.claim)
+        node->agreed_read =
+            merge.count == 1 && merge.own ? agreement_digest(poll, &merge.own->page.context) : 0;
     reply->scan.items =
         arena_alloc(&node->arena, poll->range.items_max * sizeof *reply->scan.items);
     reply->more = merge.more;
