@@ -5,7 +5,9 @@
 // silent peer do not raise that minimum, so they do not throttle their flow.
 //
 // A batch looks like a queue too, but its requests share system calls and log writes, and cost
-// several times as much without it. A flow therefore keeps one batch, as long as that is fast.
+// several times as much without it. A flow therefore keeps one batch, as long as that is fast. A
+// flow with only a few batches in flight keeps them all: holding some back would save the light
+// flow little time, and would add half as many log writes again.
 //
 // The fastest request may itself have met a queue that other nodes keep up. So, as in BBR, all
 // flows drain for one round every DRAIN_MS, at the same cluster time.
@@ -31,7 +33,8 @@ enum {
     BUSY_REQUESTS = 4096, // between upkeeps; they need no memory if they are answered at once
     QUEUE_US = 500,       // of delay that is never a standing queue
     BATCH_COST = 128,
-    BATCH_US = 20000, // the mean latency up to which a batch is fast
+    SHALLOW_COST = 3 * BATCH_COST, // in flight, up to which a flow counts as one batch
+    BATCH_US = 20000,              // the mean latency up to which a batch is fast
     DRAIN_MS = 2048,
     CONTENDED_US = 1000000, // how long heavy flows yield after a request of a light one
     REMEMBER_US = 5000000   // how long the node counts as busy
@@ -281,7 +284,7 @@ static uint32_t window_fit(const struct flow *flow, const struct minimum *minimu
 
 // The part of a batch that the flow completes within BATCH_US at the round's throughput. The
 // slower the disks or links, the less it needs, because their latency fills batches by itself.
-static uint32_t window_least(const struct flow *flow)
+static uint32_t window_least(const struct flow *flow, uint32_t batch)
 {
     uint64_t mean_us = flow->round_total_us / (flow->minima[0].cost + flow->minima[1].cost);
     uint64_t slow_us = 5 * flow->minima[flow->minima[1].cost > 0].base_us;
@@ -289,12 +292,14 @@ static uint32_t window_least(const struct flow *flow)
 
     if (window < WINDOW_MIN)
         return WINDOW_MIN;
-    return window < BATCH_COST ? (uint32_t)window : BATCH_COST;
+    return window < batch ? (uint32_t)window : batch;
 }
 
-static void window_adapt(struct flow *flow)
+// `cost` is that of one request, and stands for all of the flow's requests in flight.
+static void window_adapt(struct flow *flow, uint64_t cost)
 {
-    uint32_t window = flow->window, least = window_least(flow);
+    uint32_t batch = flow->count * cost <= SHALLOW_COST ? SHALLOW_COST : BATCH_COST;
+    uint32_t window = flow->window, least = window_least(flow, batch);
 
     for (struct minimum *minimum = flow->minima; minimum < flow->minima + 2; minimum++) {
         uint32_t fit = window_fit(flow, minimum);
@@ -342,7 +347,7 @@ void share_measure(struct node *node, const struct origin *origin, enum method m
     if (flow->minima[0].cost + flow->minima[1].cost < window_of(flow))
         return;
     if (!flow->is_draining)
-        window_adapt(flow);
+        window_adapt(flow, origin->cost);
     round_begin(node, flow, false);
 }
 

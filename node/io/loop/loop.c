@@ -11,7 +11,7 @@
 
 enum { SWEEP_MS_MAX = 250, HANDSHAKES_MAX = 1 }; // steps of them in a turn
 enum { SLICE_US = 10000 }; // that deferred work may take before sockets and timers are served
-enum { YIELDED_SLICE_US = 250 };
+enum { YIELDED_SLICE_US = 1000 }; // each slice ends a batch of log writes and peer messages
 
 // --- Steps ---------------------------------------------------------------------------------------
 

@@ -81,8 +81,9 @@ static void a_client_that_has_stopped_is_not_heavy(void **state)
 // ---- windows ------------------------------------------------------------------------------------
 
 // The heavy client fills its window again and again, beside a light one. Each batch takes a
-// millisecond, and request_us for each request. Returns the mean size of a batch.
-static uint64_t batches_run(struct world *world, uint64_t request_us)
+// millisecond, and request_us for each request. It also has `queued` requests that wait. Returns
+// the mean size of a batch.
+static uint64_t batches_run(struct world *world, uint64_t request_us, int queued)
 {
     enum { BATCHES = 100 };
     struct node *node = node_of(world);
@@ -97,6 +98,7 @@ static uint64_t batches_run(struct world *world, uint64_t request_us)
 
         assert_true(requests_arrive(world, "light", 1));
         share_assign(node, &(struct event){0}, &request, &origin);
+        share_count(node, &(struct origin){.flow = origin.flow}, queued);
         for (; !share_queue(node, &origin, &request); size++)
             share_count(node, &origin, 1);
         node->now_us += 1000 + size * request_us;
@@ -104,14 +106,22 @@ static uint64_t batches_run(struct world *world, uint64_t request_us)
             share_measure(node, &origin, METHOD_PUT);
             share_count(node, &origin, -1);
         }
+        share_count(node, &(struct origin){.flow = origin.flow}, -queued);
     }
     return total / BATCHES;
 }
 
 static void a_heavy_client_keeps_its_batches_while_they_are_fast(void **state)
 {
-    assert_in_range(batches_run(*state, 40), 120, 128);
-    assert_in_range(batches_run(*state, 1000), 10, 15);
+    assert_in_range(batches_run(*state, 40, HEAVY_REQUESTS), 120, 128);
+    assert_in_range(batches_run(*state, 1000, HEAVY_REQUESTS), 10, 15);
+}
+
+static void a_client_with_few_batches_in_flight_keeps_them_all(void **state)
+{
+    assert_in_range(batches_run(*state, 20, 0), 360, 384);
+    assert_in_range(batches_run(*state, 20, HEAVY_REQUESTS), 120, 136);
+    assert_in_range(batches_run(*state, 1000, 0), 10, 15);
 }
 
 // ---- taking turns -------------------------------------------------------------------------------
@@ -227,6 +237,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_heavy_client_does_not_yield_to_itself, setup, teardown),
         cmocka_unit_test_setup_teardown(a_client_that_has_stopped_is_not_heavy, setup, teardown),
         cmocka_unit_test_setup_teardown(a_heavy_client_keeps_its_batches_while_they_are_fast, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(a_client_with_few_batches_in_flight_keeps_them_all, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(a_pipeline_waits_only_on_a_contended_node, setup, teardown),
     };
