@@ -338,12 +338,13 @@ static void open_redis(lua_State *lua)
 
 static void set_list(lua_State *lua, const char *name, const struct slice *items, uint32_t count)
 {
+    lua_pushstring(lua, name);
     lua_createtable(lua, (int)count, 0);
     for (uint32_t i = 0; i < count; i++) {
         push_slice(lua, items[i]);
         lua_rawseti(lua, -2, (int)i + 1);
     }
-    lua_setglobal(lua, name);
+    lua_rawset(lua, LUA_GLOBALSINDEX);
 }
 
 // The error handler: it notes the line of the innermost Lua function.
@@ -389,6 +390,17 @@ static int execute(lua_State *lua)
     return 0;
 }
 
+// Leaves the compiled script, or the compiler's message, in the registry.
+static int prepare(lua_State *lua)
+{
+    (void)sandbox_compile(lua, bridge_of(lua)->script->text);
+    lua_setfield(lua, LUA_REGISTRYINDEX, "script");
+    library_open(lua);
+    open_redis(lua);
+    library_seal(lua);
+    return 0;
+}
+
 static int body(lua_State *lua)
 {
     const struct bridge *bridge = bridge_of(lua);
@@ -397,24 +409,22 @@ static int body(lua_State *lua)
     lua_settop(lua, 0);
     lua_pushcfunction(lua, note_line);
     lua_pushcfunction(lua, execute);
-    if (!sandbox_compile(lua, script->text)) {
+    lua_getfield(lua, LUA_REGISTRYINDEX, "script");
+    if (!lua_isfunction(lua, -1)) {
         (void)lua_pushfstring(lua, "ERR Error compiling script (new function): %s",
                               lua_tostring(lua, -1));
         return fail(lua);
     }
     if (!bridge->host)
         return 0;
-    library_open(lua);
-    open_redis(lua);
     set_list(lua, "KEYS", script->args, script->key_count);
     set_list(lua, "ARGV", script->args + script->key_count, script->arg_count - script->key_count);
-    library_seal(lua);
     return lua_pcall(lua, 1, 0, 1) ? fail_at_line(lua) : 0;
 }
 
 static bool bridge_enter(struct bridge *bridge)
 {
-    bool has_ended = sandbox_run(&bridge->sandbox, body);
+    bool has_ended = sandbox_run(&bridge->sandbox, bridge->script->text, prepare, body);
 
     buffer_done(&bridge->args);
     if (has_ended)

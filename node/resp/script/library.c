@@ -187,6 +187,29 @@ static void json_measure(lua_State *lua, int depth, size_t *size)
     lua_pop(lua, 1);
 }
 
+// Pushes a function of the module. That has memory outside the state, so each run opens it on first
+// use. Scripts do not get its other functions, which would change the limits of the encoder.
+static void json_push(lua_State *lua, const char *name)
+{
+    struct sandbox *sandbox = sandbox_of(lua);
+    int status;
+
+    lua_getfield(lua, LUA_REGISTRYINDEX, "cjson");
+    if (lua_isnil(lua, -1)) {
+        lua_pop(lua, 1);
+        lua_pushcfunction(lua, luaopen_cjson);
+        sandbox->is_trusted = true;
+        status = lua_pcall(lua, 0, 1, 0);
+        sandbox->is_trusted = false;
+        if (status)
+            (void)lua_error(lua);
+        lua_pushvalue(lua, -1);
+        lua_setfield(lua, LUA_REGISTRYINDEX, "cjson");
+    }
+    lua_getfield(lua, -1, name);
+    lua_remove(lua, -2);
+}
+
 // The encoder keeps one buffer outside the state, and grows it by doubling.
 static int json_encode(lua_State *lua)
 {
@@ -196,7 +219,10 @@ static int json_encode(lua_State *lua)
     lua_pushvalue(lua, 1);
     json_measure(lua, 0, &size);
     sandbox_reserve(lua, 2 * size);
-    return call_original(lua);
+    json_push(lua, "encode");
+    lua_insert(lua, 1);
+    lua_call(lua, lua_gettop(lua) - 1, 1);
+    return 1;
 }
 
 // The decoder would leak its buffer if an allocation failed, so its input is limited instead.
@@ -209,7 +235,7 @@ static int json_decode(lua_State *lua)
     (void)luaL_checklstring(lua, 1, &size);
     luaL_argcheck(lua, size <= JSON_SIZE_MAX, 1, "a JSON text can have at most 256 KiB");
     sandbox_spend(lua, size);
-    lua_pushvalue(lua, lua_upvalueindex(1));
+    json_push(lua, "decode");
     lua_pushvalue(lua, 1);
     sandbox->is_trusted = true;
     status = lua_pcall(lua, 1, 1, 0);
@@ -241,21 +267,13 @@ static void open_with(lua_State *lua, lua_CFunction open, const luaL_Reg *rows)
     replace(lua, rows);
 }
 
-// The module's other functions would change the limits of the encoder.
 static void open_json(lua_State *lua)
 {
     static const luaL_Reg rows[] = {{"encode", json_encode}, {"decode", json_decode}, {0}};
-    static const char *const kept[] = {"encode", "decode", "null"};
 
-    sandbox_of(lua)->is_trusted = true;
-    open_with(lua, luaopen_cjson, rows);
-    sandbox_of(lua)->is_trusted = false;
-    lua_createtable(lua, 0, 3);
-    for (size_t i = 0; i < sizeof kept / sizeof *kept; i++) {
-        lua_getfield(lua, -2, kept[i]);
-        lua_setfield(lua, -2, kept[i]);
-    }
-    lua_setglobal(lua, "cjson");
+    luaL_register(lua, "cjson", rows);
+    lua_pushlightuserdata(lua, NULL);
+    lua_setfield(lua, -2, "null");
 }
 
 void library_open(lua_State *lua)

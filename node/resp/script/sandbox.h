@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A Lua state for one run of one script. No state outlives its run, so scripts share nothing.
+// A Lua state for one run of one script. No change outlives its run, so scripts share nothing.
 #ifndef NODE_RESP_SCRIPT_SANDBOX_H
 #define NODE_RESP_SCRIPT_SANDBOX_H
 
@@ -16,6 +16,7 @@ struct sandbox {
     const char *refusal; // the error reply, if a limit on memory has stopped it
     // Private.
     lua_State *lua;
+    struct image *image;
     size_t memory;
     size_t reserved;  // the part of `memory` that is outside the state
     size_t node_size; // of one key and value in the hash part of a table
@@ -23,9 +24,13 @@ struct sandbox {
     bool is_trusted;  // allocations do not fail
 };
 
-// Calls `body` in protected mode, in a new state without libraries, and closes that state. Returns
-// false if `body` has raised an error or the sandbox was stopped.
-bool sandbox_run(struct sandbox *sandbox, lua_CFunction body);
+// Calls `prepare` and `body` in protected mode, in a new state without libraries, and closes that
+// state. Returns false if one has raised an error or the sandbox was stopped. Runs cannot nest.
+//
+// A later run with the same name may get a copy of the prepared state instead. `prepare` must
+// therefore depend only on the name, change only the state, and create no userdata.
+bool sandbox_run(struct sandbox *sandbox, struct slice name, lua_CFunction prepare,
+                 lua_CFunction body);
 
 struct sandbox *sandbox_of(lua_State *lua);
 

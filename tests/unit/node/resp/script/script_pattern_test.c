@@ -76,6 +76,12 @@ static int compare(lua_State *lua)
     return 0;
 }
 
+static int prepare_nothing(lua_State *lua)
+{
+    (void)lua;
+    return 0;
+}
+
 static void random_patterns_match_as_in_lua(void **state)
 {
     struct budget budget = {.steps_max = UINT64_MAX};
@@ -84,7 +90,7 @@ static void random_patterns_match_as_in_lua(void **state)
     (void)state;
     budget_begin(&budget);
     rng_init(&sandbox.rng, 1);
-    assert_true(sandbox_run(&sandbox, compare));
+    assert_true(sandbox_run(&sandbox, slice_of_text(program), prepare_nothing, compare));
 }
 
 int main(void)

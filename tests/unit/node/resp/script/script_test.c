@@ -203,6 +203,33 @@ static void the_sandbox_is_closed(void **state)
     assert_has(say("EVAL %033000d 0\r\n", 1), "at most 32 KiB");
 }
 
+// The scripts differ in their number, and the last ones are too large to be kept.
+static void a_repeated_script_has_a_fresh_state(void **state)
+{
+    static const char changes[] =
+        "local found = string.left or rawget(_G, 'left') or getmetatable('').left or cjson.new "
+        "for i = 1, 3000 do string[i .. 'x'] = {} end "
+        "string.left, getmetatable('').left = 1, 1 rawset(_G, 'left', 1) "
+        "assert(cjson.decode(cjson.encode({('x'):rep(5000), cjson.null}))[2] == cjson.null) "
+        "found = found or cjson.new "
+        "redis, cjson.encode = nil return found or ";
+    struct buffer script = {0};
+    char expected[16];
+
+    (void)state;
+    for (int i = 0; i < 130; i++) {
+        script.size = 0;
+        for (int j = 0; i >= 120 && j < 2000; j++)
+            buffer_add_format(&script, "type'%d' ", j);
+        buffer_add_format(&script, "%s%d%c", changes, i / 3 % 20, 0);
+        snprintf(expected, sizeof expected, ":%d\r\n", i / 3 % 20);
+        assert_string_equal(eval((const char *)script.data), expected);
+    }
+    buffer_done(&script);
+    for (int i = 0; i < 2; i++)
+        assert_has(eval("return return"), "Error compiling script");
+}
+
 static void permissions_apply_to_each_call(void **state)
 {
     uint32_t asked;
@@ -673,6 +700,7 @@ int main(void)
         TEST(the_buffer_of_the_json_encoder_counts_as_memory),
         TEST(a_large_script_needs_free_memory),
         TEST(the_sandbox_is_closed),
+        TEST(a_repeated_script_has_a_fresh_state),
         TEST(permissions_apply_to_each_call),
         TEST(a_string_is_committed_by_one_write),
         TEST(a_script_runs_again_if_its_key_expires_before_the_commit),
