@@ -18,9 +18,8 @@
 #include "node/core/shard/reports.h"
 
 enum {
-    SOON_US = 5000,    // whoever will know in a moment is asked again
-    ROOM_US = 40000,   // .. and who had no room, or has to rebuild the key first
-    SILENT_US = 100000 // whoever has not answered: the question may be lost
+    SOON_US = 5000,  // whoever will know in a moment is asked again
+    ROOM_US = 40000, // .. and who had no room, or has to rebuild the key first
 };
 
 void round_begin(struct node *node, struct poll *poll)
@@ -40,8 +39,8 @@ static uint64_t pause_us(int err)
 
 static bool is_due(const struct node *node, const struct answer *answer)
 {
-    uint64_t patience_us =
-        answer->busy ? pause_us(answer->err) : SILENT_US + peer_distance_us(node, answer->node);
+    uint64_t patience_us = answer->busy ? pause_us(answer->err)
+                                        : ROUND_SILENT_US + peer_distance_us(node, answer->node);
 
     return answer->state != ANSWER_OK && node_reachable(node, answer->node) &&
            !member_is_dead(node, answer->node) &&
@@ -74,7 +73,7 @@ void round_ask(struct node *node, struct poll *poll, const struct message *messa
         count -= 1;
     }
     if (!poll->op.look.item.place)
-        op_look_at(node, &poll->op, node->now_us + SILENT_US);
+        op_look_at(node, &poll->op, node->now_us + ROUND_SILENT_US);
 }
 
 bool round_lacks(const struct poll *poll)

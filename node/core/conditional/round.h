@@ -6,6 +6,8 @@
 
 #include "node/core/quorum/poll.h"
 
+enum { ROUND_SILENT_US = 100000 }; // after which an unanswered question is repeated
+
 // Another question: earlier answers do not count, late ones neither.
 void round_begin(struct node *node, struct poll *poll);
 
