@@ -326,6 +326,14 @@ struct buffer *stream_output(struct stream *stream)
     return &stream->output;
 }
 
+void stream_defer(struct stream *stream)
+{
+    if (!stream->is_touched || stream->finishing)
+        return;
+    TAILQ_REMOVE(&stream->hub->touched, stream, touched);
+    stream->is_touched = false;
+}
+
 size_t stream_unsent(const struct stream *stream)
 {
     return stream->output.size + queued(stream) + (stream->tls ? stream->tls->sealed.size : 0);

@@ -180,6 +180,9 @@ void stream_probe(struct stream *stream);
 // The buffer to append to; what is in it leaves at the end of the turn.
 struct buffer *stream_output(struct stream *stream);
 
+// What has been collected does not leave in this turn, unless stream_output is called again.
+void stream_defer(struct stream *stream);
+
 // Bytes not yet given to the kernel.
 size_t stream_unsent(const struct stream *stream);
 

@@ -17,6 +17,8 @@ enum { KEEP = 4 << 10 }; // bytes of an empty buffer that are kept
 // A block that is sent just before a close gets some time to begin, because Redis would run it.
 enum { PROBE_AFTER_MS = 250, PROBE_EVERY_MS = 50 };
 
+enum { CPU_CLOCK_ERROR_US = 200 }; // a tenth of the shortest time limit of a script
+
 struct redis_conn {
     struct port_conn base;
     struct redis *redis;
@@ -252,12 +254,21 @@ static void log_nonatomic(void *client, const char *name, const char *why)
                     name, peer_text(&conn->base.stream, text), why);
 }
 
+// Only a system call can read processor time, so the monotonic clock bridges short intervals.
 static uint64_t cpu_us(void)
 {
+    static uint64_t read_us, used_us, latest_us;
+    uint64_t now_us = loop_now_us();
     struct timespec time = {0};
 
-    (void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
-    return (uint64_t)time.tv_sec * 1000000 + (uint64_t)time.tv_nsec / 1000;
+    if (now_us - read_us > CPU_CLOCK_ERROR_US) {
+        (void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
+        used_us = (uint64_t)time.tv_sec * 1000000 + (uint64_t)time.tv_nsec / 1000;
+        read_us = now_us;
+    }
+    if (latest_us < used_us + now_us - read_us)
+        latest_us = used_us + now_us - read_us;
+    return latest_us;
 }
 
 void redis_execute(struct execution *execution)
@@ -299,21 +310,27 @@ static void on_probe_timer(uv_timer_t *timer)
         uint64_t since_ms = ((struct redis_conn *)base)->block_since_ms;
 
         any |= since_ms > 0;
-        if (since_ms && since_ms + PROBE_AFTER_MS <= now_ms)
-            stream_probe(&base->stream);
+        if (!since_ms || since_ms + PROBE_AFTER_MS > now_ms)
+            continue;
+        (void)stream_output(&base->stream); // ends stream_defer
+        stream_probe(&base->stream);
     }
     if (!any)
         uv_timer_stop(timer);
 }
 
+// A client that has sent a whole block at once gets all its replies in one write.
 static void block_follow(struct redis_conn *conn)
 {
     uv_timer_t *timer = &conn->redis->probe_timer;
+    size_t queued_size = strlen("+OK\r\n") + conn->session.queued_count * strlen("+QUEUED\r\n");
 
     if (conn->session.multi != MULTI_RUNS) {
         conn->block_since_ms = 0;
     } else if (!conn->block_since_ms) {
         conn->block_since_ms = loop_now_us() / 1000;
+        if (stream_unsent(&conn->base.stream) == queued_size && conn->session.count)
+            stream_defer(&conn->base.stream);
         if (!uv_is_active((uv_handle_t *)timer))
             uv_timer_start(timer, on_probe_timer, PROBE_AFTER_MS, PROBE_EVERY_MS);
     }
