@@ -47,7 +47,7 @@ start_kvrocks() {
 # Few connections make long pipelines, which suit a server that syncs a whole pipeline at once.
 connections() {
     case $system:$app in
-    valkey:* | quorate:sessions) echo "${CONNECTIONS:-8}" ;;
+    valkey:* | quorate:sessions | quorate:limiter) echo "${CONNECTIONS:-8}" ;;
     *) echo "${CONNECTIONS:-$users}" ;;
     esac
 }
