@@ -176,6 +176,21 @@ static void what_a_turn_collects_leaves_at_once(void **state)
     pair_close(&pair);
 }
 
+static void deferred_output_leaves_with_the_next(void **state)
+{
+    struct pair pair;
+
+    (void)state;
+    pair_open(&pair);
+    say(&pair.a, "ab");
+    stream_defer(&pair.a.stream);
+    pair_turn(&pair);
+    assert_int_equal(stream_unsent(&pair.a.stream), 2);
+    say(&pair.a, "cd");
+    TURN_UNTIL(&pair, slice_is(buffer_slice(&pair.b.got), "abcd"));
+    pair_close(&pair);
+}
+
 static void more_than_the_socket_takes_arrives_in_order(void **state)
 {
     struct ledger ledger = {0};
@@ -471,6 +486,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_a_turn_collects_leaves_at_once),
+        cmocka_unit_test(deferred_output_leaves_with_the_next),
         cmocka_unit_test(more_than_the_socket_takes_arrives_in_order),
         cmocka_unit_test(what_is_not_taken_is_offered_again),
         cmocka_unit_test(a_paused_connection_is_left_alone),
