@@ -240,6 +240,17 @@ static bool has_expired(const struct reading *self, const struct store_page *chu
     return false;
 }
 
+// A corrupt record can receive a write that splits no gap, so a read must not skip it.
+static bool may_be_corrupt(const struct store *store, const struct key *key)
+{
+    uint8_t tree_key[TREE_KEY_SIZE];
+    struct key_range keys;
+
+    key_tree(key, tree_key);
+    keys = group_range(tree_key);
+    return store->replicas[key->shard].unlisted || key_set_next(&store->damaged_keys, &keys);
+}
+
 static int page_read(struct reading *self, struct store_page *out)
 {
     const struct key_span *span = &self->range.span;
@@ -247,7 +258,8 @@ static int page_read(struct reading *self, struct store_page *out)
     uint32_t size = self->range.items_max;
 
     if (group && group->ended_ms <= self->omit->wall_ms &&
-        group->digest == digest_of(self, group->ended_ms))
+        group->digest == digest_of(self, group->ended_ms) &&
+        !may_be_corrupt(self->store, self->omit->key))
         self->group = group;
     self->run_start = *near_bound(self);
     self->arena_max = self->arena->total + PAGE_MEMORY_MAX;

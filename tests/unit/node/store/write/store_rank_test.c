@@ -3,6 +3,7 @@
 #include "base/err.h"
 #include "node/data/sorted/score.h"
 #include "node/store/index/index_state.h"
+#include "node/store/read/lookup.h"
 #include "node/store/write/write_state.h"
 #include "tests/lib/store_kit.h"
 
@@ -301,6 +302,31 @@ static void a_late_renewal_revives_omitted_members(void **state)
     assert_int_equal(tally.scored, MEMBERS);
 }
 
+// The shard clock of a corrupt member can gain a write, which splits no gap.
+static void a_gap_hides_no_corrupt_member(void **state)
+{
+    const struct key key = key_of("\1g"), member = key_of("\1gz00007");
+    const struct store_range range = {.shard = key.shard,
+                                      .bucket = key.bucket,
+                                      .group = key.key,
+                                      .span = {slice_of_text("z"), slice_of_text("{"), false},
+                                      .items_max = 10,
+                                      .bytes_max = SIZE_MAX};
+    struct lifetime lifetime;
+    struct store_omit omit = {.key = &key, .lifetime = &lifetime};
+    uint8_t tree_key[TREE_KEY_SIZE];
+    struct store_page page;
+
+    (void)state;
+    members_expire();
+    lifetime = register_put(DEADLINE_MS / 2, wall_ms + 1);
+    (void)live_check(&lifetime, 0);
+    omit.wall_ms = wall_ms;
+    key_tree(&member, tree_key);
+    damage_note(kit.store, tree_key);
+    assert_int_equal(store_range_live(kit.store, &range, &omit, &kit.arena, &page), ERR_DAMAGED);
+}
+
 static int setup(void **state)
 {
     (void)state;
@@ -329,6 +355,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(appended_members_are_read_once, setup, teardown),
         cmocka_unit_test_setup_teardown(expired_members_are_read_once, setup, teardown),
         cmocka_unit_test_setup_teardown(a_late_renewal_revives_omitted_members, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_gap_hides_no_corrupt_member, setup, teardown),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
