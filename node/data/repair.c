@@ -21,7 +21,7 @@ enum {
 
 static void offer_encode(const struct offer *offer, struct buffer *out)
 {
-    buffer_add_varint(out, offer->shard);
+    buffer_add_varint(out, offer->shard + (offer->flags & OFFER_OPEN ? SHARD_NAMES_MAX : 0));
     buffer_add_u8(out, (uint8_t)offer->flags);
     buffer_add_u64(out, offer->digest);
     buffer_add_varint(out, offer->unknown);
@@ -75,12 +75,12 @@ static int read_clock(struct reader *reader, struct arena *arena, struct clock *
 
 static int offer_decode(struct reader *reader, struct arena *arena, struct offer *out)
 {
-    out->shard = read_u32(reader, SHARD_NAMES_MAX - 1);
-    out->flags = reader_u8(reader);
+    uint32_t number = read_u32(reader, 2 * SHARD_NAMES_MAX - 1);
+
+    out->shard = number % SHARD_NAMES_MAX;
+    out->flags = reader_u8(reader) | (number >= SHARD_NAMES_MAX ? OFFER_OPEN : 0);
     out->digest = reader_u64(reader);
     out->unknown = reader_varint(reader);
-    if (out->flags > OFFER_FLAGS)
-        return ERR_PROTOCOL;
     return read_clock(reader, arena, &out->clock);
 }
 

@@ -32,7 +32,8 @@ enum {
     OFFER_WAITS = 32,   // complete, but I do not know yet all that I have acknowledged: not read
     OFFER_ENTERED = 64, // the clock was taken in the epoch that the offers name
     OFFER_TERMS = 128,  // I have promised something to a leader of the shard
-    OFFER_FLAGS = 255
+    OFFER_OPEN = 256,   // an undecided proposal is stored here; since release 0.6
+    OFFER_FLAGS = 511
 };
 
 // The durable state of one shard replica: clock, digest, flags and count as of one moment.
@@ -79,7 +80,8 @@ enum { OFFERS_MAX = SHARDS_MAX }; // in one message
 //   lost fill, 128 fetching), with 2: u64 actor met, with 4: varint epoch, with 16: varint
 //   position, varint position met, u64 actor before, varint its position, with 32: u64 sum, u64
 //   balance; then varint count, per offer:
-//          varint shard, u8 flags, u64 digest, varint unknown, clock
+//          varint shard (plus SHARD_NAMES_MAX for OFFER_OPEN), u8 other flags, u64 digest,
+//          varint unknown, clock
 void offers_encode(const struct offers *offers, struct buffer *out);
 
 // ERR_PROTOCOL for anything but the above; needs not be the reader's end.

@@ -14,6 +14,7 @@
 #include "node/core/runtime/action.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
+#include "node/core/runtime/release.h"
 #include "node/core/runtime/send.h"
 #include "node/core/runtime/wait.h"
 #include "node/core/shard/ahead.h"
@@ -66,6 +67,8 @@ static void offer_now(const struct node *node, const struct own_copy *own, struc
         out->flags |= OFFER_RESTS;
     if (acceptor_promised(node, own->shard))
         out->flags |= OFFER_TERMS;
+    if (leftover_is_open(node, own->shard) && cluster_finalized(node, RELEASE_0_6))
+        out->flags |= OFFER_OPEN;
 }
 
 static void offer_take_now(const struct node *node, struct own_copy *own)

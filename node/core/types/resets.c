@@ -6,9 +6,9 @@
 // no longer continues the series. It is therefore enough that all owners have offered the reset,
 // that this replica has everything in those offers, and that no fallback node has a replica.
 //
-// A leader may also have continued its series in a proposal that is still open, and so in no offer.
-// Its owners decide that proposal soon after they can reach each other (conditional/leftover.c).
-// The reset of such a series therefore stays until they have been connected for the cool-down.
+// A leader may also have continued its series in a proposal that is still open, and so in no clock.
+// The reset of such a series stays while an owner's offer reports an open proposal. It also stays
+// for the cool-down after a lost link, because a new term can move a proposal between two offers.
 #include "node/core/types/api.h"
 
 #include "node/core/quorum/minted.h"
@@ -65,10 +65,11 @@ static bool may_have_leftover(const struct node *node, const struct own_copy *ow
     for (uint32_t i = 0; i < own->other_count; i++) {
         const struct peer *peer = peer_find(node, own->others[i]->node);
 
-        if (!peer || node->now_us < peer->changed_us + node->settings.repair_cool_down_us)
+        if (own->others[i]->offer.flags & OFFER_OPEN || !peer ||
+            node->now_us < peer->changed_us + node->settings.repair_cool_down_us)
             return true;
     }
-    return false;
+    return own->ours.flags & OFFER_OPEN;
 }
 
 bool resets_reap(struct node *node, const struct key *key)
