@@ -57,6 +57,8 @@ static void test_index_notes(void **state)
 
         name[size] = (uint8_t)(rng_below(&rng, 3) * 127);
         name[size / 2] |= (uint8_t)rng_below(&rng, 2);
+        if (i % 8 == 0) // these end in parts of two or three notes
+            bytes_put_u64(name + 1, rng_u64(&rng));
         index_notes_add_stale(&notes, slice_of(name, size + 1));
         sum += hash_64(slice_of(name, size + 1));
     }
