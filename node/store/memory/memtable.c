@@ -518,16 +518,38 @@ size_t memtable_list(const struct memtable *table, struct memtable_order *out)
     return table->count;
 }
 
-// Merges two adjacent sorted runs from the back, so that only the second needs a copy.
+// How many entries of a sorted run are not greater than `bound`.
+static size_t order_rank(const struct memtable_order *order, size_t count,
+                         const struct memtable_order *bound)
+{
+    size_t low = 0;
+
+    while (low < count) {
+        size_t middle = low + (count - low) / 2;
+
+        if (order_compare(&order[middle], bound) > 0)
+            count = middle;
+        else
+            low = middle + 1;
+    }
+    return low;
+}
+
+// Merges two adjacent sorted runs from the back, so that only the second needs a copy. Comparing
+// the keys of one group touches their entries, so the parts that do not overlap move as blocks.
 static void order_merge(struct memtable_order *order, size_t first, size_t second)
 {
     struct memtable_order *copy;
-    size_t at = first + second;
+    size_t at;
 
-    if (first == 0)
+    if (first == 0 || order_compare(&order[first - 1], &order[first]) < 0)
         return;
     copy = memory_grow(NULL, second * sizeof *copy);
     memcpy(copy, order + first, second * sizeof *copy);
+    at = order_rank(order, first, &copy[second - 1]);
+    memmove(order + at + second, order + at, (first - at) * sizeof *order);
+    first = at;
+    at += second;
     while (second > 0) {
         if (first > 0 && order_compare(&order[first - 1], &copy[second - 1]) > 0)
             order[--at] = order[--first];

@@ -65,9 +65,10 @@ int change_begin_anyway(struct store *store, const struct key *key, struct arena
     return 0;
 }
 
-bool change_resume(struct store *store, struct change *change)
+bool change_resume(struct store *store, struct change *change, bool is_untouched)
 {
-    const struct memtable_entry *entry = entry_find(store, store->active, change->tree_key);
+    const struct memtable_entry *entry =
+        is_untouched ? change->lookup.entry : entry_find(store, store->active, change->tree_key);
 
     if (entry != change->lookup.entry || (entry && entry->position != change->old_position) ||
         change->passed.count || change->old.rest.count || key_set_count(&store->damaged_keys))

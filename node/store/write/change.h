@@ -30,7 +30,8 @@ int change_begin_anyway(struct store *store, const struct key *key, struct arena
                         struct change *out);
 
 // Continues a change after other changes of the same turn. Returns false if it must begin again.
-bool change_resume(struct store *store, struct change *change);
+// `is_untouched`: none of those was of this key.
+bool change_resume(struct store *store, struct change *change, bool is_untouched);
 
 // The dots that a delta has here are new ones: those of its versions too.
 void change_new_dots(struct store *store, struct change *change, const struct delta *delta);

@@ -189,9 +189,10 @@ static int commit_admit(struct store *store, const struct store_write *write, st
 }
 
 // If the record has become unreadable since its admission, it is left to repair, as in a replay.
-static void commit_apply(struct store *store, const struct log_apply *record, struct change *change)
+static void commit_apply(struct store *store, const struct log_apply *record, struct change *change,
+                         bool is_untouched)
 {
-    if (!change_resume(store, change)) {
+    if (!change_resume(store, change, is_untouched)) {
         if (change_begin_anyway(store, record->key, change->arena, change))
             return;
         change_new_dots(store, change, record->delta);
@@ -227,6 +228,7 @@ int store_apply_all(struct store *store, const struct store_write *writes, uint3
     struct admitted admitted = {.records = arena_alloc(arena, count * sizeof *admitted.records),
                                 .changes = arena_alloc(arena, count * sizeof *admitted.changes),
                                 .use = LOG_USE_RESERVE};
+    uint64_t high_max = 0; // of the records so far
     int err = 0;
 
     for (uint32_t i = 0; i < count && !err; i++) {
@@ -241,9 +243,12 @@ int store_apply_all(struct store *store, const struct store_write *writes, uint3
     if (err)
         return err;
     for (uint32_t i = 0; i < admitted.count; i++) {
+        uint64_t high = admitted.changes[i].key.high;
+
         if (i + STORE_EXPECT_MAX < admitted.count)
             memtable_expect_slot(store->active, admitted.changes[i + STORE_EXPECT_MAX].tree_key);
-        commit_apply(store, &admitted.records[i], &admitted.changes[i]);
+        commit_apply(store, &admitted.records[i], &admitted.changes[i], high > high_max);
+        high_max = high > high_max ? high : high_max;
     }
     *out_position = log_end(&store->log);
     return 0;
