@@ -5,10 +5,11 @@
 
 #include "net/stream.h"
 
-// Schedules a flush for the end of the loop iteration.
+// Schedules a flush for the end of the loop iteration, but not of a closed stream, which its owner
+// may free before then.
 static inline void stream_touch(struct stream *stream)
 {
-    if (stream->is_touched)
+    if (stream->is_touched || stream->closing)
         return;
     stream->is_touched = true;
     stream->hub->dirty = true;

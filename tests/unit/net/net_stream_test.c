@@ -191,6 +191,21 @@ static void deferred_output_leaves_with_the_next(void **state)
     pair_close(&pair);
 }
 
+// Its owner may free it before the end of the turn.
+static void a_closed_stream_is_not_flushed(void **state)
+{
+    struct pair pair;
+
+    (void)state;
+    pair_open(&pair);
+    stream_close(&pair.a.stream, 0);
+    TURN_UNTIL(&pair, pair.a.closed);
+    hub_flush(&pair.hub);
+    (void)stream_output(&pair.a.stream);
+    assert_true(TAILQ_EMPTY(&pair.hub.touched));
+    pair_close(&pair);
+}
+
 static void more_than_the_socket_takes_arrives_in_order(void **state)
 {
     struct ledger ledger = {0};
@@ -487,6 +502,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_a_turn_collects_leaves_at_once),
         cmocka_unit_test(deferred_output_leaves_with_the_next),
+        cmocka_unit_test(a_closed_stream_is_not_flushed),
         cmocka_unit_test(more_than_the_socket_takes_arrives_in_order),
         cmocka_unit_test(what_is_not_taken_is_offered_again),
         cmocka_unit_test(a_paused_connection_is_left_alone),
