@@ -27,6 +27,9 @@ void leader_cede(struct node *node, uint32_t shard);
 
 bool leftover_is_open(const struct node *node, uint32_t shard); // as far as this owner knows
 
+// Whether an open proposal has a sum to which a reset in this replica applies (types/resets.c).
+bool leftover_needs_reset(struct node *node, uint32_t shard);
+
 // Asks the front end to resolve a provisional value or to end a lease. It may drop the request.
 void leftover_report(struct node *node, const struct key *key);
 

@@ -7,10 +7,12 @@
 #include "node/core/conditional/api.h"
 #include "node/core/conditional/state.h"
 #include "node/core/conditional/term.h"
+#include "node/core/runtime/owners.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/era.h"
 #include "node/core/shard/first.h"
 #include "node/core/shard/repair_state.h"
+#include "node/data/counter.h"
 
 enum { SHARE = 8 }; // of the time after which dots are adopted
 
@@ -19,6 +21,43 @@ bool leftover_is_open(const struct node *node, uint32_t shard)
     uint64_t position;
 
     return store_acceptor(node->store, shard, &position)->count > 0;
+}
+
+// A record that cannot be read may have a reset.
+static bool record_meets_reset(struct node *node, const struct written *written,
+                               struct arena *arena)
+{
+    for (uint32_t i = 0; i < written->delta.count; i++) {
+        const struct version *sum = &written->delta.versions[i];
+        struct store_view stored;
+        struct key key;
+
+        if (version_is_series(sum) &&
+            (key_locate(node, written->bucket, written->key, &key) ||
+             store_read(node->store, &key, arena, &stored) || sum_is_reset(&stored.object, sum)))
+            return true;
+    }
+    return false;
+}
+
+bool leftover_needs_reset(struct node *node, uint32_t shard)
+{
+    uint64_t position;
+    const struct acceptor *acceptor = store_acceptor(node->store, shard, &position);
+    struct arena arena = {0};
+    bool needs = false;
+
+    for (uint32_t i = 0; i < acceptor->count && !needs; i++) {
+        struct reader commit = reader_of(acceptor->opens[i].bytes);
+        struct written written;
+
+        while (!needs && written_next(&commit, &arena, &written)) {
+            needs = record_meets_reset(node, &written, &arena);
+            arena_reset(&arena);
+        }
+    }
+    arena_done(&arena);
+    return needs;
 }
 
 // Whether the same write was the newest at the look before.

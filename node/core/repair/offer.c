@@ -48,7 +48,7 @@ static bool offer_same(const struct offer *a, const struct offer *b)
 }
 
 // The clock is the store's: for a moment.
-static void offer_now(const struct node *node, const struct own_copy *own, struct offer *out)
+static void offer_now(struct node *node, const struct own_copy *own, struct offer *out)
 {
     struct store_shard shard;
 
@@ -67,11 +67,11 @@ static void offer_now(const struct node *node, const struct own_copy *own, struc
         out->flags |= OFFER_RESTS;
     if (acceptor_promised(node, own->shard))
         out->flags |= OFFER_TERMS;
-    if (leftover_is_open(node, own->shard) && cluster_finalized(node, RELEASE_0_6))
+    if (cluster_finalized(node, RELEASE_0_6) && leftover_needs_reset(node, own->shard))
         out->flags |= OFFER_OPEN;
 }
 
-static void offer_take_now(const struct node *node, struct own_copy *own)
+static void offer_take_now(struct node *node, struct own_copy *own)
 {
     struct offer now;
 

@@ -7,7 +7,7 @@
 // that this replica has everything in those offers, and that no fallback node has a replica.
 //
 // A leader may also have continued its series in a proposal that is still open, and so in no clock.
-// The reset of such a series stays while an owner's offer reports an open proposal. It also stays
+// The reset of such a series stays while an owner's offer reports such a proposal. It also stays
 // for the cool-down after a lost link, because a new term can move a proposal between two offers.
 #include "node/core/types/api.h"
 
