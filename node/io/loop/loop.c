@@ -368,9 +368,14 @@ static void close_handle(uv_handle_t *handle, void *unused)
 
 int loop_done(struct loop *loop)
 {
+    struct stream *stream;
     int err;
 
     loop->turn.node = NULL; // no further turns
+    // Unless a stream knows that it is closing, its cancelled requests close it again.
+    TAILQ_FOREACH(stream, &loop->hub.all, entry) {
+        stream_close(stream, 0);
+    }
     uv_walk(&loop->uv, close_handle, NULL);
     uv_run(&loop->uv, UV_RUN_DEFAULT);
     err = uv_loop_close(&loop->uv);
