@@ -28,5 +28,5 @@ mapfile -t sources < <(named c "$@")
 ((${#sources[@]})) && clang-tidy --quiet --header-filter="/(${headers:-none})\$" "${sources[@]}" -- \
     -std=c17 -w -D_GNU_SOURCE -DQUORATE_VERSION='"0"' -I. -Iclient -Ibuild/gen \
     -isystem /usr/share/include/llhttp -isystem /usr/include/lua5.1 2>&1 |
-    grep -v ' generated\.$' && bad=1
+    grep -v -e ' generated\.$' -e '^\[[0-9/]*\] Processing file ' && bad=1
 exit $bad

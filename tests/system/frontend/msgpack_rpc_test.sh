@@ -14,7 +14,7 @@ need node npm timeout
 script=$PWD/tests/system/frontend/msgpack_rpc.js
 folder=${TMPDIR:?}/client
 mkdir -p "$folder"
-if ! (cd "$folder" && timeout 60 npm install --ignore-scripts --no-save --no-audit --no-fund \
+if ! (cd "$folder" && timeout 60 npm install --ignore-scripts --no-save --no-audit --no-fund --fetch-retries=0 \
     --prefix "$folder" msgpack-rpc-lite@1.0.2 >npm.log 2>&1); then
     tail -n 5 "$folder/npm.log"
     echo 'npm cannot install msgpack-rpc-lite (no registry?)'

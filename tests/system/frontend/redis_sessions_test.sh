@@ -13,7 +13,7 @@ need node npm timeout
 
 folder=${TMPDIR:?}/app
 mkdir -p "$folder"
-if ! timeout 300 npm install --ignore-scripts --no-save --no-audit --no-fund --prefix "$folder" \
+if ! timeout 300 npm install --ignore-scripts --no-save --no-audit --no-fund --fetch-retries=0 --prefix "$folder" \
     express@4 express-session@1 connect-redis@7 ioredis@5 >"$folder/npm.log" 2>&1; then
     tail -n 5 "$folder/npm.log"
     echo 'npm cannot install express and its session store (no registry?)'
