@@ -185,7 +185,7 @@ static void test_growth_from_12_to_48_and_back(void **state)
 {
     (void)state;
     for (uint32_t seed = 0; seed < 2; seed++) {
-        found((struct shape){12, 256 << seed, 8 - 2 * seed, .seed = seed});
+        found((struct shape){12, 256U << seed, 8 - 2 * seed, .seed = seed});
         assert_resizes(12, 48);
         assert_resizes(48, 12);
     }
