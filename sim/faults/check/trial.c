@@ -218,19 +218,23 @@ static void buried_restart(struct running *run)
 }
 
 // Nodes delete expired members and resets by writes of their own. Those must end, also because the
-// remaining phases expect a cluster at rest.
+// remaining phases expect a cluster at rest. A lone member whose clock was set back first pauses
+// expiry for up to an hour.
 static void reaping_await(struct running *run)
 {
-    enum { LOOK_US = 5000000, LOOKS_MAX = 120, AHEAD_MS = 120000 };
-    uint32_t node = 0, looks = 0;
+    enum { LOOK_US = 5000000, LOOKS_MAX = 120, PAUSED_LOOKS_MAX = 720, AHEAD_MS = 120000 };
+    uint32_t node = 0, looks = 0, paused_looks = 0;
 
     if (!(run->knobs.at[KNOB_REDIS] || run->knobs.at[KNOB_COUNTING]) || !all_are_up(run) ||
         !run->moves.newest->finalized)
         return;
     while (node < run->knobs.at[KNOB_NODES] && looks < LOOKS_MAX) {
         if (inspect_awaits_reaping(run->sim, node, sim_wall_ms(run->sim) + AHEAD_MS)) {
+            const struct node *waiting = host_node(run->sim, node);
+            bool is_paused = waiting && !node_expiry_ms(waiting);
+
             pass(run, LOOK_US);
-            looks += 1;
+            looks += !is_paused || ++paused_looks > PAUSED_LOOKS_MAX;
         } else {
             node += 1;
         }
