@@ -3,6 +3,7 @@
 #
 # YCSB on quorate and Cassandra: three nodes, three replicas, quorum reads and writes. One cluster is
 # stopped with SIGSTOP while the other is measured. The variables below set the sizes and times.
+# PERIODIC and SYNC choose from the workloads a, b, c, f, uniform, wide, fixed and dynamodb.
 #
 #     ycsb.sh [--write]            measures, and keeps the results in build/bench/ycsb
 #     ycsb.sh [--write] FILE...    only reports, on all rounds of those results
@@ -11,15 +12,15 @@ cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/bench/ycsb/lib.sh
 . tests/bench/ycsb/lib.sh
 
-records=${RECORDS:-1000000}
-small=$((records / 20)) # for ten fields, and for DynamoDB
+records=${RECORDS:-200000}
+small=$((records / 10)) # for ten fields, and for DynamoDB
 rounds=${ROUNDS:-2}
 duration=${DURATION:-8}
 warm_up=${WARM_UP:-120} # of Cassandra after each start; loading replaces half of it
 threads=${THREADS:-128}
 rate=${RATE:-1000}
 systems=${SYSTEMS:-quorate cassandra}
-declare -A works=([periodic]=${PERIODIC-a uniform f wide b c fixed} [sync]=${SYNC-a uniform f b fixed dynamodb})
+declare -A works=([periodic]=${PERIODIC-a wide c} [sync]=${SYNC-a fixed})
 
 export AWS_ACCESS_KEY_ID=bench AWS_SECRET_ACCESS_KEY=bench AWS_EC2_METADATA_DISABLED=true
 
