@@ -18,8 +18,8 @@
 #include "node/core/shard/reports.h"
 
 enum {
-    SOON_US = 5000,  // whoever will know in a moment is asked again
-    ROOM_US = 40000, // .. and who had no room, or has to rebuild the key first
+    SOON_US = 5000,  // before a busy owner is asked again
+    ROOM_US = 40000, // the same, if it had no room or must first rebuild the key
 };
 
 void round_begin(struct node *node, struct poll *poll)
