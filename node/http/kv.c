@@ -14,7 +14,7 @@
 
 // ---- parameters ---------------------------------------------------------------------------------
 
-enum { GETS = 1, PUTS = 2, DELETES = 4, ADDS = 8, LISTS = 16 };
+enum { GETS = 1, PUTS = 2, DELETES = 4, ADDS = 8, LISTS = 16, SHOWS = 32 };
 enum { WRITES = PUTS | DELETES, KEYED = GETS | WRITES | ADDS };
 
 // What the parameters are read into.
@@ -105,6 +105,15 @@ static int read_add(const char *text, void *out)
     return typed_integer(slice_of_text(text), out) ? 0 : ERR_INVALID;
 }
 
+// post_method has already chosen the method, so this only rejects a contradiction.
+static int read_method(const char *text, void *out)
+{
+    const int *method = out;
+
+    return *method & WRITES && strcmp(text, *method == PUTS ? "put" : "delete") == 0 ? 0
+                                                                                     : ERR_INVALID;
+}
+
 static const char level_wants[] = "one, quorum, all, local, each or a number of replicas";
 static const char key_wants[] = "at most 2048 bytes, percent-encoded";
 
@@ -126,8 +135,9 @@ static const struct param params[] = {
     {"after", LISTS, NULL, key_wants, AT(request.list.behind)},
     {"limit", LISTS, read_limit, "a number from 1 to 1024", AT(request.list.items_max)},
     {"strict", KEYED, read_flag, "true or false", AT(request.strict)},
-    {"timeout", KEYED | LISTS, read_timeout, "a duration with a unit, up to 60s, such as 500ms",
-     AT(request.timeout_ms)},
+    {"timeout", KEYED | LISTS | SHOWS, read_timeout,
+     "a duration with a unit, up to 60s, such as 500ms", AT(request.timeout_ms)},
+    {"method", WRITES | ADDS, read_method, "either put or delete, with POST", AT(method)},
     {0},
 };
 
@@ -217,8 +227,8 @@ static int query_read(struct reading *reading, struct slice query)
 
 // ---- requests -----------------------------------------------------------------------------------
 
-enum route { ROUTE_KV, ROUTE_COUNTERS, ROUTE_KEYS, ROUTE_NONE };
-static const char *const route_paths[] = {KV_PATH, "/counters/", "/keys/"};
+enum route { ROUTE_KV, ROUTE_COUNTERS, ROUTE_KEYS, ROUTE_BUCKETS, ROUTE_NONE };
+static const char *const route_paths[] = {KV_PATH, "/counters/", "/keys/", "/buckets/"};
 
 static enum route route_of(struct slice path)
 {
@@ -234,13 +244,31 @@ bool kv_serves(struct slice path)
     return route_of(path) != ROUTE_NONE;
 }
 
+// A proxy may repeat a PUT or DELETE, but not a POST, so a POST can stand for either of them.
+static int post_method(struct slice query)
+{
+    struct slice one;
+
+    while (http_part(&query, '&', &one)) {
+        if (slice_is(one, "method=put"))
+            return HTTP_PUT;
+        if (slice_is(one, "method=delete"))
+            return HTTP_DELETE;
+    }
+    return HTTP_POST;
+}
+
 static int method_of(const struct http_request *http, enum route route, struct request *out)
 {
     if (route == ROUTE_KEYS) {
         request_init(out, METHOD_KEYS);
         return http->method == HTTP_GET || http->method == HTTP_HEAD ? LISTS : 0;
     }
-    switch (http->method) {
+    if (route == ROUTE_BUCKETS) {
+        request_init(out, METHOD_BUCKET_SHOW);
+        return http->method == HTTP_GET || http->method == HTTP_HEAD ? SHOWS : 0;
+    }
+    switch (http->method == HTTP_POST ? post_method(http->query) : (int)http->method) {
     case HTTP_GET:
     case HTTP_HEAD:
         request_init(out, METHOD_GET);
@@ -276,7 +304,9 @@ static int path_read(struct reading *reading, enum route route, struct slice pat
     if (kv_decode(bucket, false, arena, &out->bucket) || kv_decode(rest, false, arena, &out->key))
         *reading->why =
             "a percent sign must be followed by two hex digits; write a literal one as %25";
-    else if (route != ROUTE_KEYS && (out->bucket.size == 0 || out->key.size == 0))
+    else if (route == ROUTE_BUCKETS && (out->bucket.size == 0 || out->key.size))
+        *reading->why = "give /buckets/BUCKET";
+    else if (route < ROUTE_KEYS && (out->bucket.size == 0 || out->key.size == 0))
         *reading->why = arena_text(arena, "give %sBUCKET/KEY", route_paths[route]);
     else if (route == ROUTE_KEYS && (out->bucket.size == 0 || out->key.size))
         *reading->why = "give /keys/BUCKET, and a key prefix as ?prefix=TEXT";
@@ -296,7 +326,8 @@ static int typed_read(struct arena *arena, struct request *out, const char **out
     struct buffer record = {0};
     size_t key_size;
 
-    if (!bucket_is_redis(out->bucket) && out->method != METHOD_ADD)
+    if (!method_has_key(out->method) ||
+        (!bucket_is_redis(out->bucket) && out->method != METHOD_ADD))
         return 0;
     if (!bucket_is_redis(out->bucket)) {
         *out_why = "POST increments a counter at /counters/BUCKET/KEY; other keys support GET, "
@@ -304,7 +335,7 @@ static int typed_read(struct arena *arena, struct request *out, const char **out
         return HTTP_STATUS_METHOD_NOT_ALLOWED;
     }
     if (out->method == METHOD_ADD && out->write.condition) {
-        *out_why = "POST does not support conditions";
+        *out_why = "an increment does not support conditions";
         return HTTP_STATUS_BAD_REQUEST;
     }
     group_encode(out->key, (struct slice){0}, &record);
@@ -390,7 +421,7 @@ static int restrictions_check(const struct http_request *http, const char **out_
 
 const char *kv_methods(const struct request *request)
 {
-    if (request->method == METHOD_KEYS)
+    if (!method_has_key(request->method))
         return "GET, HEAD";
     return bucket_is_redis(request->bucket) ? "GET, HEAD, PUT, POST, DELETE"
                                             : "GET, HEAD, PUT, DELETE";
@@ -520,6 +551,15 @@ static void add_response(const struct reply *reply, struct buffer *body, struct 
     out->body = buffer_slice(body);
 }
 
+static void bucket_response(const struct reply *reply, struct http_response *out)
+{
+    out->status = HTTP_STATUS_OK;
+    out->type = "application/json";
+    out->body = slice_of_text(reply->rules.properties.conflict == CONFLICT_LWW
+                                  ? "{\"conflict\":\"lww\"}\n"
+                                  : "{\"conflict\":\"siblings\"}\n");
+}
+
 static void add_headers(const struct reply *reply, struct buffer *out)
 {
     const struct kv_result *kv = reply_kv(reply);
@@ -553,6 +593,8 @@ static void reply_response(const struct reply *reply, bool json, struct buffer *
         get_response(reply, json, body, out);
     } else if (reply->method == METHOD_ADD) {
         add_response(reply, body, out);
+    } else if (reply->method == METHOD_BUCKET_SHOW) {
+        bucket_response(reply, out);
     } else {
         out->status = HTTP_STATUS_NO_CONTENT;
     }
@@ -584,7 +626,7 @@ void kv_response(const struct reply *reply, unsigned form, struct buffer *header
     struct reply shown = *reply;
     struct arena arena = {0};
 
-    if (form & KV_TYPED)
+    if (form & KV_TYPED && reply->method != METHOD_BUCKET_SHOW)
         typed_text_reply(&shown, &arena);
     if (form & KV_COLLAPSE)
         siblings_collapse(&shown.kv);

@@ -4,6 +4,9 @@
 //     /kv/BUCKET/KEY          GET, PUT and DELETE; in a typed bucket, POST adds to a counter
 //     /counters/BUCKET/KEY    the same as /kv/$redis.BUCKET/KEY
 //     /keys/BUCKET            GET lists keys (listing.h)
+//     /buckets/BUCKET         GET shows whether the bucket keeps siblings
+//
+// A POST with ?method=put or ?method=delete is a put or a delete.
 #ifndef NODE_HTTP_KV_H
 #define NODE_HTTP_KV_H
 

@@ -139,6 +139,15 @@ static void defaults_request(struct node *node, const struct origin *origin,
         forward_start(node, origin, request, key);
 }
 
+// Without an owner of the properties, a node shows those that it applies itself. A client needs
+// them during an outage, to decide whether it may update a key that it cannot read.
+static bool shows_without_owner(const struct node *node, const struct request *request,
+                                uint32_t shard)
+{
+    return request->method == METHOD_BUCKET_SHOW &&
+           owners_reachable_among(node, shard, (1u << replicas_count(node)) - 1) == 0;
+}
+
 void bucket_request(struct node *node, const struct origin *origin, const struct request *request)
 {
     bool sets_quota = request->set & (BUCKET_SET_MAX_RATE | BUCKET_SET_MAX_BYTES);
@@ -167,7 +176,7 @@ void bucket_request(struct node *node, const struct origin *origin, const struct
         defaults_request(node, origin, request, &key);
     else if (node_holds(node, key.shard) && request->method == METHOD_BUCKET_SET)
         bucket_change(node, origin, request, &key);
-    else if (node_holds(node, key.shard))
+    else if (node_holds(node, key.shard) || shows_without_owner(node, request, key.shard))
         bucket_show(node, origin, request, &key);
     else
         forward_start(node, origin, request, &key);

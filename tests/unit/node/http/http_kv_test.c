@@ -93,6 +93,14 @@ static void test_refused(void **state)
         {HTTP_PUT, "/kv/a/b", "expires_ms=-1", 400},
         {HTTP_PUT, "/kv/a/b", "collapse=true", 400},
         {HTTP_GET, "/kv/a/b", "prefix=a", 400},
+        {HTTP_POST, "/kv/a/b", "method=get", 400},
+        {HTTP_POST, "/counters/a/b", "method=%64elete", 400},
+        {HTTP_POST, "/kv/a/b", "method=put&method=delete", 400},
+        {HTTP_PUT, "/kv/a/b", "method=delete", 400},
+        {HTTP_GET, "/kv/a/b", "method=delete", 400},
+        {HTTP_GET, "/buckets/", "", 400},
+        {HTTP_GET, "/buckets/a/b", "", 400},
+        {HTTP_POST, "/buckets/a", "method=put", 405},
         {HTTP_POST, "/counters//b", "", 400},
         {HTTP_POST, "/counters/a", "", 400},
         {HTTP_DELETE, "/keys/a", "", 405},
@@ -276,6 +284,11 @@ static void test_typed_requests(void **state)
     assert_int_equal(ask(HTTP_POST, "/counters/a%20b/hits", "", &arena, &request), 0);
     assert_slice(request.bucket, "$redis.a b");
     assert_int_equal(ask(HTTP_POST, "/kv/users/hits", "", &arena, &request), 405);
+    assert_int_equal(ask(HTTP_POST, "/kv/users/hits", "w=1&method=put", &arena, &request), 0);
+    assert_int_equal(request.method, METHOD_PUT);
+    assert_slice(request.write.value, "body");
+    assert_int_equal(ask(HTTP_POST, "/counters/a/hits", "method=delete", &arena, &request), 0);
+    assert_int_equal(request.method, METHOD_DELETE);
     arena_done(&arena);
 }
 
