@@ -103,7 +103,7 @@ static void want_host(struct tls *tls, const char *host)
 {
     if (X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(tls->ssl), host) == 1)
         return;
-    check(SSL_set1_host(tls->ssl, host) == 1);
+    check(X509_VERIFY_PARAM_set1_host(SSL_get0_param(tls->ssl), host, 0) == 1);
     (void)SSL_set_tlsext_host_name(tls->ssl, host);
 }
 
@@ -249,11 +249,16 @@ void tls_name(const struct tls *tls, char out[TLS_NAME_SIZE])
 {
     X509 *other = other_certificate(tls);
     const X509_NAME *subject = other ? X509_get_subject_name(other) : NULL;
-    int size = other ? X509_NAME_get_text_by_NID(subject, NID_commonName, NULL, 0) : -1;
+    int at = other ? X509_NAME_get_index_by_NID(subject, NID_commonName, -1) : -1, size;
+    const ASN1_STRING *name;
 
     out[0] = 0;
+    if (at < 0)
+        return;
+    name = X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at));
+    size = ASN1_STRING_length(name);
     if (size > 0)
-        (void)X509_NAME_get_text_by_NID(subject, NID_commonName, out, TLS_NAME_SIZE);
+        snprintf(out, TLS_NAME_SIZE, "%.*s", size, (const char *)ASN1_STRING_get0_data(name));
     if ((int)strlen(out) != size)
         out[0] = 0;
 }

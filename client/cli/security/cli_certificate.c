@@ -43,14 +43,16 @@ static X509 *begin(const struct certificate_wish *wish, EVP_PKEY *key)
 {
     const unsigned char *name = (const unsigned char *)wish->name;
     X509 *certificate = X509_new();
+    X509_NAME *subject = X509_NAME_new();
 
-    check(certificate && X509_set_version(certificate, X509_VERSION_3) == 1);
+    check(certificate && subject && X509_set_version(certificate, X509_VERSION_3) == 1);
     set_serial(certificate);
     check(X509_gmtime_adj(X509_getm_notBefore(certificate), -EARLY_S) &&
           X509_gmtime_adj(X509_getm_notAfter(certificate), (long)wish->days * DAY_S) &&
           X509_set_pubkey(certificate, key) == 1 &&
-          X509_NAME_add_entry_by_NID(X509_get_subject_name(certificate), NID_commonName,
-                                     MBSTRING_UTF8, name, -1, -1, 0) == 1);
+          X509_NAME_add_entry_by_NID(subject, NID_commonName, MBSTRING_UTF8, name, -1, -1, 0) &&
+          X509_set_subject_name(certificate, subject) == 1);
+    X509_NAME_free(subject);
     return certificate;
 }
 
