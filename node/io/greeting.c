@@ -55,16 +55,22 @@ static void say_aside(const struct settings *settings, const struct aside *aside
     buffer_done(&sizes);
 }
 
-static void warn_if_open(const char *what, const struct place *place, const char *harm)
+// With a `list`, it adds the port's address to that instead of logging a warning.
+static void warn_if_open(struct buffer *list, const char *what, const struct place *place,
+                         const char *harm)
 {
     char bound[ADDRESS_TEXT];
 
     if (address_is_loopback((const struct sockaddr *)&place->bind))
         return;
     address_text((const struct sockaddr *)&place->bind, bound);
-    log_warning("%s is bound to %s, not to loopback, and requires no authentication: anyone who "
-                "reaches this port can %s",
-                what, bound, harm);
+    if (list)
+        buffer_add_format(list, "%s%s", list->size ? ", " : "", bound);
+    else
+        log_warning(
+            "%s is bound to %s, not to loopback, and requires no authentication: anyone who "
+            "reaches this port can %s",
+            what, bound, harm);
 }
 
 static void say_places(const struct settings *settings, const struct places *places, bool asks_who)
@@ -72,6 +78,7 @@ static void say_places(const struct settings *settings, const struct places *pla
     static const char everything[] =
         "read, change and delete everything: set client-cert, or run quorate access on";
     static const char by_nodes[] = "read, change and delete everything: set peer-proof";
+    struct buffer open = {0}, *list = settings->dev ? &open : NULL;
 
     log_info("clients at %s, other nodes at %s, gossip at %s", places->client.text,
              places->peer.text, places->gossip.text);
@@ -79,19 +86,23 @@ static void say_places(const struct settings *settings, const struct places *pla
         log_info("HTTP at http%s://%s/", settings->tls == TLS_REQUIRED ? "s" : "",
                  places->http.text);
         if (!settings->client_cert && !asks_who)
-            warn_if_open("HTTP", &places->http, everything);
+            warn_if_open(list, "HTTP", &places->http, everything);
     }
     if (settings->redis.given) {
         log_info("Redis clients at %s", places->redis.text);
         if (!settings->client_cert && !asks_who)
-            warn_if_open("the Redis port", &places->redis, everything);
+            warn_if_open(list, "the Redis port", &places->redis, everything);
     }
     if (!settings->client_cert && !asks_who)
-        warn_if_open("the client port", &places->client, everything);
+        warn_if_open(list, "the client port", &places->client, everything);
     if (!settings->peer_proof && settings->tls != TLS_REQUIRED)
-        warn_if_open("the peer port", &places->peer, by_nodes);
+        warn_if_open(list, "the peer port", &places->peer, by_nodes);
     if (!settings->gossip_keys || settings->verify != VERIFY_BOTH)
-        warn_if_open("gossip", &places->gossip, "forge members and failures: set gossip-key");
+        warn_if_open(list, "gossip", &places->gossip, "forge members and failures: set gossip-key");
+    if (open.size)
+        log_warning("no authentication on %.*s: keep these ports off untrusted networks",
+                    (int)open.size, (const char *)open.data);
+    buffer_done(&open);
 }
 
 static void warn_if_region_unused(const struct settings *settings)

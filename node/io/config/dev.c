@@ -133,9 +133,29 @@ int dev_prepare(struct settings *settings, struct buffer *why)
     return settings->data ? 0 : temporary_create(settings, why);
 }
 
+// A port on all interfaces is shown as 127.0.0.1, which also reaches a container's published port.
+// A host that the user has advertised, or that a certificate must name, stays.
+static const char *address_to_paste(const struct settings *settings, const struct place *place,
+                                    char out[ADDRESS_TEXT])
+{
+    const struct sockaddr *bind = (const struct sockaddr *)&place->bind;
+    bool is_named = settings->advertise.given || settings->tls == TLS_REQUIRED;
+
+    if (!address_is_wildcard(bind) || (is_named && place->announced.size))
+        return place->text;
+    (void)snprintf(out, ADDRESS_TEXT, "127.0.0.1:%u", address_port(bind));
+    return out;
+}
+
 void dev_announce(const struct settings *settings, const struct places *places)
 {
-    const char *secure = settings->tls == TLS_REQUIRED ? "s" : "", *http = places->http.text;
+    char texts[3][ADDRESS_TEXT];
+    const char *secure = settings->tls == TLS_REQUIRED ? "s" : "";
+    const char *client = address_to_paste(settings, &places->client, texts[0]);
+    const char *http = address_to_paste(settings, &places->http, texts[1]);
+    const char *redis = settings->advertise_redis.given
+                            ? places->redis.text
+                            : address_to_paste(settings, &places->redis, texts[2]);
 
     (void)printf("quorate is ready: one development node, without replication.\n\n"
                  "  Native    quorate -e %s put greeting hello\n"
@@ -145,7 +165,7 @@ void dev_announce(const struct settings *settings, const struct places *places)
                  "dynamodb list-tables\n"
                  "  Status    http%s://%s/\n\n"
                  "The data in %s is %s when the node stops. Press Ctrl-C to stop it.\n",
-                 places->client.text, secure, places->redis.text, secure, http, secure, http,
-                 secure, http, settings->data, cleaner.pid ? "deleted" : "kept");
+                 client, secure, redis, secure, http, secure, http, secure, http, settings->data,
+                 cleaner.pid ? "deleted" : "kept");
     (void)fflush(stdout);
 }

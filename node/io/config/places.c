@@ -163,6 +163,8 @@ static int announce(struct place *place, const struct endpoint *own,
         err = address_of_machine(bind->sa_family, &address);
         if (err && bind->sa_family == AF_INET6) // "::" also accepts IPv4
             err = address_of_machine(AF_INET, &address);
+        if (err && settings->dev)
+            err = address_resolve("127.0.0.1", 0, AF_INET, &address, why);
         if (err)
             buffer_add_format(why, "cannot determine the address at which others reach this node: "
                                    "give --advertise HOST");

@@ -19,8 +19,24 @@ fi
 root=$PWD
 cd "$TMPDIR" || exit 1
 
+mapfile -t image < <(sed -n 's/^ENV //p' "$root/deploy/container/Containerfile")
+dev_prints_loopback() {
+    rm -f banner
+    env "${image[@]}" "$QUORATE_BIN/quorate-node" --dev --data n4 >banner 2>n4.log &
+    supervisors[4]=$!
+    await 'the development node is ready' test -s banner
+    out=$(cat banner)
+    has '-e 127.0.0.1:7400 '
+    has 'redis://127.0.0.1:6379 '
+    has 'http://127.0.0.1:7402/'
+    says 0 -e 127.0.0.1:7400 put greeting hello
+    [ "$(grep -c 'no authentication' n4.log)" = 1 ] || fail "expected one warning: $(cat n4.log)"
+    stop 4
+}
+ip link set lo up
+dev_prints_loopback
+
 ip -batch - <<END || exit 1
-link set lo up
 link add docker0 type veth peer name eth0
 link set docker0 up
 link set eth0 up
@@ -33,6 +49,7 @@ for net in 1 2; do
     [ "$(address 1 client)" = "10.77.$net.1:7400" ] || fail "advertises $(address 1 client)"
     stop 1
 done
+dev_prints_loopback
 start 1 --listen '[::]:7400' --advertise 10.77.9.9
 stop 1
 ! logged 1 'address family' || fail 'a warning about a mapped address'
@@ -47,7 +64,6 @@ stop 1
 
 # --dev with the variables of the container image. A published port arrives at the container's
 # interface, and the clients cannot reach the address that the node advertises.
-mapfile -t image < <(sed -n 's/^ENV //p' "$root/deploy/container/Containerfile")
 env "${image[@]}" QUORATE_NODE_DEV=yes "$QUORATE_BIN/quorate-node" --data n3 --port-file ports3 \
     --advertise 10.77.9.9 >/dev/null 2>n3.log &
 supervisors[3]=$!
