@@ -4,11 +4,11 @@
 # Runs test programs and counts their test functions.
 #   tests/run.sh [--before NAME COMMAND]... [--meanwhile NAME COMMAND]... PROGRAM...
 #
-# It prints one line per program, the program's lines that begin with `note: `, and the end of its
-# output when it fails. The run ends with its slowest programs, the time of each phase, the reason
-# for each failure, and the line `N passed, N failed, N skipped`. The status is non-zero when
-# anything failed or nothing ran. With NO_SKIP=yes, a skipped test fails, as the linters and
-# type checkers always do with CI=true.
+# It prints one line per program, the program's lines that begin with `skipped: `, and the end of its
+# output when it fails. With V=1 or THOROUGH=yes, it adds the lines that begin with `note: `. The run ends
+# with its slowest programs, the time of each phase, the reason for each failure, and the line
+# `N passed, N failed, N skipped`. The status is non-zero when anything failed or nothing ran. With
+# NO_SKIP=yes, a skipped test fails, as the linters, type checkers and browser tests always do with CI=true.
 #
 # The commands of --before run together, before any program. Two lanes then run at once:
 # - Programs that start real processes mostly wait, so SYSTEM_JOBS of them run at a time: 6, or 4 with
@@ -106,7 +106,8 @@ report() {
         echo "skip $label ($(tail -n 1 "$log"))"
     else
         echo "ok   $label ($count $noun, $seconds s)"
-        sed -n 's/^note: /     | /p' "$log"
+        sed -n 's/^skipped: /     | &/p' "$log"
+        [ -z "${V:-}${THOROUGH:-}" ] || sed -n 's/^note: /     | /p' "$log"
     fi
 }
 
@@ -128,7 +129,9 @@ run_one() {
     *.sh) judge_script ;;
     *) judge_program ;;
     esac
-    case ${CI:-}:$label in true:check/lint.sh | true:check/scripts.sh) NO_SKIP=yes ;; esac
+    case ${CI:-}:$label in
+    true:check/lint.sh | true:check/scripts.sh | true:*/page_test.sh | true:*/explore_test.sh) NO_SKIP=yes ;;
+    esac
     if [ "${NO_SKIP:-}" = yes ] && [ "$skipped" -gt 0 ] && [ "$failed" = 0 ]; then
         failed=$skipped skipped=0 why='could not run'
     fi
@@ -161,10 +164,11 @@ phase() (
     exit $status
 )
 
-# step NAME COMMAND: runs a command of --before or --meanwhile, without the lines of make's progress.
+# step NAME COMMAND: runs a command of --before or --meanwhile. It shares the terminal, so a pipe
+# makes it report its progress in whole lines.
 step() {
     echo "...  $1"
-    phase "$1" bash -o pipefail -c "{ $2; } | sed -uE '/^(CC|LINK|AR) /d'" && return
+    phase "$1" bash -o pipefail -c "{ $2; } | sed -u 's/^/     /'" && return
     echo "failed: $1" | tee -a "$results/failed"
     return 1
 }
@@ -202,7 +206,7 @@ choose_lanes() {
     for program in "$@"; do
         case $program in
         */overload_test.sh | */bound_test | */hostile_test | */bench_test.sh | */gossip_forty_* | \
-            */memory_test.sh | */campaigns_test.sh | */debian_13_test.sh)
+            */memory_test.sh | */campaigns_test.sh | */debian_13_test.sh | */conda_test.sh | */arm64_test.sh)
             alone+=("$program")
             ;;
         */sim_report_*) waiting+=("$program") ;; # a browser

@@ -20,7 +20,7 @@ declare -A agent_inputs agent_outputs agent_pids
 languages=(c)
 python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null && languages+=(python)
 command -v node >/dev/null && languages+=(node)
-[ "${#languages[@]}" = 3 ] || echo "note: only these clients can be tested here: ${languages[*]}"
+[ "${#languages[@]}" = 3 ] || echo "skipped: all clients except ${languages[*]}"
 
 # eventually COMMAND...
 eventually() {

@@ -163,7 +163,7 @@ if [ "${#languages[@]}" = 3 ] && git archive -o "$TMPDIR/old.tar" 7f95ae4d clien
     tar -xf "$TMPDIR/old.tar" -C "$TMPDIR"
     each_language check_old_client
 else
-    echo 'note: the clients of release 0.3 are not tested here'
+    echo 'skipped: the clients of release 0.3'
 fi
 check_full_bucket
 check_renewal

@@ -89,7 +89,7 @@ static void one_clock_of_three(void **state)
     struct quorate_client *right, *wrong;
 
     if (!faketime_path()[0]) {
-        printf("note: libfaketime is not installed: skipped\n");
+        printf("skipped: libfaketime is not installed\n");
         cluster->passed = true;
         skip();
     }
