@@ -33,7 +33,10 @@ PROGRAMS := quorate-node:node/node_main.c quorate:client/quorate_main.c \
 .DELETE_ON_ERROR:
 .DEFAULT_GOAL := all
 Q := $(if $(V),,@)
-say = $(if $(V),,@echo "$1 $2")
+ifeq ($(origin CC),default)
+CC := $(if $(shell command -v gcc),gcc,cc)
+endif
+OBJCOPY ?= objcopy
 
 ifeq ($(CFG),)
 # ---------------------------------------------------------------- what a person types
@@ -45,6 +48,10 @@ MAKEFLAGS += --no-print-directory --no-builtin-rules
 
 # Link-time optimization saves the node a tenth of its own CPU time, but the link takes a minute.
 export LTO ?= $(if $(filter install deb release-check bench% profile,$(MAKECMDGOALS)),yes)
+
+# Warnings are errors only in the developers' checks and in CI.
+STRICT := quick check release-check asan clang tsan $(if $(filter true,$(CI)),test%)
+export WERROR ?= $(if $(filter $(STRICT),$(MAKECMDGOALS)),yes)
 
 # T=word limits test targets to the programs whose name contains the word, and what is built to them.
 pick     = $(if $(T),$(foreach t,$1,$(if $(findstring $(T),$(notdir $t)),$t)),$1)
@@ -91,11 +98,12 @@ all: ## build the programs and the client library in build/release/
 	$(Q)$(MAKE) CFG=release cfg-programs cfg-library
 
 asan clang tsan: ## build everything in that configuration (build/asan/, ...)
-	@tests/deps.sh --check
+	@tests/deps.sh --check tests
 	$(Q)$(MAKE) CFG=$@ cfg-everything
 
-demo: deps ## run a guided tour of a small local cluster
-	$(Q)$(MAKE) all
+demo: ## run a guided tour of a small local cluster
+	@tests/deps.sh --build
+	$(Q)$(MAKE) CFG=release cfg-programs cfg-library
 	$(Q)QUORATE_BIN=$(BIN) client/demo.sh
 
 quick: deps ## while you work: check what has changed since BASE (the upstream branch, or HEAD)
@@ -186,15 +194,15 @@ install: ## install programs, library, headers and manual pages; PREFIX=/usr/loc
 dist: ## create the source archive build/quorate-VERSION.tar.gz
 	$(Q)client/package/dist.sh quorate-$(VERSION)
 
-deb: deps ## build Debian packages of the programs and the library in build/deb/
-	@tests/deps.sh --packages
+deb: ## build Debian packages of the programs and the library in build/deb/
+	@tests/deps.sh --build && tests/deps.sh --packages
 	$(Q)$(MAKE) CFG=release cfg-programs cfg-library
 	$(Q)rm -rf build/deb && client/package/deb.sh $(VERSION) build/deb
 
 clean: ## remove build/
 	rm -rf build
 
-deps: ## install missing build dependencies
+deps: ## install what the build, the manual pages and the tests need
 	@tests/deps.sh
 
 deps-extra: ## install the linters, and the optional tools of some tests
@@ -208,16 +216,28 @@ else
 
 B := build/$(CFG)
 
-CC_release := gcc
-CC_asan    := gcc
-CC_tsan    := gcc
+CC_release := $(CC)
+CC_asan    := $(CC)
+CC_tsan    := $(CC)
 CC_clang   := clang
 CC_lint    := clang
 CC_fuzz    := clang
-CC_plant   := gcc
+CC_plant   := $(CC)
 
-FLAGS_release := -O2 -g1 -fPIC -fno-semantic-interposition -D_FORTIFY_SOURCE=2 \
-                 -fstack-protector-strong -flto=auto -ffat-lto-objects
+COMPILER := $(CC_$(CFG))
+# The predefined macros identify the compiler and its target, whatever its name is.
+MACROS   := $(shell $(COMPILER) -O2 $(CPPFLAGS) $(CFLAGS) -dM -E -x c /dev/null 2>/dev/null)
+GCC      := $(if $(filter __clang__,$(MACROS)),,yes)
+
+# A level that the user or the compiler has chosen takes precedence. Fortification needs optimization.
+ifneq ($(findstring _FORTIFY_SOURCE,$(CPPFLAGS) $(CFLAGS)),)
+FORTIFY := -U_FORTIFY_SOURCE
+else ifeq ($(filter __OPTIMIZE__ _FORTIFY_SOURCE,$(MACROS)),__OPTIMIZE__)
+FORTIFY := -D_FORTIFY_SOURCE=2
+endif
+
+FLAGS_release := -O2 -g1 -fPIC -fno-semantic-interposition $(FORTIFY) \
+                 -fstack-protector-strong $(if $(GCC),-flto=auto -ffat-lto-objects)
 FLAGS_asan    := -O1 -g1 -fPIC -fno-semantic-interposition -fno-omit-frame-pointer -DQUORATE_SLOW_CHECKS
 FLAGS_tsan    := -O1 -g -fno-omit-frame-pointer
 FLAGS_clang   := -O2 -g
@@ -229,7 +249,7 @@ LDFLAGS_release := -Wl,-z,relro,-z,now
 # Some hundred test programs are linked; gold takes a third of the time for that.
 LDFLAGS_asan    := $(if $(shell command -v ld.gold),-fuse-ld=gold)
 # The shared sanitizer runtime spends a tenth of a test's time on finding its thread-local variables.
-LDFLAGS_asan    += -static-libasan -static-libubsan
+LDFLAGS_asan    += $(if $(GCC),-static-libasan -static-libubsan)
 
 SANITIZE_asan := -fsanitize=address,undefined -fno-sanitize-recover=all
 SANITIZE_tsan := -fsanitize=thread
@@ -242,41 +262,25 @@ endif
 WARNINGS := -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wstrict-prototypes \
             -Wmissing-prototypes -Werror
 
-COMPILER := $(CC_$(CFG))
-ifeq ($(COMPILER),clang)
+ifeq ($(GCC),)
 # Our named numbers are enum constants: of type int in C, and exact as a double. clang 19 takes them
 # for values of an enumeration there; the versions before it, and gcc, do not.
-WARNINGS += -Wno-enum-float-conversion
-endif
-ifeq ($(COMPILER) $(shell uname -m),gcc x86_64)
+WARNINGS += -Wno-enum-float-conversion -Wno-unknown-warning-option
+else ifneq ($(filter __x86_64__,$(MACROS)),)
 # gcc clears and copies structs of some hundred bytes with `rep`, which is slow to start.
 TUNING := -mstringop-strategy=libcall
 endif
 
-# tests/deps.sh has checked that these exist. msgpack-c was renamed in version 6.
-MSGPACK  := $(shell pkg-config --exists msgpack-c && echo msgpack-c || echo msgpack)
-PACKAGES := lmdb libuv libxxhash $(MSGPACK) openssl zlib libzstd
-LIBS     := $(shell pkg-config --libs $(PACKAGES) lua5.1-cjson) -lm
-INCLUDES := $(patsubst -I%,-isystem %,$(shell pkg-config --cflags $(PACKAGES)))
-has_header = $(shell $(COMPILER) $(CPPFLAGS) -E -include $1 -x c /dev/null >/dev/null 2>&1 && echo yes)
-
-ifeq ($(call has_header,llhttp.h),yes)
-LIBS += -lllhttp
-else
-# Debian 12 has llhttp only as C sources.
-LLHTTP     := /usr/share/llhttp
-LLHTTP_LIB := $(B)/lib/llhttp.a
-INCLUDES   += -isystem /usr/share/include/llhttp
-endif
+include libraries.mk
 
 FLAGS    := -std=c17 -ffp-contract=off -D_GNU_SOURCE -DQUORATE_VERSION='"$(VERSION)"' -I. -Ibuild/gen \
             $(strip $(INCLUDES)) $(WARNINGS) \
             $(FLAGS_$(CFG)) $(TUNING) $(SANITIZE_$(CFG)) -pthread $(CPPFLAGS) $(CFLAGS)
-LINK     := $(COMPILER) $(SANITIZE_$(CFG)) -pthread $(LDFLAGS_$(CFG)) $(LDFLAGS)
+LINK     := $(COMPILER) $(SANITIZE_$(CFG)) -pthread $(LDFLAGS_$(CFG)) $(CFLAGS) $(LDFLAGS)
 
 # LTO=yes applies to the node only. Its objects suit both kinds of link, so that `sudo make install`
-# after `make` compiles nothing.
-ifneq ($(filter release plant,$(CFG)),)
+# after `make` compiles nothing. It needs gcc.
+ifneq ($(and $(GCC),$(filter release plant,$(CFG))),)
 link = $(LINK) $(if $(and $(LTO),$(filter %/quorate-node,$1)),-O2 -flto=auto,-fno-lto)
 $(foreach f,tests sim client/cli client/bench client/demo,$(B)/obj/$f/%.o): private FLAGS += -fno-lto
 else
@@ -308,7 +312,7 @@ SYSTEM_TESTS  := $(call below,tests/system,*_test.c)
 INSIDE_TESTS  := $(call below,tests/unit tests/scenario tests/release,*_test.c)
 FUZZ_SOURCES  := $(wildcard tests/fuzz/*_fuzz.c)
 
-ARCHIVES     := $(foreach f,$(LIVE_FOLDERS),$(call archive,$f)) $(LLHTTP_LIB)
+ARCHIVES     := $(foreach f,$(LIVE_FOLDERS),$(call archive,$f)) $(SOURCE_LIBS)
 TEST_ARCHIVE := $(if $(TEST_LIB),$(call archive,tests/lib))
 group         = -Wl,--start-group $(filter %.a,$1) -Wl,--end-group $(LIBS)
 
@@ -333,14 +337,23 @@ cfg-objects: $(call objects,$(ALL_SOURCES))
 FORCE:
 # Nothing to build is no news.
 cfg-programs cfg-simulator cfg-library cfg-tests cfg-system-tests cfg-helpers cfg-fuzzers cfg-objects:
-	@:
+	@[ ! -t 1 ] || printf '\033[K'
+
+# Progress is one line on a terminal, which the next output overwrites. A log gets the text $1 only if $2
+# is set, which it is for every 200th file.
+say = $(if $(V),,@if [ -t 1 ]; then printf '%.70s\033[K\r' '$1'; $(if $2,else echo '$1';) fi)
+TOTAL_programs := $(words $(filter-out tests/%,$(ALL_SOURCES)))
+TOTAL_tests    := $(words $(filter tests/%,$(ALL_SOURCES)))
+say_compiling = $(eval COUNT_$1 += x)$(call say,Compiling the $1 ($(CFG)): $(words $(COUNT_$1)) of at most \
+    $(TOTAL_$1) files,$(filter 1 %200 %400 %600 %800 %000,$(words $(COUNT_$1))))
 
 # Stamps, rewritten only when their content changes: a new flag rebuilds the objects, an
 # added or removed source the archives.
 stamp = @mkdir -p $(B); echo '$(subst ','\'',$1)' | cmp -s - $@ || \
         { rm -f $@; echo '$(subst ','\'',$1)' >$@; }
+# -Werror changes no object, so targets with and without it share them.
 $(B)/flags: FORCE
-	$(call stamp,$(COMPILER) $(FLAGS))
+	$(call stamp,$(COMPILER) $(filter-out -Werror,$(FLAGS)))
 $(B)/sources: FORCE
 	$(call stamp,$(ALL_SOURCES) $(LINK) $(LIBS))
 $(B)/lto: FORCE
@@ -361,7 +374,7 @@ $(foreach f,gossip node/core node/dynamo node/resp sim/scenario sim/cluster/expe
 
 $(B)/obj/%.o: %.c $(B)/flags | $(GENERATED)
 	@mkdir -p $(@D)
-	$(call say,CC,$<)
+	$(call say_compiling,$(if $(filter tests/%,$<),tests,programs))
 	$(Q)$(COMPILER) $(FLAGS) -MMD -MP -c -o $@ $<$(if $(filter lint,$(CFG)), && touch $@)
 
 ifeq ($(CFG),plant)
@@ -371,25 +384,18 @@ $(B)/planted: tests/plants.patch $(PLANTED)
 $(PLANTED:%=$(B)/src/%): $(B)/planted ;
 $(PLANTED:%.c=$(B)/obj/%.o): $(B)/obj/%.o: $(B)/planted $(B)/flags
 	@mkdir -p $(@D)
-	$(call say,CC,$*.c with planted bugs)
+	$(call say_compiling,programs)
 	$(Q)$(COMPILER) $(FLAGS) -MMD -MP -c -o $@ $(B)/src/$*.c
 endif
 
 define archive_rule
 $(1): $(2) $(B)/sources
 	@mkdir -p $$(@D); rm -f $$@
-	$$(Q)ar rcs $$@ $$(filter %.o,$$^)
+	$$(Q)$(AR) rcs $$@ $$(filter %.o,$$^)
 endef
 $(foreach f,$(LIVE_FOLDERS),\
     $(eval $(call archive_rule,$(call archive,$f),$(call objects,$(call sources,$f)))))
 $(eval $(call archive_rule,$(call archive,tests/lib),$(call objects,$(TEST_LIB))))
-
-$(B)/obj/llhttp/%.o: $(LLHTTP)/%.c $(B)/flags
-	@mkdir -p $(@D)
-	$(Q)$(COMPILER) -O2 -fPIC $(SANITIZE_$(CFG)) $(INCLUDES) -c -o $@ $<
-$(B)/lib/llhttp.a: $(patsubst %,$(B)/obj/llhttp/%.o,api http llhttp)
-	@mkdir -p $(@D); rm -f $@
-	$(Q)ar rcs $@ $^
 
 # Overrides the weak definition in base/version.c.
 $(B)/version.c: FORCE
@@ -401,7 +407,7 @@ $(B)/obj/version.o: $(B)/version.c $(B)/flags
 define program_rule
 $(B)/bin/$(1): $(call objects,$(2)) $(B)/obj/version.o $(ARCHIVES) $(B)/sources
 	@mkdir -p $$(@D)
-	$$(call say,LINK,$(1))
+	$$(call say,Linking $(1))
 	$$(Q)$$(call link,$$@) -o $$@ $$(filter %.o,$$^) $$(call group,$$^)
 endef
 $(foreach p,$(LIVE_PROGRAMS),\
@@ -416,13 +422,13 @@ to_root = $(subst $() ,/,$(patsubst %,..,$(subst /, ,$(dir $1))))
 shared  = $(TEST_ARCHIVE) -L$(B)/lib -ltested -Wl,-rpath,'$$ORIGIN/$(call to_root,$1)/$(B)/lib' $(LIBS)
 tested  = $(if $(filter $1,$(SHARED_$(CFG))),$(call shared,$1),$(call group,$(TEST_ARCHIVE) $(ARCHIVES)))
 $(B)/lib/libtested.so: $(ARCHIVES) $(B)/sources
-	$(call say,LINK,libtested.so)
+	$(call say,Linking libtested.so)
 	$(Q)$(call link,$@) -shared -o $@ -Wl,--whole-archive $(ARCHIVES) -Wl,--no-whole-archive $(LIBS)
 
 $(TEST_PROGRAMS): $(B)/%: $(B)/obj/%.o $(TEST_ARCHIVE) $(B)/sources
 	@mkdir -p $(@D)
-	$(call say,LINK,$*)
-	$(Q)$(call link,$@) -o $@ $(filter %.o,$^) $(call tested,$@) -lcmocka -ljansson
+	$(call say,Linking $*)
+	$(Q)$(call link,$@) -o $@ $(filter %.o,$^) $(call tested,$@) $(TEST_LIBS)
 
 ifeq ($(CFG),fuzz)
 FUZZ_DRIVER := -fsanitize=fuzzer
@@ -431,8 +437,8 @@ $(FUZZ_PROGRAMS): $(call objects,tests/lib/fuzz_replay.c)
 endif
 $(FUZZ_PROGRAMS): $(B)/%: $(B)/obj/%.o $(TEST_ARCHIVE) $(B)/sources
 	@mkdir -p $(@D)
-	$(call say,LINK,$*)
-	$(Q)$(call link,$@) $(FUZZ_DRIVER) -o $@ $(filter %.o,$^) $(call tested,$@) -lcmocka
+	$(call say,Linking $*)
+	$(Q)$(call link,$@) $(FUZZ_DRIVER) -o $@ $(filter %.o,$^) $(call tested,$@) $(TEST_LIBS)
 
 # The client library exports the names quorate_* and nothing else; in the static one the other
 # names are made local, so that they cannot meet the application's.
@@ -447,14 +453,14 @@ cfg-library: $(LIBRARY)
 
 $(B)/lib/libquorate.a: $(LIBRARY_OBJECTS) $(B)/sources
 	@mkdir -p $(@D); rm -f $@
-	$(call say,AR,libquorate.a)
-	$(Q)ld -r -o $(B)/lib/libquorate.o $(LIBRARY_OBJECTS)
-	$(Q)objcopy -w --keep-global-symbol='quorate_*' -R '.gnu.*lto_*' $(B)/lib/libquorate.o
-	$(Q)ar rcs $@ $(B)/lib/libquorate.o
+	$(call say,Linking libquorate.a)
+	$(Q)$(LD) -r -o $(B)/lib/libquorate.o $(LIBRARY_OBJECTS)
+	$(Q)$(OBJCOPY) -w --keep-global-symbol='quorate_*' -R '.gnu.*lto_*' $(B)/lib/libquorate.o
+	$(Q)$(AR) rcs $@ $(B)/lib/libquorate.o
 
 $(B)/lib/libquorate.so: $(LIBRARY_OBJECTS) $(B)/sources
 	@mkdir -p $(@D)
-	$(call say,LINK,libquorate.so)
+	$(call say,Linking libquorate.so)
 	@echo '{ global: quorate_*; local: *; };' >$(B)/lib/libquorate.map
 	$(Q)$(call link,$@) -shared -Wl,-soname,$(SONAME) -Wl,--version-script=$(B)/lib/libquorate.map \
 	    -Wl,-z,defs -Wl,--as-needed -o $@ $(LIBRARY_OBJECTS) $(LIBS)
@@ -483,7 +489,7 @@ ifneq ($(LIBRARY),)
 	printf '%s\n' 'prefix=$(PREFIX)' 'libdir=$(LIBDIR)' 'includedir=$${prefix}/include' '' \
 	    'Name: quorate' 'Description: client of the quorate key-value store' \
 	    'Version: $(VERSION)' 'Cflags: -I$${includedir}' 'Libs: -L$${libdir} -lquorate' \
-	    'Libs.private: -lssl -lcrypto -luv -lxxhash $(strip $(shell pkg-config --libs $(MSGPACK))) -pthread' \
+	    'Libs.private: -lssl -lcrypto -luv -lxxhash $(MSGPACK_LIBS) -pthread' \
 	    >$(DESTDIR)$(LIBDIR)/pkgconfig/quorate.pc
 endif
 	@command -v scdoc >/dev/null || \

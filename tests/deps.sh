@@ -2,33 +2,46 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # What the build needs, and installing it.
-#   deps.sh                  install what is missing (silent and fast when all is there)
-#   deps.sh --check          say what is missing and the line that installs it; install nothing, and
-#                            do without the tools for manual pages and tests
+#   deps.sh                  install what the build, the manual pages and the tests lack (silent and fast
+#                            when all is there)
+#   deps.sh --build          the same for the programs alone
+#   deps.sh --check [tests]  say what the programs (and the tests) lack, and how to install it
 #   deps.sh --tools NAME...  like --check, for developers' programs
 #   deps.sh --tests          install the small tools that many tests use, if possible; no service is started
-#   deps.sh --extra          install the linters, and as far as possible what only some tests need; no
-#                            service is started
+#   deps.sh --extra          install the linters and the browser, and as far as possible what only some
+#                            tests need; no service is started
 #   deps.sh --release        install what make release-check needs as well, or fail
 #   deps.sh --packages       install what make deb packs with
+# The first three download llhttp and lua-cjson to build/src if the system has no package of them.
 set -u
 cd "$(dirname "$0")/.." || exit 1
 
+compiler=${CC:-$(command -v gcc || echo cc)}
+pkg_config=${PKG_CONFIG:-pkg-config}
+
 # command:package
-commands='gcc:gcc make:make pkg-config:pkg-config ar:binutils patch:patch'
-# pkg-config module:package
-modules='lmdb:liblmdb-dev libuv:libuv1-dev libxxhash:libxxhash-dev cmocka:libcmocka-dev
-openssl:libssl-dev jansson:libjansson-dev lua5.1:liblua5.1-0-dev lua5.1-cjson:lua-cjson-dev
-zlib:zlib1g-dev libzstd:libzstd-dev libedit:libedit-dev libsodium:libsodium-dev'
-# header:package. The first three are specific to glibc and Linux.
-headers='argp.h:libc6-dev execinfo.h:libc6-dev sys/prctl.h:libc6-dev msgpack.h:libmsgpack-c-dev
-llhttp.h:libllhttp-dev'
+commands="${compiler%% *}:gcc make:make ${pkg_config%% *}:pkg-config ${AR:-ar}:binutils"
+test_commands='patch:patch pgrep:procps'
+# header:pkg-config modules:package. The first three are specific to glibc and Linux. libraries.mk looks
+# for the same modules.
+libraries='argp.h::libc6-dev execinfo.h::libc6-dev sys/prctl.h::libc6-dev lmdb.h:lmdb:liblmdb-dev
+uv.h:libuv:libuv1-dev xxhash.h:libxxhash:libxxhash-dev msgpack.h:msgpack-c,msgpack:libmsgpack-c-dev
+openssl/opensslv.h:openssl:libssl-dev zlib.h:zlib:zlib1g-dev zstd.h:libzstd:libzstd-dev
+sodium.h:libsodium:libsodium-dev'
+test_libraries='cmocka.h:cmocka:libcmocka-dev jansson.h:jansson:libjansson-dev'
+# The URL and SHA-256 of the releases that are compiled where the system has no package.
+llhttp_release='https://github.com/nodejs/llhttp/archive/refs/tags/release/v9.2.1.tar.gz
+3c163891446e529604b590f9ad097b2e98b5ef7e4d3ddcf1cf98b62ca668f23e'
+cjson_release='https://kyne.au/~mark/software/download/lua-cjson-2.1.0.tar.gz
+51bc69cd55931e0cba2ceae39e9efa2483f4292da3a88a1ed470eda829f6c778'
+browser='chromium nodejs'
 linters='clang clang-format clang-tidy shellcheck eslint node-typescript flake8 mypy
 golang-go checkstyle'
-extra='libclang-rt-dev xz-utils curl openssl valgrind iproute2 libfaketime nodejs npm chromium prometheus
+extra='libclang-rt-dev xz-utils curl openssl valgrind iproute2 libfaketime npm prometheus
 redis-server rclone git python3-pip python3-yaml python3-venv python3-setuptools python3-wheel python3-build'
 # Release 0.1 is built with the first two.
 release='libinih-dev uthash-dev debhelper lintian debootstrap serf
+gcc-aarch64-linux-gnu libc6-dev-arm64-cross qemu-user
 golang-github-hashicorp-memberlist-dev python3-redis python3-django-redis python3-flask-limiter python3-botocore
 php-cli php-redis default-jdk-headless maven'
 # Debian lacks these, or has versions that are too old. They come from conda-forge.
@@ -36,7 +49,7 @@ release_tools='seaweedfs terraform terraform-provider-aws go'
 
 # command:package
 test_tools='redis-cli:redis-tools curl:curl ip:iproute2 openssl:openssl'
-packaging='dh:debhelper dpkg-buildpackage:dpkg-dev'
+packaging='dh:debhelper dpkg-buildpackage:dpkg-dev scdoc:scdoc'
 
 # missing_commands COMMAND:PACKAGE...: prints the packages of those that are missing.
 missing_commands() {
@@ -45,23 +58,62 @@ missing_commands() {
     done
 }
 
-# Prints the packages that are missing. Debian 12 keeps llhttp.h outside the compiler's search path.
+# missing_libraries HEADER:MODULES:PACKAGE...: prints the packages of those that the compiler cannot find.
+missing_libraries() {
+    for row in "$@"; do
+        modules=${row#*:}
+        flags=$(for module in $(echo "${modules%:*}" | tr , ' '); do $pkg_config --cflags "$module"; done)
+        $compiler ${CPPFLAGS:-} ${CFLAGS:-} $flags -E -include "${row%%:*}" -x c /dev/null >/dev/null ||
+            echo "${row##*:}"
+    done 2>/dev/null
+}
+
+missing_lua() {
+    for module in lua5.1 lua-5.1 lua51 'lua >= 5.1 lua < 5.2'; do
+        $pkg_config --exists "$module" 2>/dev/null && return
+    done
+    echo liblua5.1-0-dev
+}
+
+missing_llhttp() {
+    [ -n "${LLHTTP_SOURCE:-}" ] || [ -e build/src/llhttp ] || [ -e /usr/share/llhttp/llhttp.c ] ||
+        missing_libraries llhttp.h:libllhttp:libllhttp-dev
+}
+
+missing_cjson() {
+    [ -n "${CJSON_SOURCE:-}" ] || [ -e build/src/lua-cjson ] ||
+        $pkg_config --exists lua5.1-cjson 2>/dev/null || echo lua-cjson-dev
+}
+
+# Prints the missing packages that nothing else can replace.
 missing_packages() {
-    {
-        missing_commands $commands
-        for pair in $modules; do
-            pkg-config --exists "${pair%%:*}" || echo "${pair#*:}"
-        done
-        for pair in $headers; do
-            gcc ${CPPFLAGS:-} -idirafter /usr/share/include/llhttp -E -include "${pair%%:*}" \
-                -x c /dev/null >/dev/null || echo "${pair#*:}"
-        done
-    } 2>/dev/null | sort -u
+    { missing_commands $commands && missing_libraries $libraries && missing_lua; } | sort -u
+}
+
+fail() {
+    printf 'deps: %s\n' "$@" >&2
+    exit 1
+}
+
+# download NAME VARIABLE URL SHA256: unpacks a release in build/src/NAME.
+download() {
+    echo "deps: downloading $3"
+    new=build/src/$1.new advice="unpack that release yourself, and run again with $2=FOLDER"
+    rm -rf "$new" && mkdir -p "$new" || exit 1
+    curl -fsSL --connect-timeout 30 -o "$new/archive" "$3" || fail "cannot download $1" "$advice"
+    [ "$(sha256sum <"$new/archive")" = "$4  -" ] || fail "the download of $1 has the wrong checksum" "$advice"
+    tar -xzf "$new/archive" -C "$new" --strip-components 1 && mv "$new" "build/src/$1" || exit 1
+}
+
+# conda's compiler does not see the system's libraries, so apt cannot help it.
+uses_apt() {
+    case $(command -v "${compiler%% *}") in "${CONDA_PREFIX:-none}"/*) return 1 ;; esac
+    command -v apt-get >/dev/null
 }
 
 # Prints what goes before apt-get: nothing for root, sudo where it works; fails where neither.
 privilege() {
-    command -v apt-get >/dev/null || return 1
+    uses_apt || return 1
     [ "$(id -u)" = 0 ] && return 0
     command -v sudo >/dev/null || return 1
     if [ -t 0 ] || sudo -n true 2>/dev/null; then
@@ -72,29 +124,45 @@ privilege() {
 }
 
 # A build server's machine is made anew after a power cut, and need not wait for its disk.
-apt() {
+apt_once() {
     hurry=
     [ "${CI:-}" != true ] || hurry='-o Dpkg::Options::=--force-unsafe-io'
     # shellcheck disable=SC2086
-    $as_root timeout --foreground "${apt_seconds:-0}" env DEBIAN_FRONTEND=noninteractive \
+    $as_root timeout --foreground "${apt_seconds:-0}" env LC_ALL=C DEBIAN_FRONTEND=noninteractive \
         apt-get -qq -y -o Dpkg::Use-Pty=0 $hurry "$@"
+}
+
+# Waits up to ten minutes for another package manager. apt's own timeout covers only one of its locks.
+apt() {
+    for attempt in $(seq 300); do
+        output=$(apt_once "$@" 2>&1 4>&-)
+        status=$?
+        case $status:$output in 100:*'Could not get lock'*) ;; *) break ;; esac
+        [ "$attempt" != 1 ] || echo 'deps: waiting for another package manager to finish' >&4
+        sleep 2
+    done
+    [ -z "$output" ] || printf '%s\n' "$output"
+    return $status
 }
 
 lists_empty() {
     ! ls /var/lib/apt/lists/*Packages* >/dev/null 2>&1
 }
 
-# Two packages have other names before Debian 13.
+is_known() {
+    apt-cache show "$1" 2>/dev/null | grep -q '^Package:'
+}
+
+# Two packages have other names before Debian 13. Where llhttp has no package, curl downloads it.
 known_names() {
     for package in "$@"; do
         case $package in
-        libmsgpack-c-dev) older=libmsgpack-dev ;;
-        libllhttp-dev) older=node-llhttp ;;
-        *) older= ;;
+        libmsgpack-c-dev) is_known $package || package=libmsgpack-dev ;;
+        libllhttp-dev)
+            is_known $package || package=node-llhttp
+            is_known $package || package='curl ca-certificates'
+            ;;
         esac
-        if [ -n "$older" ] && ! apt-cache show "$package" 2>/dev/null | grep -q '^Package:'; then
-            package=$older
-        fi
         echo "$package"
     done
 }
@@ -114,17 +182,14 @@ install_missing() {
 }
 
 by_hand() {
-    if ! command -v apt-get >/dev/null; then
-        echo "deps: missing, by their Debian names: $*"
-    elif lists_empty; then
-        echo "deps: missing: $*"
-        echo 'deps: install as root with:  make deps'
-    else
-        echo "deps: missing:" $(known_names $*)
-        echo "deps: install with:  apt-get update && apt-get install -y" $(known_names $*)
+    echo "deps: missing, by their Debian names: $*"
+    if uses_apt && lists_empty; then
+        echo 'deps: install them as root with:  make deps'
+    elif uses_apt; then
+        echo 'deps: install them as root with:  apt-get update && apt-get install -y' $(known_names $*)
     fi
-    echo 'deps: quorate builds on Debian 12 and 13. On other systems, build the container image:'
-    echo '      docker build -f deploy/container/Containerfile -t quorate .'
+    [ -z "${conda_helps:-}" ] ||
+        echo 'deps: to build without root or apt, with packages from conda-forge:  deploy/conda/make.sh demo'
     exit 1
 } >&2
 
@@ -205,7 +270,7 @@ install_extra() {
 
 install_release() {
     # shellcheck disable=SC2086
-    require $linters $extra $release
+    require $linters $browser $extra $release
     [ "$(cat build/tools/installed 2>/dev/null)" != "$release_tools" ] || return 0
     command -v micromamba >/dev/null || {
         echo "deps: install micromamba, which gets these from conda-forge: $release_tools" >&2
@@ -234,6 +299,7 @@ install_packaging() {
 }
 
 mkdir -p build || exit 1
+exec 4>&2
 case "${1:-}" in
 --tools)
     shift
@@ -246,7 +312,7 @@ case "${1:-}" in
     ;;
 --extra)
     # shellcheck disable=SC2086
-    require $linters
+    require $linters $browser
     install_extra
     exit
     ;;
@@ -260,12 +326,24 @@ case "${1:-}" in
     ;;
 esac
 
-[ "${1:-}" = --check ] || commands="$commands scdoc:scdoc pgrep:procps"
-missing=$(echo $(missing_packages))
-if [ -n "$missing" ]; then
-    [ "${1:-}" != --check ] && as_root=$(privilege) || by_hand "$missing"
-    # shellcheck disable=SC2086
-    install_missing $missing || by_hand "$missing"
-    missing=$(echo $(missing_packages))
-    [ -z "$missing" ] || by_hand "$missing"
+[ -z "${CC:-}" ] || command -v "${CC%% *}" >/dev/null || fail "CC=$CC: this compiler is not installed"
+! command -v "${compiler%% *}" >/dev/null || $compiler ${CPPFLAGS:-} ${CFLAGS:-} -E -x c /dev/null >/dev/null ||
+    fail 'the compiler rejects CPPFLAGS or CFLAGS'
+[ -z "${LLHTTP_SOURCE:-}" ] || [ -e "$LLHTTP_SOURCE/src/llhttp.c" ] ||
+    fail "LLHTTP_SOURCE=$LLHTTP_SOURCE has no src/llhttp.c: name the folder of an llhttp release"
+[ -z "${CJSON_SOURCE:-}" ] || [ -e "$CJSON_SOURCE/lua_cjson.c" ] ||
+    fail "CJSON_SOURCE=$CJSON_SOURCE has no lua_cjson.c: name the folder of a lua-cjson release"
+
+case $* in
+--build | --check) conda_helps=yes ;;
+*) commands="$commands $test_commands" libraries="$libraries $test_libraries" ;;
+esac
+missing=$(missing_packages) sources=$(missing_llhttp && missing_cjson)
+optional=$(missing_libraries editline/readline.h:libedit:libedit-dev && [ $# = 0 ] && missing_commands scdoc:scdoc)
+if [ "${1:-}" != --check ] && [ -n "$missing$sources$optional" ] && as_root=$(privilege); then
+    install_missing $missing $sources $optional
+    missing=$(missing_packages)
 fi
+[ -z "$missing" ] || by_hand $missing $sources $optional
+[ -z "$(missing_llhttp)" ] || download llhttp LLHTTP_SOURCE $llhttp_release
+[ -z "$(missing_cjson)" ] || download lua-cjson CJSON_SOURCE $cjson_release

@@ -6,5 +6,5 @@ cfg-malloc-count: $(B)/tests/bench/malloc_count.so
 
 $(B)/tests/bench/%.so: tests/bench/%.c $(B)/flags
 	@mkdir -p $(@D)
-	$(call say,LINK,$@)
+	$(call say,Linking $@)
 	$(Q)$(COMPILER) $(FLAGS) -shared -o $@ $<

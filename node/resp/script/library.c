@@ -5,8 +5,9 @@
 
 #include "node/resp/script/pattern.h"
 
-#include <lua5.1/lua-cjson.h>
-#include <lua5.1/lualib.h>
+#include <lualib.h>
+
+int luaopen_cjson(lua_State *lua); // lua-cjson's releases have no header
 
 enum { JSON_SIZE_MAX = 256 << 10, JSON_DEPTH_MAX = 1000, JSON_ITEM_BYTES = 64, UNPACK_MAX = 7999 };
 enum { JSON_ESCAPE_BYTES = 6 }; // the encoder makes room for \u00XX in place of every byte

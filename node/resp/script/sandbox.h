@@ -6,7 +6,7 @@
 #include "base/rng.h"
 #include "node/resp/script/budget.h"
 
-#include <lua5.1/lauxlib.h>
+#include <lauxlib.h>
 
 enum { SANDBOX_MEMORY_MAX = 32 << 20 };
 

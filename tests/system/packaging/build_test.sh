@@ -1,0 +1,39 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+#
+# The build follows the usual variables and asks only for what it uses. A small part of the tree is enough.
+set -eu
+cd "$(dirname "$0")/../../.."
+unset CI WERROR V MAKELEVEL MAKEFLAGS CPPFLAGS CFLAGS
+mkdir -p "${TMPDIR:?}"/{base,net,gossip,node,client,sim,build/src/{llhttp,lua-cjson},include,pc} \
+    "$TMPDIR"/tests/{unit,scenario,system,release}
+cp --parents Makefile libraries.mk package.json tests/deps.sh "$TMPDIR"
+cd "$TMPDIR"
+trap 'cat log; echo "line $LINENO failed"' ERR
+
+compile() { make CFG=release V=1 build/release/obj/base/probe.o "$@" >log 2>&1; }
+check() { env "$@" >log 2>&1; }
+fails() { ! "$@"; }
+
+echo 'typedef char level[_FORTIFY_SOURCE == 3 ? 1 : -1];' >base/probe.c
+compile WERROR=yes CPPFLAGS=-D_FORTIFY_SOURCE=3
+CC='cc -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3' compile WERROR=yes
+echo '#include <stdio.h>' >base/probe.c
+compile WERROR=yes CFLAGS=-O0
+
+# A library in a folder of its own is found through pkg-config.
+echo 'typedef int elsewhere;' >include/lmdb.h
+printf '%s\n' 'Name: lmdb' 'Description: test' 'Version: 0.9' "Cflags: -I$PWD/include" >pc/lmdb.pc
+printf '#include <lmdb.h>\nelsewhere probe;\n' >base/probe.c
+fails compile
+compile PKG_CONFIG_PATH="$PWD/pc"
+
+# Only the tests need cmocka.
+echo '#error missing' >include/cmocka.h
+check CPPFLAGS=-Iinclude tests/deps.sh --check
+fails check CPPFLAGS=-Iinclude tests/deps.sh --check tests
+grep -q 'missing.* libcmocka-dev' log
+fails check CC=no-such-compiler tests/deps.sh --check
+grep -q 'CC=no-such-compiler' log
+fails check LLHTTP_SOURCE=pc tests/deps.sh --check
+grep -q 'has no src/llhttp.c' log
