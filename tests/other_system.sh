@@ -34,13 +34,6 @@ if [ "${OTHER_SYSTEM_APART:-}" != yes ]; then
         tests/other_system.sh "$release" "$@"
 fi
 
-# The tree as git sees it, without what an earlier copy had more; build/ there stays.
-copy_tree() {
-    mkdir -p "$root/src" || exit 1
-    { find "$root/src" -mindepth 1 -maxdepth 1 ! -name build -exec rm -rf {} + &&
-        all_files | tar -cf - -T - | tar -xf - -C "$root/src"; } || fail 'the tree was not copied'
-}
-
 inside() {
     root_run "$root" /src "$@"
 }
@@ -51,7 +44,7 @@ if [ ! -e "$root" ]; then
 elif [ "$(cat "$root/$root_mark" 2>/dev/null)" != "$release" ]; then
     fail "$root is not a folder that this script filled with $release's packages"
 fi
-copy_tree
+root_copy_tree "$root" || fail 'the tree was not copied'
 # `ip netns` works only if the root directory is a mount point.
 mount --bind "$root" "$root" || fail "$root cannot be mounted"
 root_mount "$root" || fail 'proc, sys and dev cannot be mounted'

@@ -24,3 +24,18 @@ jobs:
           fetch-depth: 0 # The upgrade test builds the previous release.
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run
+
+  ubuntu:
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+      # The tests and Chromium's sandbox create user namespaces.
+      - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+      # The quick start, as a user runs it. The Debian job has the sanitizers and campaigns.
+      - run: make demo WERROR=yes
+      - run: make test WERROR=yes CI=

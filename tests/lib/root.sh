@@ -41,6 +41,12 @@ root_make() {
     mv "$1.new" "$1"
 }
 
+# root_copy_tree FOLDER: replaces FOLDER/src with this tree, but keeps its build/. Needs check/files.sh.
+root_copy_tree() {
+    mkdir -p "$1/src" && find "$1/src" -mindepth 1 -maxdepth 1 ! -name build -exec rm -rf {} + &&
+        all_files | tar -cf - -T - | tar -xf - -C "$1/src"
+}
+
 # root_mount FOLDER: with proc, sys and dev, and the names of this machine's network.
 root_mount() {
     mount -t proc proc "$1/proc" && mount --rbind /sys "$1/sys" && mount --rbind /dev "$1/dev" &&
@@ -54,3 +60,11 @@ root_run() {
     chroot "$root_folder" /usr/bin/env -i -C "$root_place" PATH=/usr/sbin:/usr/bin:/sbin:/bin \
         LANG=C.UTF-8 HOME=/tmp "$@"
 }
+
+# root_apt FOLDER ARGUMENT...: runs apt-get in FOLDER with the file sources.list there, as if no package
+# were installed. This machine's package lists stay as they are.
+root_apt() (
+    cd "$1" && shift && mkdir -p lists/partial archives/partial && touch status &&
+        apt-get -qq -y -o Dir::Etc::sourcelist="$PWD/sources.list" -o Dir::Etc::sourceparts=- \
+            -o Dir::State::lists="$PWD/lists" -o Dir::State::status="$PWD/status" -o Dir::Cache="$PWD" "$@"
+)
