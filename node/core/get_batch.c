@@ -12,11 +12,12 @@
 
 #include "node/core/auth/rights.h"
 #include "node/core/fetch/api.h"
-#include "node/core/kv/api.h"
 #include "node/core/kv/at_hand.h"
 #include "node/core/kv/behind.h"
-#include "node/core/kv/confirm.h"
+#include "node/core/kv/bucket.h"
 #include "node/core/kv/forward.h"
+#include "node/core/kv/get.h"
+#include "node/core/kv/locality.h"
 #include "node/core/kv/read.h"
 #include "node/core/observe/api.h"
 #include "node/core/request.h"
@@ -141,7 +142,7 @@ static bool hold(struct node *node, struct batch *batch, const struct key *key, 
     if (shares_apply(node))
         share_assign(node, batch->event, &batch->request, &origin);
     if ((origin.flow && share_queue(node, &origin, &batch->request)) ||
-        !confirm_start(node, &batch->confirm, &origin, key)) {
+        !get_confirmed(node, &batch->confirm, &origin, key)) {
         share_withdraw(node, &origin);
         return false;
     }
@@ -162,8 +163,10 @@ static void serve(struct node *node, struct batch *batch, const struct key *key,
     }
     if (!batch->is_eligible || !is_admitted(node, batch, key) || behind_has_line(node, key))
         return;
-    if (!batch->replicas || cluster_has_regions(node)) // a local quorum depends on the shard
+    if (!batch->replicas || cluster_has_regions(node)) { // a local quorum depends on the shard
         batch->replicas = read_replicas(node, request, &batch->properties, key->shard);
+        batch->confirm.ranks = locality_of(node, request, key->shard).allowed;
+    }
     get->is_answered = batch->replicas == 1 && answer(node, batch, key, get);
     get->is_held = batch->replicas == 2 && get->ticket && hold(node, batch, key, get->ticket);
     if (get->is_answered || get->is_held)

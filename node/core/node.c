@@ -17,7 +17,6 @@
 #include "node/core/get_batch.h"
 #include "node/core/kinds.h"
 #include "node/core/kv/abandoned.h"
-#include "node/core/kv/api.h"
 #include "node/core/kv/bucket.h"
 #include "node/core/kv/confirm.h"
 #include "node/core/kv/forward.h"

@@ -4,7 +4,8 @@
 #include "node/core/admin/status.h"
 
 #include "node/core/auth/api.h"
-#include "node/core/kv/api.h"
+#include "node/core/kv/forward.h"
+#include "node/core/kv/locality.h"
 #include "node/core/observe/api.h"
 #include "node/core/quorum/answer.h"
 #include "node/core/quorum/deadlines.h"

@@ -22,7 +22,7 @@
 #include "node/core/feed/provisional.h"
 #include "node/core/feed/questions.h"
 #include "node/core/feed/start.h"
-#include "node/core/kv/api.h"
+#include "node/core/kv/bucket.h"
 #include "node/core/quorum/levels.h"
 #include "node/core/runtime/memory.h"
 #include "node/core/runtime/operation.h"

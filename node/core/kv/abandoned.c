@@ -23,8 +23,8 @@
 #include "node/core/kv/abandoned.h"
 
 #include "node/core/conditional/api.h"
-#include "node/core/kv/api.h"
 #include "node/core/kv/effect.h"
+#include "node/core/kv/internal.h"
 #include "node/core/kv/lease.h"
 #include "node/core/kv/retract.h"
 #include "node/core/kv/state.h"

@@ -3,7 +3,7 @@
 #ifndef NODE_CORE_KV_ABANDONED_H
 #define NODE_CORE_KV_ABANDONED_H
 
-#include "node/core/kv/put_send.h"
+#include "node/core/kv/put_op.h"
 #include "node/core/kv/relay.h"
 
 // The client of an unconditional write is told that its outcome is unknown. The coordinator was
@@ -21,5 +21,11 @@ void abandoned_named(struct node *node, uint64_t from, const struct message *mes
 void abandoned_load(struct node *node);
 void abandoned_upkeep(struct node *node);
 void abandoned_done(struct node *node);
+
+// Whether this operation is the background read for an abandoned put. No request waits for it.
+bool abandoned_is_read_by(const struct node *node, uint64_t op);
+
+// Whether a crash would lose what a later write has done to an abandoned put of this key.
+bool abandoned_awaits_disk(const struct node *node, uint64_t group);
 
 #endif

@@ -1,25 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/core/kv/ask.h"
 
-#include "node/core/kv/lock.h"
 #include "node/core/kv/state.h"
 #include "node/core/quorum/answer.h"
 #include "node/core/quorum/deadlines.h"
 #include "node/core/quorum/guest.h"
 #include "node/core/quorum/nearest.h"
 #include "node/core/quorum/poll.h"
+#include "node/core/quorum/pool.h"
 #include "node/core/repair/api.h"
+#include "node/core/runtime/memory.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
+#include "node/core/runtime/reply.h"
 #include "node/core/runtime/send.h"
 #include "node/core/runtime/wait.h"
 #include "node/core/shard/takeover.h"
-#include "node/core/types/api.h"
 
 #include <inttypes.h>
 
-enum message_kind answer_kind(const struct poll *poll)
+static enum message_kind answer_kind(const struct poll *poll)
 {
     return poll->counts ? MESSAGE_TALLIED : poll->range.items_max ? MESSAGE_RANGED : MESSAGE_OBJECT;
 }
@@ -31,7 +32,8 @@ void answer_came(struct node *node, struct poll *poll, uint32_t rank)
           op_age_us(node, &poll->op));
 }
 
-void answer_later(struct node *node, struct poll *poll, struct answer *answer, int err)
+// The replica is moving. The read asks others meanwhile, and then this one again.
+static void answer_later(struct node *node, struct poll *poll, struct answer *answer, int err)
 {
     uint64_t due_us = node->now_us + answer_soon_us(node, poll);
 
@@ -42,52 +44,12 @@ void answer_later(struct node *node, struct poll *poll, struct answer *answer, i
         op_look_at(node, &poll->op, due_us);
 }
 
-// While a replica reads its group in parts, the other owners are asked too: they may have an index.
-bool answer_is_partial(struct node *node, struct poll *poll, struct answer *answer,
-                       struct slice page)
-{
-    enum { PART_PAUSE_US = 100 };
-
-    if (!poll->range.question.size || !page_has_upto(page))
-        return false;
-    if (answer->state != ANSWER_WAITING)
-        return true;
-    op_account(node, &poll->op,
-               page.size > answer->object.size ? page.size - answer->object.size : 0);
-    answer->object.size = 0;
-    buffer_add_slice(&answer->object, page);
-    answer->busy = true;
-    op_look_at(node, &poll->op, node->now_us + PART_PAUSE_US);
-    return true;
-}
-
-// ERR_AGAIN after a partial page.
-static int own_ordered(struct node *node, struct poll *poll, struct answer *answer,
-                       uint64_t *out_position)
-{
-    struct range range = poll->range;
-    struct slice page;
-    int err;
-
-    range.question = ordered_ask(node, poll, answer);
-    err = ordered_read(node, &poll->key, &range, &page, out_position);
-    if (err)
-        return err;
-    answer->state = ANSWER_WAITING;
-    if (answer_is_partial(node, poll, answer, page))
-        return ERR_AGAIN;
-    answer->object.size = 0;
-    buffer_add_slice(&answer->object, page);
-    return 0;
-}
-
 // What we hold, encoded as a peer would have sent it.
 static int own_read(struct node *node, struct poll *poll, struct buffer *out,
                     uint64_t *out_position)
 {
     struct store_view view;
     struct object object;
-    struct slice page;
     int err;
 
     out->size = 0;
@@ -95,15 +57,6 @@ static int own_read(struct node *node, struct poll *poll, struct buffer *out,
         object_encode(&(struct object){.rest = *store_clock(node->store, poll->key.shard)}, out);
         *out_position = 0;
         return 0;
-    }
-    if (poll->range.items_max || poll->counts) {
-        err = poll->counts ? tally_read(node, &poll->key, &page, out_position)
-                           : range_read(node, &poll->key, &poll->range, &page, out_position);
-        if (!err)
-            buffer_add_slice(out, page);
-        if (!err && poll->range.lists_gone && !poll->key.key.size)
-            locks_list_deleted(node, poll, out);
-        return err;
     }
     err = store_read(node->store, &poll->key, &node->arena, &view);
     if (err == ERR_DAMAGED)
@@ -119,15 +72,16 @@ static int own_read(struct node *node, struct poll *poll, struct buffer *out,
                : 0;
 }
 
-static void ask_self(struct node *node, struct poll *poll, uint32_t rank)
+static void ask_self(struct node *node, struct get *get, uint32_t rank)
 {
+    struct poll *poll = &get->poll;
     bool guest = answer_is_guest(poll, rank);
     int err = guest ? 0 : takeover_refusal(node, poll->key.shard);
     uint64_t position;
 
     poll->answers[rank].asked_us = node->now_us;
-    if (!err && poll->range.question.size)
-        err = own_ordered(node, poll, &poll->answers[rank], &position);
+    if (!err && get->kind->read_local)
+        err = get->kind->read_local(node, poll, &poll->answers[rank], &position);
     else if (!err)
         err = own_read(node, poll, &poll->answers[rank].object, &position);
     if (err) {
@@ -150,8 +104,9 @@ static void ask_self(struct node *node, struct poll *poll, uint32_t rank)
     }
 }
 
-void ask(struct node *node, struct poll *poll, uint32_t rank)
+void ask(struct node *node, struct get *get, uint32_t rank)
 {
+    struct poll *poll = &get->poll;
     struct answer *answer = &poll->answers[rank];
     struct message message = {.kind = MESSAGE_READ,
                               .op = op_asking(&poll->op),
@@ -160,26 +115,15 @@ void ask(struct node *node, struct poll *poll, uint32_t rank)
 
     answer->busy = false;
     if (answer->node == node->settings.self.id) {
-        ask_self(node, poll, rank);
+        ask_self(node, get, rank);
         return;
     }
-    if (poll->range.question.size)
-        message.payload = ordered_ask(node, poll, answer);
     message.replica.bucket = arena_copy(&node->arena, poll->key.bucket);
     message.replica.key = arena_copy(&node->arena, poll->key.key);
     message.replica.is_clock_only =
         poll->is_clock_only && peer_has(node, answer->node, FEATURE_0_6);
-    if (poll->counts) {
-        message.kind = MESSAGE_TALLY;
-    } else if (poll->range.items_max) {
-        message.kind = MESSAGE_RANGE;
-        message.replica.distinct =
-            poll->range.distinct && peer_has(node, answer->node, FEATURE_0_6);
-        message.replica.omits = poll->range.omits && peer_has(node, answer->node, FEATURE_0_6);
-        message.replica.items_max = poll->range.items_max;
-        message.replica.after = arena_copy(
-            &node->arena, slice_of(poll->range.after, poll->range.has_after * TREE_KEY_SIZE));
-    }
+    if (get->kind->query)
+        get->kind->query(node, poll, answer, &message);
     answer->state = ANSWER_WAITING;
     answer->asked_us = node->now_us;
     trace(poll, "asks %s", node_name_of(node, answer->node));
@@ -230,16 +174,21 @@ int ask_next(struct node *node, const struct poll *poll)
     return unasked ? (int)ask_choose(node, owners, unasked) : -1;
 }
 
-static uint32_t answers_expected(const struct poll *poll)
+uint32_t answers_outstanding(const struct poll *poll)
 {
     uint32_t count = 0;
 
     for (uint32_t rank = 0; rank < poll->answer_count; rank++) {
         const struct answer *answer = &poll->answers[rank];
 
-        count += (answer->state == ANSWER_WAITING && !answer->busy) || answer->state == ANSWER_OK;
+        count += answer->state == ANSWER_WAITING && !answer->busy;
     }
     return count;
+}
+
+static uint32_t answers_expected(const struct poll *poll)
+{
+    return answers_outstanding(poll) + (uint32_t)__builtin_popcount(poll->quorum.ok);
 }
 
 // Whether the owner's last refusal was caused by a topology change.
@@ -271,12 +220,15 @@ static uint32_t answers_soon(const struct node *node, const struct poll *poll)
     return has_failed ? 0 : moving;
 }
 
-void ask_enough(struct node *node, struct poll *poll)
+void ask_enough(struct node *node, struct get *get)
 {
+    struct poll *poll = &get->poll;
     uint32_t wanted = poll->quorum.needed > poll->quorum.needed_owners ? poll->quorum.needed
                                                                        : poll->quorum.needed_owners;
     int rank;
 
+    if (poll_verdict(node, poll) != QUORUM_WAIT)
+        return;
     while (answers_expected(poll) < wanted) {
         rank = ask_next(node, poll);
         if (rank < 0 && answers_expected(poll) + answers_soon(node, poll) < wanted &&
@@ -284,6 +236,69 @@ void ask_enough(struct node *node, struct poll *poll)
             rank = guest_take(node, poll);
         if (rank < 0)
             break;
-        ask(node, poll, (uint32_t)rank);
+        ask(node, get, (uint32_t)rank);
+    }
+}
+
+bool ask_busy(struct node *node, struct get *get)
+{
+    struct poll *poll = &get->poll;
+    bool any = false;
+
+    for (uint32_t rank = 0; rank < poll->answer_count; rank++) {
+        if (!poll->answers[rank].busy)
+            continue;
+        any = true;
+        ask(node, get, rank);
+    }
+    return any;
+}
+
+bool answer_receive(struct node *node, struct get *get, uint64_t from,
+                    const struct message *message)
+{
+    struct poll *poll = &get->poll;
+    struct op *op = &poll->op;
+    int found = poll_rank(poll, from);
+    uint32_t rank = found < 0 ? 0 : (uint32_t)found;
+    struct answer *answer = &poll->answers[rank];
+
+    if (found < 0 || answer->state == ANSWER_OK || answer->state == ANSWER_UNASKED ||
+        message->kind != answer_kind(poll))
+        return false;
+    if (!message->err && op->origin.kind != ORIGIN_NONE &&
+        !memory_admits_answer(node, op, message->payload.size)) {
+        reply_error(
+            node, &op->origin, op->method, ERR_OVERLOADED,
+            "no memory for the values now (memory-max): nothing was done; retry with backoff");
+        poll_end(node, poll);
+        return false;
+    }
+    if (message->err) {
+        trace(poll, "%s: %s", node_name_of(node, from), err_code(message->err));
+        if (answer->state == ANSWER_WAITING && answer_is_soon(node, from, message->err) &&
+            get->state != GET_REPAIRING)
+            answer_later(node, poll, answer, message->err);
+        else
+            answer_fail(poll, rank, message->err);
+    } else if (!get->kind->keep_partial ||
+               !get->kind->keep_partial(node, poll, answer, message->payload)) {
+        answer_keep(node, poll, rank, message->payload);
+        answer_came(node, poll, rank);
+        peer_read_answered(node, from, answer->asked_us);
+    }
+    return true;
+}
+
+void answer_adopt(struct node *node, struct poll *poll, uint64_t owner, uint64_t asked_us,
+                  struct slice object)
+{
+    int rank = poll_rank(poll, owner);
+
+    poll->first_asked = (uint8_t)(rank + 1);
+    poll->begun_us = asked_us;
+    if (object.size && rank >= 0 && poll->answers[rank].state == ANSWER_UNASKED) {
+        answer_keep(node, poll, (uint32_t)rank, object);
+        answer_came(node, poll, (uint32_t)rank);
     }
 }

@@ -3,9 +3,9 @@
 #ifndef NODE_CORE_KV_ASK_H
 #define NODE_CORE_KV_ASK_H
 
-#include "node/core/quorum/poll.h"
+#include "node/core/kv/get_op.h"
 
-void ask(struct node *node, struct poll *poll, uint32_t rank);
+void ask(struct node *node, struct get *get, uint32_t rank);
 
 // The rank to read from: one of the fastest of `ranks`, which is not empty. `owners` is indexed by
 // rank.
@@ -15,16 +15,21 @@ uint32_t ask_choose(struct node *node, const uint64_t *owners, uint32_t ranks);
 int ask_next(struct node *node, const struct poll *poll);
 
 // As many as the quorum needs. Owners first; others only when no owner is left that has not failed.
-void ask_enough(struct node *node, struct poll *poll);
+void ask_enough(struct node *node, struct get *get);
 
-enum message_kind answer_kind(const struct poll *poll); // what it is answered by
-void answer_came(struct node *node, struct poll *poll, uint32_t rank);
+// Asks again each replica that was busy. Returns whether there was one.
+bool ask_busy(struct node *node, struct get *get);
 
-// Its place is changing hands: others are asked in the meantime, and it again after that.
-void answer_later(struct node *node, struct poll *poll, struct answer *answer, int err);
+// Records a peer's answer or refusal. Returns false if the message was not expected, or if the read
+// has ended with an error because there is no memory for it.
+bool answer_receive(struct node *node, struct get *get, uint64_t from,
+                    const struct message *message);
 
-// True if this is a partial page of an ordered read. It is kept, and the replica is asked again.
-bool answer_is_partial(struct node *node, struct poll *poll, struct answer *answer,
-                       struct slice page);
+// Records that an owner was asked before the read began, and its answer unless that is empty.
+void answer_adopt(struct node *node, struct poll *poll, uint64_t owner, uint64_t asked_us,
+                  struct slice object);
+
+void answer_came(struct node *node, struct poll *poll, uint32_t rank); // it now counts
+uint32_t answers_outstanding(const struct poll *poll);
 
 #endif

@@ -32,8 +32,9 @@
 #include "node/core/kv/behind.h"
 
 #include "node/core/conditional/api.h"
-#include "node/core/kv/api.h"
 #include "node/core/kv/confirm.h"
+#include "node/core/kv/internal.h"
+#include "node/core/kv/locality.h"
 #include "node/core/kv/relay.h"
 #include "node/core/kv/state.h"
 #include "node/core/kv/transition.h"
@@ -294,7 +295,9 @@ static struct line *line_start(struct node *node, const struct request *request,
     line->shard = key->shard;
     line->is_typed = bucket_is_typed(key->bucket);
     table_set(&node->kv->behind, line_name(key, read.is_local), line);
-    if (!read.is_clock_only || !confirm_clock(node, request, key, line_confirmed))
+    if (!read.is_clock_only ||
+        !confirm_clock(node, request, key, locality_of(node, request, key->shard).allowed,
+                       line_confirmed))
         line_read(node, line, key);
     if (line->state == LINE_STARTING)
         line->state = LINE_WAITING;

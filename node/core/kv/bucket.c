@@ -8,7 +8,7 @@
 // with the bucket, and what the defaults are with them: a change reaches all buckets at once.
 #include "node/core/kv/bucket.h"
 
-#include "node/core/kv/api.h"
+#include "node/core/kv/internal.h"
 #include "node/core/kv/state.h"
 #include "node/core/kv/survey.h"
 #include "node/core/quorum/answer.h"

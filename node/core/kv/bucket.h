@@ -29,4 +29,31 @@ bool bucket_merge_cached(struct node *node, const struct key *key, struct object
 // Reads the properties in the background, unless they are fresh.
 void bucket_remember(struct node *node, struct slice name);
 
+// 0 with the properties, or ERR_AGAIN with the operation to wait for, or an error.
+int bucket_lookup(struct node *node, struct slice name, struct bucket_properties *out,
+                  uint64_t *out_waits_for);
+
+// The same for who changes them: as a read has found them that began then or later.
+int bucket_lookup_since(struct node *node, struct slice name, uint64_t since_us,
+                        struct bucket_properties *out, uint64_t *out_waits_for);
+
+// What it has when nobody has set it.
+int bucket_lookup_unset(struct node *node, struct slice name, struct bucket_properties *out,
+                        uint64_t *out_waits_for);
+
+// The bucket's last known quota, or NULL. Properties that have one are read again when old.
+const struct quota *bucket_quota(struct node *node, struct slice name);
+
+// The properties that the last lookup gave, however old they are. It starts no read.
+const struct bucket_properties *bucket_last_known(const struct node *node, struct slice name);
+
+// Whose properties a lookup of this key has just given.
+enum properties_source bucket_source(const struct node *node, const struct key *key);
+
+// The key under which a bucket's properties stand.
+int bucket_key(const struct node *node, struct slice name, struct key *out);
+
+// The causal context of the properties that a lookup of this key has just returned; in the arena.
+struct slice bucket_token(struct node *node, const struct key *key);
+
 #endif

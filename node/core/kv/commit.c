@@ -198,8 +198,8 @@ static uint32_t followers_add(struct node *node, struct commit *commit, const st
     return commit->count - before;
 }
 
-int commit_apply(struct node *node, struct put *put, struct write *writes, uint32_t count,
-                 uint64_t *out_position)
+struct put_records commit_make(struct node *node, struct put *put, struct write *writes,
+                               uint32_t count)
 {
     const struct dot first = store_mint(node->store, writes->key->shard);
     const struct store_page followers =
@@ -209,7 +209,7 @@ int commit_apply(struct node *node, struct put *put, struct write *writes, uint3
                             .first = first.counter,
                             .spare = {first.actor, first.counter + count}};
 
-    check(put->is_commit && !put->delta.size && !put->token.size);
+    check(count > 1 && !put->token.size);
     for (uint32_t i = 0; i < count; i++) {
         writes[i].version.stamp = writes[count - 1].version.stamp;
         record_add(node, &commit, &writes[i], (struct dot){first.actor, first.counter + i});
@@ -220,7 +220,5 @@ int commit_apply(struct node *node, struct put *put, struct write *writes, uint3
         buffer_add_varint(&put->token, (uint64_t)put->total);
     if (commit.cleared && range_is_agreed(node, &put->poll))
         buffer_add_u64(&put->token, commit.cleared);
-    for (const struct store_write *at = commit.records; at < commit.records + commit.count; at++)
-        written_encode(&(struct written){at->key.bucket, at->key.key, at->delta}, &put->delta);
-    return store_apply_all(node->store, commit.records, commit.count, &node->arena, out_position);
+    return (struct put_records){commit.records, commit.count, first};
 }

@@ -4,7 +4,7 @@
 #ifndef NODE_CORE_KV_COMMIT_H
 #define NODE_CORE_KV_COMMIT_H
 
-#include "node/core/kv/put_send.h"
+#include "node/core/kv/put.h"
 #include "node/core/kv/write.h"
 
 // Returns a write for each record of a validated request, in the arena.
@@ -13,9 +13,8 @@ struct write *commit_split(struct node *node, const struct write *whole, uint32_
 // As write_validate, for all records.
 int commit_validate(struct node *node, struct write *writes, uint32_t count, const char **out_text);
 
-// Applies the writes, which have their versions, to the local replica. Leaves the encoded commit
-// and its result in `put`. Errors are those of store_apply.
-int commit_apply(struct node *node, struct put *put, struct write *writes, uint32_t count,
-                 uint64_t *out_position);
+// Makes the deltas of the writes, which have their versions. Leaves the commit's result in `put`.
+struct put_records commit_make(struct node *node, struct put *put, struct write *writes,
+                               uint32_t count);
 
 #endif

@@ -12,8 +12,7 @@
 
 #include "node/core/kv/ask.h"
 #include "node/core/kv/at_hand.h"
-#include "node/core/kv/get.h"
-#include "node/core/kv/locality.h"
+#include "node/core/kv/get_hedge.h"
 #include "node/core/kv/state.h"
 #include "node/core/quorum/answer.h"
 #include "node/core/runtime/operation.h"
@@ -60,6 +59,7 @@ struct confirming {
     uint64_t asked_us;
     uint32_t count; // of gets
     bool is_late;
+    confirm_failed *failed;           // for all gets
     clock_confirmed *clock_confirmed; // for all comparisons of clocks
     struct buffer question;           // data/confirm.h
 };
@@ -133,7 +133,7 @@ static struct confirming *gathering(struct node *node, struct peer *peer)
 static inline struct confirming *confirming_for(struct node *node, const struct confirm_run *run,
                                                 uint32_t shard)
 {
-    uint32_t ranks = locality_of(node, run->request, shard).allowed;
+    uint32_t ranks = run->ranks;
     struct kv_state *kv = node->kv;
     uint64_t owners[REPLICAS_MAX];
     uint32_t count = owners_list(node, shard, owners);
@@ -253,7 +253,7 @@ static void get_add(struct node *node, const struct confirm_run *run, const stru
 }
 
 bool confirm_start(struct node *node, struct confirm_run *run, const struct origin *origin,
-                   const struct key *key)
+                   const struct key *key, confirm_failed *failed)
 {
     struct at_hand found;
 
@@ -264,6 +264,7 @@ bool confirm_start(struct node *node, struct confirm_run *run, const struct orig
         node->counts.replica_reads -= 1; // the general path reads the replica again
         return false;
     }
+    run->last->failed = failed;
     get_add(node, run, origin, key, &found);
     origin_count(node, origin, 1);
     return true;
@@ -276,17 +277,16 @@ static bool clock_counts(const struct node *node, uint32_t shard)
 }
 
 bool confirm_clock(struct node *node, const struct request *request, const struct key *key,
-                   clock_confirmed *confirmed)
+                   uint32_t ranks, clock_confirmed *confirmed)
 {
     enum { TIME_SHARE = 2 }; // with TIME_PART a quarter, because a read and the write may follow
-    uint32_t ranks = locality_of(node, request, key->shard).allowed;
     int majority = __builtin_popcount(ranks & ((1U << replicas_count(node)) - 1)) / 2 + 1;
     struct confirming *confirming;
     struct asked *get;
 
     if (majority != 2 || !cluster_runs(node, RELEASE_0_6) || !clock_counts(node, key->shard))
         return false;
-    confirming = confirming_for(node, &(struct confirm_run){.request = request}, key->shard);
+    confirming = confirming_for(node, &(struct confirm_run){.ranks = ranks}, key->shard);
     if (!confirming)
         return false;
     check(!confirming->clock_confirmed || confirming->clock_confirmed == confirmed);
@@ -460,7 +460,7 @@ static void reply_same(struct node *node, const struct asked *get, const struct 
 
 // The replicas are asked for what they have.
 static void get_anew(struct node *node, const struct asked *get, const struct key *key,
-                     const struct get_known *known)
+                     const struct get_known *known, confirm_failed *failed)
 {
     uint64_t due_us = get->origin.since_us + (uint64_t)get->timeout_ms * 1000;
     struct request request;
@@ -473,7 +473,7 @@ static void get_anew(struct node *node, const struct asked *get, const struct ke
     request.strict = get->strict;
     request.timeout_ms =
         due_us > node->now_us + 1000 ? (uint32_t)((due_us - node->now_us) / 1000) : 1;
-    get_start_known(node, &get->origin, &request, key, known);
+    failed(node, &get->origin, &request, key, known);
 }
 
 static void get_finish(struct node *node, const struct confirming *confirming, struct asked *get,
@@ -498,7 +498,7 @@ static void get_finish(struct node *node, const struct confirming *confirming, s
     }
     if (counts && confirmed->state == CONFIRMED_DIFFERS)
         known.object = confirmed->bytes;
-    get_anew(node, get, key, &known);
+    get_anew(node, get, key, &known, confirming->failed);
 }
 
 static void clock_finish(struct node *node, const struct confirming *confirming, struct asked *get,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/core/kv/effect.h"
 
+#include "node/core/kv/bucket.h"
 #include "node/core/kv/retract.h"
 #include "node/core/runtime/release.h"
 #include "node/data/expiry/renewal.h"

@@ -22,8 +22,8 @@
 // and a whole set or hash a new period in its expiry register (node/data/expiry).
 #include "node/core/kv/expire.h"
 
-#include "node/core/kv/api.h"
-#include "node/core/kv/get.h"
+#include "node/core/kv/internal.h"
+#include "node/core/kv/prepare.h"
 #include "node/core/quorum/answer.h"
 #include "node/core/quorum/deadlines.h"
 #include "node/core/quorum/levels.h"

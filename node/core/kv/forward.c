@@ -5,13 +5,14 @@
 
 #include "node/core/conditional/api.h"
 #include "node/core/kv/abandoned.h"
-#include "node/core/kv/api.h"
 #include "node/core/kv/at_hand.h"
 #include "node/core/kv/behind.h"
 #include "node/core/kv/bucket.h"
 #include "node/core/kv/expire.h"
 #include "node/core/kv/lease.h"
+#include "node/core/kv/locality.h"
 #include "node/core/kv/lock.h"
+#include "node/core/kv/prepare.h"
 #include "node/core/kv/read.h"
 #include "node/core/kv/relay.h"
 #include "node/core/kv/retract.h"
@@ -505,6 +506,7 @@ void kv_new(struct node *node)
 {
     node->kv = memory_new(sizeof *node->kv);
     node->kv->forward_form = &forward_form;
+    node->kv->awaits_local = lock_awaits_local;
 }
 
 void kv_done(struct node *node)

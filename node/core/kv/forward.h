@@ -18,4 +18,9 @@ void kv_done(struct node *node);
 // Records that this node coordinates requests of the bucket (see locks_upkeep).
 void coordinator_note_bucket(struct node *node, struct slice bucket);
 
+// To an owner that serves; where none can be reached this node coordinates as a guest, unless that
+// is forbidden or the request is none for data.
+void forward_start(struct node *node, const struct origin *origin, const struct request *request,
+                   const struct key *key);
+
 #endif

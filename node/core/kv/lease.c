@@ -118,39 +118,6 @@ bool lease_was_too_short(struct node *node, const struct forward *forward,
     return was_too_short;
 }
 
-void coordinator_probe(struct node *node, uint64_t id)
-{
-    const struct peer *peer = peer_find(node, id);
-
-    if (!peer || !peer->linked)
-        return;
-    if (peer->clock_heard_us < peer->clock_asked_us) // a probe is under way
-        clocks_ask(node, id, 0);
-    else if (node->now_us - peer->clock_asked_us >= FORWARD_LOOK_US / 2)
-        clocks_ask(node, id, node->now_us);
-    else
-        return;
-    peer_forwarded(node, id);
-}
-
-// Links are one-way. After a partition, the peer's messages can arrive for seconds while TCP still
-// holds ours, so only answers count.
-void coordinator_heard(struct node *node, uint64_t id, enum message_kind kind)
-{
-    enum { FLAP_US = 10000000, AVOID_US = 3000000 };
-    struct peer *peer = peer_find(node, id);
-
-    if (!peer || !peer->forwarded_us ||
-        (peer->linked && !message_rows[kind].is_answer && kind != MESSAGE_CLOCK))
-        return;
-    if (peer_is_stuck(node, id)) {
-        if (peer->returned_us && node->now_us - peer->returned_us < FLAP_US)
-            peer->avoided_us = node->now_us + AVOID_US;
-        peer->returned_us = node->now_us;
-    }
-    peer->forwarded_us = 0;
-}
-
 static void extensions_send(struct node *node, const struct peer *peer, const uint64_t *ids,
                             size_t count)
 {

@@ -5,8 +5,6 @@
 
 #include "node/core/kv/relay.h"
 
-enum { COORDINATOR_LATE_US = 90000 }; // overdue by this much, it has missed its first probe
-
 enum { PROLONGED_US_MAX = 30000000 }; // a request's timeout after all calls of wait_prolong
 
 // Whether the request belongs to a Redis command, whose client has not stated the timeout.
@@ -32,12 +30,6 @@ bool lease_is_over(const struct node *node, const struct forward *forward, uint6
 // the lease had ended, so that the request can be sent again.
 bool lease_was_too_short(struct node *node, const struct forward *forward,
                          const struct answer *answer, const struct reply *reply);
-
-// Makes a quiet coordinator say something, so that a busy one differs from a silent one.
-void coordinator_probe(struct node *node, uint64_t id);
-
-// A message of this kind has arrived from the peer, which may then owe no answer any more.
-void coordinator_heard(struct node *node, uint64_t id, enum message_kind kind);
 
 // Extends the leases of coordinators that answer, and probes the peers that are stuck.
 void leases_upkeep(struct node *node);

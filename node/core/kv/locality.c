@@ -6,7 +6,6 @@
 // the requests of one Redis command must meet at the same lock.
 #include "node/core/kv/locality.h"
 
-#include "node/core/kv/api.h"
 #include "node/core/kv/bucket.h"
 #include "node/core/quorum/levels.h"
 #include "node/core/runtime/park.h"

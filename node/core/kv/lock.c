@@ -28,7 +28,6 @@
 #include "node/core/kv/lock.h"
 
 #include "node/core/conditional/api.h"
-#include "node/core/kv/api.h"
 #include "node/core/kv/claim.h"
 #include "node/core/kv/lease.h"
 #include "node/core/kv/locality.h"
@@ -264,7 +263,7 @@ static bool record_admit(struct node *node, struct origin *origin, const struct 
         reply_send(node, origin, reply_new(node, request->method));
     } else if (claim && claim->is_granted) {
         if (is_update && !origin->is_applied)
-            lock_applied(node, origin);
+            origin_applied(node, origin);
         return true;
     } else if (is_update ? !claim : request->method != METHOD_GET) {
         return true;
@@ -422,12 +421,4 @@ void lock_set_scope(struct node *node, const struct origin *origin, const struct
         return;
     claim->ranks = locality_of(node, request, shard).first;
     claim->is_portable = transition_concerns(node, request, shard);
-}
-
-void lock_applied(struct node *node, struct origin *origin)
-{
-    struct claim_event event = {.claim = origin->claim, .was_pending = true};
-
-    origin->is_applied = true;
-    buffer_add(&node->claim_events, &event, sizeof event);
 }

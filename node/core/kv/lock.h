@@ -24,9 +24,6 @@ bool lock_admit(struct node *node, struct origin *origin, const struct request *
 void lock_set_scope(struct node *node, const struct origin *origin, const struct request *request,
                     uint32_t shard);
 
-// The local replica has applied the write of this origin, so the next holder will see it.
-void lock_applied(struct node *node, struct origin *origin);
-
 // Whether a read under a lock must wait for the local replica, although it has its quorum.
 bool lock_awaits_local(struct node *node, const struct poll *poll);
 
@@ -54,5 +51,10 @@ void locks_upkeep(struct node *node);
 void locks_hand_over(struct node *node);
 
 void locks_done(struct node *node);
+
+// A request for this group waits for the disk and has not reached the key's lock yet. Keeps its
+// command's lock from expiring. Call it when the wait begins and then every UPKEEP_US.
+void lock_keep(struct node *node, const struct origin *origin, const struct request *request,
+               uint64_t group);
 
 #endif

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who is sent a write: the owners at once; those that stand in for owners that are away; owners
-// that had no room, again.
+// A cluster slows its writers down if their disks cannot keep up. An owner that has no room is sent
+// the write again until the timeout, and gets a fallback node after half of that time. An owner
+// whose record is corrupt is also sent the write again, but gets its fallback node at once.
 //
 // The delta crosses the WAN once for each region. One owner there, the relay, gets it with a list
 // of the others and passes it on (replica.c):
@@ -22,6 +23,7 @@
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/send.h"
+#include "node/core/shard/silence.h"
 #include "node/data/group.h"
 #include "node/data/region.h"
 
@@ -36,6 +38,70 @@ enum {
     RELAY_US_MIN = 100000,
     RELAY_US_MAX = 500000
 };
+
+// A write whose own read has timed out has already waited, so one missed probe is enough for it.
+static bool member_is_silent(const struct node *node, const struct poll *poll, uint64_t id)
+{
+    return poll->op.origin.read_timed_out ? peer_is_overdue(node, id, COORDINATOR_LATE_US)
+                                          : peer_is_stuck(node, id);
+}
+
+bool put_quorum_is_silent(const struct node *node, const struct poll *poll)
+{
+    struct quorum quorum = poll->quorum;
+    uint32_t fallbacks = 0;
+
+    for (uint32_t rank = 0; rank < poll->answer_count; rank++) {
+        if (member_is_silent(node, poll, poll->answers[rank].node))
+            quorum_fail(&quorum, rank);
+    }
+    if (!quorum.failed)
+        return false;
+    for (uint32_t i = 0; poll->sloppy && i < members_count(node) && fallbacks < quorum.needed;
+         i++) {
+        uint64_t id = node->topology->members[i].id;
+
+        fallbacks += poll_rank(poll, id) < 0 && node_reachable(node, id) &&
+                     !member_is_remote(node, id) && !member_is_silent(node, poll, id);
+    }
+    quorum_set_spare(&quorum, fallbacks);
+    return quorum_verdict(&quorum) == QUORUM_IMPOSSIBLE;
+}
+
+void put_encode(struct node *node, struct put *put, struct store_write *records, uint32_t count)
+{
+    enum { COPY_MAX = 64 << 10 }; // a large value is copied as often as need be, but not kept
+
+    check(!put->delta.size);
+    if (put->is_commit) {
+        for (const struct store_write *at = records; at < records + count; at++)
+            written_encode(&(struct written){at->key.bucket, at->key.key, at->delta}, &put->delta);
+        return;
+    }
+    delta_encode(&records->delta, &put->delta);
+    if (put->delta.size <= COPY_MAX) // sent after this step, and the operation may end in it
+        records->delta.encoded = arena_copy(&node->arena, buffer_slice(&put->delta));
+}
+
+void put_message(struct node *node, struct put *put, const struct store_write *first,
+                 struct message *out_apply)
+{
+    size_t bytes = first->delta.count * sizeof *first->delta.versions;
+
+    *out_apply = (struct message){.kind = MESSAGE_APPLY};
+    if (put->is_commit) { // delta_again makes its message
+        put->poll.commit = buffer_slice(&put->delta);
+        return;
+    }
+    out_apply->op = op_asking(&put->poll.op);
+    out_apply->replica.generation = put->poll.generation;
+    out_apply->replica.bucket = first->key.bucket;
+    out_apply->replica.key = first->key.key;
+    out_apply->replica.delta = first->delta;
+    if (bytes) // the message outlives the caller's stack
+        out_apply->replica.delta.versions =
+            memcpy(arena_alloc(&node->arena, bytes), first->delta.versions, bytes);
+}
 
 // The delta as it was sent first, for those that stand in later and those that had no room: made
 // when it is needed, once a step.
@@ -59,19 +125,19 @@ static void delta_again(struct node *node, const struct put *put, struct message
         check(delta_decode(&reader, &node->arena, &delta->replica.delta) == 0);
 }
 
-static void delta_send_to(struct node *node, struct put *put, uint32_t rank, struct message *delta)
+void put_send_to(struct node *node, struct put *put, uint32_t rank, struct message *apply)
 {
     struct answer *answer = &put->poll.answers[rank];
 
-    delta_again(node, put, delta);
-    delta->replica.guest = answer_is_guest(&put->poll, rank);
+    delta_again(node, put, apply);
+    apply->replica.guest = answer_is_guest(&put->poll, rank);
     trace(&put->poll, "sends to %s%s%s", node_name_of(node, answer->node),
-          delta->replica.guest ? " (fallback node)" : "", answer->busy ? " again" : "");
+          apply->replica.guest ? " (fallback node)" : "", answer->busy ? " again" : "");
     answer->state = ANSWER_WAITING;
     answer->asked_us = node->now_us;
     answer->busy = false;
     put->relayed &= ~(1U << rank);
-    node_send(node, answer->node, delta);
+    node_send(node, answer->node, apply);
 }
 
 static void look_by(struct node *node, struct put *put, uint64_t due_us)
@@ -125,8 +191,7 @@ static void region_send(struct node *node, struct put *put, uint32_t ranks, stru
     put->direct_us = direct_us > put->direct_us ? direct_us : put->direct_us;
 }
 
-// Sends to the other regions, and returns the ranks of all remote owners.
-static uint32_t regions_send(struct node *node, struct put *put, struct message *delta)
+uint32_t put_send_regions(struct node *node, struct put *put, struct message *apply)
 {
     uint8_t groups[REGIONS_MAX];
     uint32_t count, local, remote = 0;
@@ -142,7 +207,7 @@ static uint32_t regions_send(struct node *node, struct put *put, struct message 
 
         remote |= groups[i] & ~local;
         if (reachable)
-            region_send(node, put, reachable, delta);
+            region_send(node, put, reachable, apply);
     }
     return remote;
 }
@@ -153,99 +218,28 @@ static void relays_bypass(struct node *node, struct put *put, struct message *de
         const struct answer *answer = &put->poll.answers[rank];
 
         if (put->relayed >> rank & 1 && answer->state == ANSWER_WAITING && !answer->busy)
-            delta_send_to(node, put, rank, delta);
+            put_send_to(node, put, rank, delta);
     }
     put->relayed = 0;
 }
 
-// Finds somebody to stand in for this rank, who hands the write over later (hinted handoff: Dynamo,
-// section 4.6); false when there is nobody.
-static bool rank_replace(struct node *node, struct put *put, uint32_t rank, struct message *delta)
+bool put_send_fallback(struct node *node, struct put *put, uint32_t rank, struct message *apply)
 {
     int guest = answer_is_replaceable(node, &put->poll, rank) ? guest_take(node, &put->poll) : -1;
 
     if (guest < 0)
         return false;
     put->poll.answers[rank].replaced = true;
-    delta_send_to(node, put, (uint32_t)guest, delta);
+    put_send_to(node, put, (uint32_t)guest, apply);
     return true;
 }
 
-static bool wants_replacement(const struct node *node, const struct poll *poll, uint32_t rank)
+void put_set_timer(struct node *node, struct put *put)
 {
-    const struct answer *answer = &poll->answers[rank];
-
-    return answer->state == ANSWER_FAILED && !answer->replaced &&
-           answer_is_replaceable(node, poll, rank);
-}
-
-static void failed_replace(struct node *node, struct put *put, struct message *delta)
-{
-    for (uint32_t rank = 0; rank < put->poll.answer_count; rank++) {
-        if (wants_replacement(node, &put->poll, rank) && !rank_replace(node, put, rank, delta))
-            return;
-    }
-}
-
-void put_replace_failed(struct node *node, struct put *put)
-{
-    struct message delta = {0};
-
-    failed_replace(node, put, &delta);
-}
-
-static void send_finish(struct node *node, struct put *put, struct message *delta)
-{
-    if (put->poll.sloppy) {
-        failed_replace(node, put, delta);
+    if (put->poll.sloppy)
         op_look_at(node, &put->poll.op, node->now_us + node->put_hedge.delay_us);
-    }
     if (put->relayed)
         look_by(node, put, put->direct_us);
-}
-
-void put_send(struct node *node, struct put *put, const struct key *key, const struct delta *delta)
-{
-    struct message message = {.kind = MESSAGE_APPLY,
-                              .op = op_asking(&put->poll.op),
-                              .replica.generation = put->poll.generation,
-                              .replica.bucket = key->bucket,
-                              .replica.key = key->key,
-                              .replica.delta = *delta};
-    size_t bytes = delta->count * sizeof *delta->versions;
-    uint32_t remote;
-
-    // The action outlives this function: what the delta points to must as well.
-    if (put->is_commit)
-        message.op = 0; // see delta_again
-    else if (delta->count)
-        message.replica.delta.versions =
-            memcpy(arena_alloc(&node->arena, bytes), delta->versions, bytes);
-    remote = regions_send(node, put, &message);
-    for (uint32_t rank = 0; rank < put->poll.answer_count; rank++) {
-        const struct answer *answer = &put->poll.answers[rank];
-
-        if (answer->state != ANSWER_FAILED && answer->node != node->settings.self.id &&
-            !(remote >> rank & 1))
-            delta_send_to(node, put, rank, &message);
-    }
-    op_account(node, &put->poll.op, put->delta.size + put->token.size);
-    send_finish(node, put, &message);
-    if (put->poll.sloppy)
-        hedge_earn(&node->put_hedge);
-}
-
-void put_send_again(struct node *node, struct put *put)
-{
-    struct message delta = {0};
-    uint32_t count = put->poll.answer_count;
-    uint32_t remote = regions_send(node, put, &delta);
-
-    for (uint32_t rank = 0; rank < count; rank++) {
-        if (put->poll.answers[rank].state != ANSWER_FAILED && !(remote >> rank & 1))
-            delta_send_to(node, put, rank, &delta);
-    }
-    send_finish(node, put, &delta);
 }
 
 static void silent_replace(struct node *node, struct put *put, uint32_t rank, struct message *delta)
@@ -266,7 +260,7 @@ static void silent_replace(struct node *node, struct put *put, uint32_t rank, st
         return;
     trace(&put->poll, "hedge: %s has not acknowledged after %" PRIu64 " us",
           node_name_of(node, answer->node), node->now_us - answer->asked_us);
-    if (rank_replace(node, put, rank, delta) && !silent)
+    if (put_send_fallback(node, put, rank, delta) && !silent)
         hedge_pay(&node->put_hedge);
 }
 
@@ -297,7 +291,7 @@ static void busy_replace(struct node *node, struct put *put, uint32_t rank, stru
 
     if (put->poll.sloppy && !answer->replaced &&
         (answer->err == ERR_DAMAGED || op_age_us(node, op) >= op_time_us(op) / 2))
-        (void)rank_replace(node, put, rank, delta);
+        (void)put_send_fallback(node, put, rank, delta);
 }
 
 // Looks again later: who stands in may be silent too, and the budget earns.
@@ -320,7 +314,7 @@ void put_look(struct node *node, struct op *op)
         else if (put->poll.sloppy)
             silent_replace(node, put, rank, &delta);
         if (answer->busy && offer_due_us(node, put, answer) <= node->now_us)
-            delta_send_to(node, put, rank, &delta);
+            put_send_to(node, put, rank, &delta);
         if (answer->busy && offer_due_us(node, put, answer) < due_us)
             due_us = offer_due_us(node, put, answer);
     }
@@ -328,13 +322,20 @@ void put_look(struct node *node, struct op *op)
         op_look_at(node, &put->poll.op, due_us);
 }
 
-void put_offer_later(struct node *node, struct put *put, uint32_t rank, int err)
+// An owner without room may have some soon, and a corrupt record is being rebuilt. The owner's
+// fallback node may refuse too, so the owner must get another chance.
+bool put_retry_later(struct node *node, struct put *put, uint32_t rank, int err)
 {
     struct answer *answer = &put->poll.answers[rank];
-    struct message delta = {0};
+    bool may_recover =
+        (err == ERR_OVERLOADED || err == ERR_DAMAGED) && !answer_is_guest(&put->poll, rank);
 
+    if (answer->state != ANSWER_WAITING ||
+        !(may_recover || answer_is_soon(node, answer->node, err)))
+        return false;
     answer->busy = true;
     answer->err = err;
-    busy_replace(node, put, rank, &delta);
+    busy_replace(node, put, rank, &(struct message){0});
     look_by(node, put, offer_due_us(node, put, answer));
+    return true;
 }

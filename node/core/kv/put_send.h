@@ -1,39 +1,37 @@
 // SPDX-License-Identifier: Apache-2.0
-// To whom a write goes, and who stands in.
+// The messages of a put, and what it does about remote, busy and silent replicas.
+//
+// The calls of one step share the message `apply`. If it is zeroed, the first call that needs it
+// makes it from put->delta.
 #ifndef NODE_CORE_KV_PUT_SEND_H
 #define NODE_CORE_KV_PUT_SEND_H
 
-#include "node/core/kv/api.h"
-#include "node/core/quorum/poll.h"
+#include "node/core/kv/put_op.h"
 
-struct put {
-    struct poll poll;
-    struct dot dot;
-    uint64_t expires_ms;      // 0: never
-    bool deletes;             // it leaves no value
-    bool replaced;            // typed buckets: there was a value
-    bool is_commit;           // `delta` has several records (term.h), and `dot` is the first
-    bool is_open_ended;       // see plain_commit.h; `total` counts the added members
-    bool is_doubtful;         // see retract_note_doubtful
-    int64_t total;            // add: what the key now holds
-    put_completed *completed; // NULL: none
-    uint32_t relayed;         // bits of ranks: a relay is to pass the delta on to these owners
-    uint64_t direct_us;       // when those that have not answered are sent it directly
-    struct buffer token;
-    struct buffer delta; // encoded, to be sent again
-};
+// Whether the quorum depends on nodes that have stopped answering. The write would time out, and
+// spread after the partition although its client may have deleted the key elsewhere by then.
+bool put_quorum_is_silent(const struct node *node, const struct poll *poll);
 
-// To all owners that can be reached, and where that is allowed to others instead of the rest.
-// A commit is sent from put->delta instead of `delta`.
-void put_send(struct node *node, struct put *put, const struct key *key, const struct delta *delta);
-void put_replace_failed(struct node *node, struct put *put);
+// Fills put->delta, so that the log and all replicas get the same bytes.
+void put_encode(struct node *node, struct put *put, struct store_write *records, uint32_t count);
 
-// The owner of this rank had no room (ERR_OVERLOADED), or has to rebuild the key first
-// (ERR_DAMAGED).
-void put_offer_later(struct node *node, struct put *put, uint32_t rank, int err);
-void put_look(struct node *node, struct op *op); // who is silent, and who may have room now
+// Makes the first message of an applied put, without decoding put->delta.
+void put_message(struct node *node, struct put *put, const struct store_write *first,
+                 struct message *out_apply);
 
-// The same to all, ourselves included, when the shard has other owners.
-void put_send_again(struct node *node, struct put *put);
+void put_send_to(struct node *node, struct put *put, uint32_t rank, struct message *apply);
+
+// Sends to the other regions, and returns the ranks of all remote owners.
+uint32_t put_send_regions(struct node *node, struct put *put, struct message *apply);
+
+// Sends to a fallback node in place of this rank. Returns false if there is none for it.
+bool put_send_fallback(struct node *node, struct put *put, uint32_t rank, struct message *apply);
+
+// If the replica's refusal is temporary, schedules another attempt and returns true.
+bool put_retry_later(struct node *node, struct put *put, uint32_t rank, int err);
+
+// The timer, which starts when the write has been sent.
+void put_set_timer(struct node *node, struct put *put);
+void put_look(struct node *node, struct op *op);
 
 #endif

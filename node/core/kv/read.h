@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Admits a read and chooses the cheapest path that satisfies its consistency level.
+// Resolves the consistency level of a read, and starts it when memory allows.
 #ifndef NODE_CORE_KV_READ_H
 #define NODE_CORE_KV_READ_H
 
@@ -8,8 +8,8 @@
 void read_start(struct node *node, const struct origin *origin, const struct request *request,
                 const struct key *key, const struct bucket_properties *properties);
 
-// How many owners must answer a plain get of a shard that this node holds. Returns 0 if only get.c
-// can serve the request, or if its levels are invalid.
+// How many owners must answer a plain get of a shard that this node holds. Returns 0 if the request
+// needs the merged path, or if its levels are invalid.
 uint32_t read_replicas(struct node *node, const struct request *request,
                        const struct bucket_properties *properties, uint32_t shard);
 

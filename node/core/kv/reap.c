@@ -8,8 +8,8 @@
 // The register is deleted last, because expired members would return without it.
 #include "node/core/kv/reap.h"
 
-#include "node/core/kv/api.h"
 #include "node/core/kv/lock.h"
+#include "node/core/kv/page.h"
 #include "node/core/kv/state.h"
 #include "node/core/quorum/deadlines.h"
 #include "node/core/quorum/minted.h"
@@ -152,7 +152,6 @@ uint32_t reap_start(struct node *node)
     for (const struct store_lapsed *at = store_lapsed(node->store); at; at = at->next) {
         struct range range = {.items_max = at->records + 1, .lists_gone = true};
         struct key before = {.low = at->key.low, .high = at->key.high - 1};
-        uint64_t id;
 
         if (!may_reap(node, at))
             continue;
@@ -163,11 +162,7 @@ uint32_t reap_start(struct node *node)
         range.has_after = at->key.high && record_is_member(at->key.bucket, at->key.key);
         key_tree(&before, range.after);
         table_set(&node->kv->reaping, at->key.high, node);
-        get_start_internal(node, &at->key,
-                           (struct internal_read){.fetched = reap_fetched,
-                                                  .timeout_ms = TIMEOUT_MS_DEFAULT,
-                                                  .range = &range},
-                           &id);
+        page_read_all(node, &at->key, &range, reap_fetched);
         records += at->records;
         node->kv->reap_cost += at->records + at->bytes / COST_BYTES;
     }

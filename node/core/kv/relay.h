@@ -5,11 +5,7 @@
 
 #include "node/core/quorum/poll.h"
 #include "node/core/runtime/machine.h"
-
-enum {
-    FORWARD_SILENT_US = 500000, // an owner that is silent for this long is passed over
-    FORWARD_LOOK_US = 50000     // how often a waiting request checks on its coordinator
-};
+#include "node/core/shard/silence.h"
 
 struct forward {
     struct poll poll;

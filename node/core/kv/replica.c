@@ -6,7 +6,6 @@
 #include "node/core/kv/replica.h"
 
 #include "node/core/conditional/api.h"
-#include "node/core/kv/api.h"
 #include "node/core/kv/bucket.h"
 #include "node/core/kv/confirm.h"
 #include "node/core/overlay/api.h"

@@ -7,4 +7,7 @@
 
 void replica_read(struct node *node, uint64_t from, const struct message *message);
 
+// Handles MESSAGE_APPLY and MESSAGE_APPLY_ALL, and returns the error of the answer.
+int replica_apply(struct node *node, uint64_t from, const struct message *message);
+
 #endif

@@ -3,7 +3,7 @@
 #ifndef NODE_CORE_KV_RETRACT_H
 #define NODE_CORE_KV_RETRACT_H
 
-#include "node/core/kv/put_send.h"
+#include "node/core/kv/put_op.h"
 
 enum { FATE_DELETED = 1 }; // as a deadline
 

@@ -3,7 +3,7 @@
 #ifndef NODE_CORE_KV_STATE_H
 #define NODE_CORE_KV_STATE_H
 
-#include "node/core/runtime/machine.h"
+#include "node/core/quorum/poll.h"
 
 struct sweeper {
     uint64_t stepped_us, pause_us;
@@ -35,6 +35,8 @@ struct kv_state {
     bool serves_locks;        // it has coordinated a request in a lockable bucket
     struct made_ring *made;   // retract.c; NULL until the first forwarded put
     struct abandoned_list *abandoned; // abandoned.c; NULL until the first one
+
+    bool (*awaits_local)(struct node *node, const struct poll *poll);
 
     struct sweeper sweeper;
     uint64_t reap_cost; // of the current batch of reads (reap.c)

@@ -3,7 +3,7 @@
 #ifndef NODE_CORE_KV_SURVEY_H
 #define NODE_CORE_KV_SURVEY_H
 
-#include "node/core/kv/api.h"
+#include "node/core/kv/get_op.h"
 
 // Returns the ID of the operation. Calls `fetched` in a later step, with the merged answers, or
 // with ERR_UNAVAILABLE if no member knows the properties.

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/core/kv/transition.h"
 
-#include "node/core/kv/api.h"
 #include "node/core/kv/bucket.h"
 #include "node/core/kv/locality.h"
 #include "node/core/kv/state.h"

@@ -4,7 +4,6 @@
 #ifndef NODE_CORE_KV_WRITE_H
 #define NODE_CORE_KV_WRITE_H
 
-#include "node/core/kv/api.h"
 #include "node/core/types/api.h"
 
 struct write {

@@ -121,6 +121,14 @@ void op_origin_done(struct node *node, struct op *op)
     op->origin.claim = 0;
 }
 
+void origin_applied(struct node *node, struct origin *origin)
+{
+    struct claim_event event = {.claim = origin->claim, .was_pending = true};
+
+    origin->is_applied = true;
+    buffer_add(&node->claim_events, &event, sizeof event);
+}
+
 // No reply will tell the request's lock that the request is over.
 static void origin_left(struct node *node, struct op *op)
 {

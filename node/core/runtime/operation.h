@@ -99,6 +99,9 @@ struct request request_again(struct node *node, const struct op *op, const struc
 void op_origin_done(struct node *node, struct op *op); // it has its reply, or is gone
 void op_client_gone(struct node *node, uint64_t ticket);
 
+// The local replica has applied a write under a lock, so the next holder will see it.
+void origin_applied(struct node *node, struct origin *origin);
+
 // The peer waits no more for what it passed on under this id; 0: for nothing that it has so far.
 void op_cancelled(struct node *node, uint64_t peer, uint64_t id);
 

@@ -7,7 +7,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
-#include "node/core/kv/api.h"
+#include "node/core/kv/abandoned.h"
 #include "node/core/shard/keeper.h"
 #include "node/data/group.h"
 #include "node/data/typed.h"
