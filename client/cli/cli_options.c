@@ -12,7 +12,7 @@
 #include "net/secret.h"
 #include "node/data/message.h"
 #include "node/data/region.h"
-#include "node/data/secrets.h"
+#include "node/data/security/secrets.h"
 
 #include <limits.h>
 #include <stdio.h>

@@ -4,7 +4,7 @@
 #include "base/option.h"
 #include "base/text.h"
 #include "gossip/query/key_file.h"
-#include "node/data/secrets.h"
+#include "node/data/security/secrets.h"
 
 #include <limits.h>
 #include <stdio.h>

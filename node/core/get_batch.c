@@ -2,7 +2,7 @@
 // Each key is hashed once, and consecutive gets of a bucket share the lookup of its properties.
 //
 //     R=1         the local replica answers in place
-//     R=2         its answer is held until another owner confirms it (kv/confirm.c)
+//     R=2         its answer is held until another owner confirms it (read/confirm.c)
 //     otherwise   the get is declined, and the driver submits it as a request (request.c)
 //
 // A batch never refuses, forwards or parks a get. It declines the get without counting it, so that
@@ -11,16 +11,16 @@
 #include "node/core/get_batch.h"
 
 #include "node/core/auth/rights.h"
+#include "node/core/bucket/bucket.h"
+#include "node/core/bucket/locality.h"
 #include "node/core/fetch/api.h"
-#include "node/core/kv/at_hand.h"
-#include "node/core/kv/behind.h"
-#include "node/core/kv/bucket.h"
-#include "node/core/kv/forward.h"
-#include "node/core/kv/get.h"
-#include "node/core/kv/locality.h"
-#include "node/core/kv/read.h"
 #include "node/core/observe/api.h"
+#include "node/core/prepare/behind.h"
+#include "node/core/read/at_hand.h"
+#include "node/core/read/get.h"
 #include "node/core/request.h"
+#include "node/core/route/forward.h"
+#include "node/core/route/read.h"
 #include "node/core/runtime/memory.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/share.h"

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The machine's one entry: an event goes to whoever it concerns; what they decide becomes actions.
+#include "node/core/abandoned/abandoned.h"
+#include "node/core/abandoned/retract.h"
 #include "node/core/admin/background.h"
 #include "node/core/admin/census.h"
 #include "node/core/admin/plan.h"
@@ -7,33 +9,33 @@
 #include "node/core/admin/status.h"
 #include "node/core/auth/rights.h"
 #include "node/core/auth/users.h"
+#include "node/core/bucket/bucket.h"
 #include "node/core/conditional/acceptor.h"
 #include "node/core/conditional/batch.h"
 #include "node/core/conditional/leader.h"
 #include "node/core/conditional/leftover.h"
 #include "node/core/conditional/term.h"
+#include "node/core/expiry/sweeper.h"
 #include "node/core/feed/api.h"
 #include "node/core/fetch/api.h"
 #include "node/core/get_batch.h"
 #include "node/core/kinds.h"
-#include "node/core/kv/abandoned.h"
-#include "node/core/kv/bucket.h"
-#include "node/core/kv/confirm.h"
-#include "node/core/kv/forward.h"
-#include "node/core/kv/lease.h"
-#include "node/core/kv/lock.h"
-#include "node/core/kv/replica.h"
-#include "node/core/kv/retract.h"
-#include "node/core/kv/shutdown.h"
-#include "node/core/kv/succession.h"
-#include "node/core/kv/sweeper.h"
+#include "node/core/lock/lock.h"
+#include "node/core/lock/succession.h"
 #include "node/core/members.h"
 #include "node/core/observe/api.h"
+#include "node/core/prepare/behind.h"
 #include "node/core/quorum/pool.h"
+#include "node/core/read/ask.h"
+#include "node/core/read/confirm.h"
+#include "node/core/relay/lease.h"
 #include "node/core/repair/damaged.h"
 #include "node/core/repair/horizon.h"
 #include "node/core/repair/repair.h"
+#include "node/core/replica/replica.h"
 #include "node/core/request.h"
+#include "node/core/route/forward.h"
+#include "node/core/route/shutdown.h"
 #include "node/core/runtime/disk_watch.h"
 #include "node/core/runtime/machine.h"
 #include "node/core/runtime/operation.h"
@@ -95,7 +97,13 @@ static void subsystems_new(struct node *node)
     terms_new(node);
     repair_new(node);
     observe_new(node);
-    kv_new(node);
+    reads_new(node, lock_awaits_local);
+    buckets_new(node);
+    relay_new(node, &forward_form);
+    abandoned_new(node);
+    locks_new(node);
+    sweeper_new(node);
+    shutdown_new(node);
     feed_new(node);
     plan_new(node);
     gate_new(node);
@@ -117,7 +125,14 @@ static void subsystems_done(struct node *node)
     terms_done(node);
     repair_done(node);
     observe_done(node);
-    kv_done(node);
+    reads_done(node);
+    buckets_done(node);
+    relay_done(node);
+    abandoned_done(node);
+    behind_done(node);
+    locks_done(node);
+    sweeper_done(node);
+    shutdown_done(node);
     feed_done(node);
     plan_done(node);
     gate_done(node);

@@ -16,7 +16,7 @@ struct series {
 
 // An actor has two independent sequences of series: those of its plain increments, and those of its
 // commits (core/overlay/seal.c). The latter have odd timestamps, and this bit in a reset's counter.
-// A plain series has an even `first_stamp`: see stamp_make in core/kv/put.c. It is 0 if the series
+// A plain series has an even `first_stamp`: see stamp_make in write.c. It is 0 if the series
 // began in the format of release 0.4, whose timestamps can be odd.
 #define SEEN_OF_COMMITS (UINT64_C(1) << 62)
 

@@ -4,7 +4,6 @@
 #ifndef NODE_DATA_MESSAGE_H
 #define NODE_DATA_MESSAGE_H
 
-#include "node/data/access_key.h"
 #include "node/data/compaction.h"
 #include "node/data/feed/feed.h"
 #include "node/data/key.h"
@@ -13,6 +12,7 @@
 #include "node/data/observed.h"
 #include "node/data/premise.h"
 #include "node/data/repair.h"
+#include "node/data/security/access_key.h"
 #include "node/data/term.h"
 #include "node/data/topology.h"
 
@@ -162,7 +162,7 @@ enum {
 // LOCK_TRY is exclusive, and fails with ERR_CONFLICT instead of waiting. Only records have it.
 enum lock_mode { LOCK_NONE, LOCK_SHARED, LOCK_EXCLUSIVE, LOCK_TRY };
 
-// How a request of a front end uses the lock of its key (core/kv/lock.c).
+// How a request of a front end uses the lock of its key (core/lock/lock.c).
 struct lock_use {
     uint64_t id;    // of the command, unique at its node; 0: the lock is held for this request only
     uint8_t mode;   // enum lock_mode
@@ -232,7 +232,7 @@ struct list_params {
 };
 
 // A front end deletes with a causal context even if its command removes whatever is there. It says
-// so to its own node, for the sake of abandoned puts (core/kv/abandoned.c).
+// so to its own node, for the sake of abandoned puts (core/abandoned/abandoned.c).
 enum { REMOVES_RECORD = 1, REMOVES_KEY };
 
 struct request {
@@ -590,14 +590,14 @@ enum {
     X(DRAINED, "drained", NONE, false)           /* agreed; AGAIN: replies are outstanding */      \
     X(RESUME, "resume", NONE, false)             /* restarted: forward requests again */           \
     X(USAGE, "usage", PAYLOAD, false)            /* of buckets with quotas (core/admin/quota.c) */ \
-    X(EXTEND, "extend", PAYLOAD, false)          /* new leases of forwards (core/kv/lease.c) */    \
+    X(EXTEND, "extend", PAYLOAD, false)          /* new leases of forwards (core/relay/lease.c) */ \
     X(RETRACT, "retract", PAYLOAD, false)        /* name or change an abandoned put */             \
-    X(RETRACTED, "retracted", PAYLOAD, false)    /* its dot (core/kv/retract.c) */                 \
+    X(RETRACTED, "retracted", PAYLOAD, false)    /* its dot (core/abandoned/retract.c) */          \
     X(DISK, "disk", NONE, false)                 /* IO: the sender's disk is stalled */            \
     X(APPLY_ALL, "apply_all", REPLICA, false)    /* apply the records of this commit (term.h) */   \
     X(DIFF, "diff", REPLICA, false)              /* what does the leader lack of these keys? */    \
     X(DIFFED, "diffed", PAYLOAD, true)           /* those records */                               \
-    X(SUCCESSION, "succession", PAYLOAD, false)  /* a new leader (core/kv/succession.c) */         \
+    X(SUCCESSION, "succession", PAYLOAD, false)  /* a new leader (core/lock/succession.c) */       \
     X(READY, "ready", PAYLOAD, false)            /* propose these steps (topology/proposer.c) */   \
     X(SEARCH, "search", NAME, false)             /* like NAME, but any member answers */
 

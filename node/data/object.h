@@ -19,7 +19,7 @@ struct version {
     uint64_t stamp;      // hybrid logical clock: milliseconds since 1970 << 16 | logical
     uint64_t expires_ms; // wall clock, milliseconds since 1970; 0: never
     struct slice value;
-    uint64_t copied_by; // the forwarded expire that made this copy (kv/abandoned.c), or 0
+    uint64_t copied_by; // the forwarded expire that made this copy (abandoned/abandoned.c), or 0
 };
 
 struct object {

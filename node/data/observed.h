@@ -3,7 +3,7 @@
 #ifndef NODE_DATA_OBSERVED_H
 #define NODE_DATA_OBSERVED_H
 
-#include "node/data/access.h"
+#include "node/data/security/access.h"
 
 // ---- clients ------------------------------------------------------------------------------------
 

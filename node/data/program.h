@@ -52,7 +52,7 @@ struct program program_of(const struct request *request);
 // ---- results ------------------------------------------------------------------------------------
 
 // What a program has done to one record. The client's node applies the same to its abandoned puts
-// (core/kv/abandoned.c).
+// (core/abandoned/abandoned.c).
 struct program_effect {
     uint64_t low, high;  // the record's hash
     bool replaces;       // its value; otherwise the value only has a new deadline

@@ -3,8 +3,8 @@
 
 #include "base/check.h"
 #include "base/err.h"
-#include "node/resp/glob.h"
 #include "node/resp/info.h"
+#include "node/resp/listing/glob.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

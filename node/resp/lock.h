@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // How a command with several requests checks its permissions and locks its keys. The locks are
-// held at each key's first owner (node/core/kv/lock.c).
+// held at each key's first owner (node/core/lock/lock.c).
 #ifndef NODE_RESP_LOCK_H
 #define NODE_RESP_LOCK_H
 
-#include "node/data/access.h"
+#include "node/data/security/access.h"
 #include "node/resp/task.h"
 
 // Checks before the first write that the client has these permissions (ACCESS_*) for the key, and

@@ -97,7 +97,7 @@ function check_link(i,    target, place) {
         complain(link_page[i], link_line[i], "links to " link[i] ": no such heading")
 }
 
-# `node/core/kv/put.c` from the top, `put.c` in any folder. * stands for anything, and so does the x of
+# `node/core/write/put.c` from the top, `put.c` in any folder. * stands for anything, and so does the x of
 # `x_test.c`.
 function check_names(text,    name) {
     while (match(text, /`[A-Za-z0-9_\/.*-]+\.(c|h|sh|awk|md|txt|py|scd)`/)) {

@@ -38,24 +38,33 @@ BEGIN {
 
     # Subsystems, lowest first: each may include those before it. The files directly in the folder
     # come last, except for its interface headers, which every subsystem may include.
-    subsystems("node/data", ". expiry pacing sorted planner feed", "feed/feed expiry/lifetime expiry/renewal")
+    subsystems("node/data", ". security expiry pacing sorted planner feed",
+               "feed/feed expiry/lifetime expiry/renewal security/access security/access_key")
     subsystems("node/core", "runtime quorum time auth shard topology types overlay conditional repair " \
-               "observe kv feed admin fetch .", "node event store")
+               "observe read write bucket replica relay abandoned prepare lock page expiry route " \
+               "feed admin fetch .", "node event store")
     subsystems("node/store", "common tree wal memory read index feed write checkpoint .", "")
     subsystems("node/io", "config loop auth peer membership frontend .", "")
-    subsystems("node/resp", ". sorted script locked", "locked/api script/api sorted/api")
+    subsystems("node/resp", ". listing sorted script locked", "listing/glob listing/scan locked/api script/api sorted/api")
     subsystems("node/dynamo", "values expressions schema operations transactions .", "dynamo store")
     subsystems("sim/common", "number workload output", "")
     subsystems("sim/study", "scheme question placement forecast reproduce", "")
     subsystems("sim/cluster", "swarm world experiment", "")
     subsystems("sim/scenario", "story explore", "")
-    subsystems("sim/faults", "frontend redis dynamo check campaign", "")
+    subsystems("sim/faults", "frontend native redis dynamo check campaign", "")
     subsystems("client", ". lib cli cli/data cli/security cli/cluster cli/transfer cli/backup cli/observe", "")
 
     # public(SUBSYSTEM, HEADERS): no other header of that subsystem may be included from outside.
-    split("time auth topology types overlay conditional repair observe kv feed admin fetch", with_api, " ")
+    split("time auth topology types overlay conditional repair observe feed admin fetch", with_api, " ")
     for (i in with_api)
         public("node/core/" with_api[i], "api")
+    public("node/core/read", "confirm get get_op get_reply internal")
+    public("node/core/write", "put put_op")
+    public("node/core/bucket", "bucket locality")
+    public("node/core/abandoned", "abandoned retract")
+    public("node/core/prepare", "behind prepare")
+    public("node/core/expiry", "expire")
+    public("node/core/route", "forward")
     # The dispatcher also calls the event handlers that the other headers declare.
     is_dispatcher["node/core"] = 1
 

@@ -2,7 +2,7 @@
 #include "client/cli/backup/backup_survey.h"
 
 #include "client/cli/backup/backup_lines.h"
-#include "node/data/access.h"
+#include "node/data/security/access.h"
 
 #include <stdlib.h>
 

@@ -6,8 +6,8 @@
 #include "client/lib/api.h"
 #include "client/quorate_access.h"
 #include "net/secret.h"
-#include "node/data/access_key.h"
 #include "node/data/hash.h"
+#include "node/data/security/access_key.h"
 
 static int access_ask(struct quorate_client *client, enum access_action action,
                       struct quorate_result **out)

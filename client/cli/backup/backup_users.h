@@ -5,7 +5,7 @@
 
 #include "client/cli/cli_options.h"
 #include "gossip/keyring.h"
-#include "node/data/access.h"
+#include "node/data/security/access.h"
 
 // Replaces `list` with the cluster's encoded list if that differs. Only then is the list exported,
 // which the node writes to its audit log. Returns the error of *out, which the caller frees.

@@ -7,7 +7,7 @@
 #include "base/text_file.h"
 #include "client/cli/cli_output.h"
 #include "net/secret.h"
-#include "node/data/secrets.h"
+#include "node/data/security/secrets.h"
 
 #include <stdio.h>
 #include <unistd.h>

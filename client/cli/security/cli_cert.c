@@ -3,7 +3,7 @@
 
 #include "base/err.h"
 #include "client/cli/security/cli_ca.h"
-#include "node/data/secrets.h"
+#include "node/data/security/secrets.h"
 
 #include <stdio.h>
 

@@ -5,7 +5,7 @@
 #include "base/err.h"
 #include "client/cli/cli_json.h"
 #include "client/quorate_access.h"
-#include "node/data/exposure.h"
+#include "node/data/security/exposure.h"
 
 static const struct exposure_text no_answer = {
     "no_answer", "the node did not answer, so it was not checked", "start it and check again"};

@@ -11,7 +11,7 @@
 #include "base/text.h"
 #include "client/cli/security/cli_ca.h"
 #include "net/secret.h"
-#include "node/data/secrets.h"
+#include "node/data/security/secrets.h"
 
 #include <dirent.h>
 #include <errno.h>

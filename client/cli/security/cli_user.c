@@ -7,7 +7,7 @@
 #include "client/cli/security/cli_exposure.h"
 #include "client/quorate_access.h"
 #include "net/secret.h"
-#include "node/data/access.h"
+#include "node/data/security/access.h"
 
 #include <stdio.h>
 

@@ -2,10 +2,10 @@
 // Requests for the properties of buckets, and with an empty name for the cluster's defaults.
 #include "node/core/admin/bucket_request.h"
 
-#include "node/core/kv/bucket.h"
-#include "node/core/kv/forward.h"
-#include "node/core/kv/prepare.h"
+#include "node/core/bucket/bucket.h"
+#include "node/core/prepare/prepare.h"
 #include "node/core/quorum/levels.h"
+#include "node/core/route/forward.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/park.h"
 #include "node/core/runtime/peers.h"

@@ -10,9 +10,9 @@
 
 #include "base/text.h"
 #include "node/core/admin/state.h"
-#include "node/core/kv/forward.h"
-#include "node/core/kv/internal.h"
-#include "node/core/kv/prepare.h"
+#include "node/core/prepare/prepare.h"
+#include "node/core/read/internal.h"
+#include "node/core/route/forward.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/park.h"

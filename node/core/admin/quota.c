@@ -17,10 +17,10 @@
 
 #include "node/core/admin/census.h"
 #include "node/core/admin/state.h"
+#include "node/core/bucket/bucket.h"
 #include "node/core/conditional/api.h"
-#include "node/core/kv/bucket.h"
-#include "node/core/kv/internal.h"
 #include "node/core/quorum/poll.h"
+#include "node/core/read/internal.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/park.h"

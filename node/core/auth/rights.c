@@ -7,8 +7,8 @@
 #include "node/core/auth/state.h"
 #include "node/core/auth/users.h"
 #include "node/core/runtime/action.h"
-#include "node/data/access_key.h"
 #include "node/data/group.h"
+#include "node/data/security/access_key.h"
 
 // What only shows is for all users; and everybody may change his own password.
 static struct permission rule_of(const struct identity *who, const struct request *request)

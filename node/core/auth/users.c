@@ -20,7 +20,7 @@
 #include "node/core/runtime/reply.h"
 #include "node/core/runtime/send.h"
 #include "node/core/runtime/wait.h"
-#include "node/data/exposure.h"
+#include "node/data/security/exposure.h"
 
 #include <stdlib.h>
 

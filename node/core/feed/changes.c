@@ -14,6 +14,7 @@
 #include "node/core/feed/api.h"
 
 #include "node/core/auth/api.h"
+#include "node/core/bucket/bucket.h"
 #include "node/core/feed/bases.h"
 #include "node/core/feed/exchange.h"
 #include "node/core/feed/gap.h"
@@ -22,7 +23,6 @@
 #include "node/core/feed/provisional.h"
 #include "node/core/feed/questions.h"
 #include "node/core/feed/start.h"
-#include "node/core/kv/bucket.h"
 #include "node/core/quorum/levels.h"
 #include "node/core/runtime/memory.h"
 #include "node/core/runtime/operation.h"

@@ -87,7 +87,7 @@ void overlay_fail(struct overlay *overlay, int err)
         overlay->run.err = err;
 }
 
-// An odd timestamp would mark a forwarded plain put (STAMP_ORIGINAL in kv/retract.h).
+// An odd timestamp would mark a forwarded plain put (STAMP_ORIGINAL in abandoned/retract.h).
 uint64_t overlay_stamp(struct overlay *overlay)
 {
     struct node *node = overlay->node;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The requests of commands, with the meaning that they have in node/core/kv. Nothing else writes to
+// The requests of commands, with the same meaning as outside a program. Nothing else writes to
 // an overlay, so a record is always unchanged since a command has read it.
 #include "node/core/overlay/listing.h"
 #include "node/core/quorum/answer.h"

@@ -13,7 +13,7 @@ static bool mints(const struct node *node, uint32_t shard)
     return node->settings.feeds && owner_is_self(node, shard) && store_is_born(node->store, shard);
 }
 
-// Like a write, the delta crosses the WAN once for each region (kv/put_send.c). `remote` are the
+// Like a write, the delta crosses the WAN once for each region (write/put_send.c). `remote` are the
 // ranks of the reachable owners in other regions.
 static void relays_send(struct node *node, uint32_t shard, uint32_t remote, struct message message)
 {

@@ -55,7 +55,7 @@ bool version_over(const struct node *node, const struct key *key, const struct o
     uint64_t deadline_ms = version_deadline(object, version);
 
     if (record_is_member(key->bucket, key->key) && cluster_finalized(node, RELEASE_0_4))
-        return false; // only a delete removes it (kv/reap.c)
+        return false; // only a delete removes it (expiry/reap.c)
     return deadline_ms && deadline_ms <= node->expiry_ms;
 }
 

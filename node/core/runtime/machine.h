@@ -42,7 +42,7 @@ enum release {
     RELEASE_OWN = RELEASE_0_6
 };
 
-// Whether a peer coordinates forwarded requests (kv/shutdown.c).
+// Whether a peer coordinates forwarded requests (route/shutdown.c).
 enum peer_phase {
     PEER_RUNNING,
     PEER_STOPPING,  // it does not
@@ -77,7 +77,7 @@ struct peer {
     uint64_t drain_sent_us;    // when this node first announced its shutdown to the peer; 0: never
     bool has_drained;          // the peer has confirmed that it awaits no reply from this node
     uint64_t stalled_until_us; // until when its disk counts as stalled (disk_watch.c)
-    // Silence (peers.c) and leases (kv/lease.c).
+    // Silence (peers.c) and leases (relay/lease.c).
     uint64_t patience_us;     // added to both, because its replies have been slow; it decays
     uint64_t returned_us;     // when it last spoke again after it was stuck; 0: never
     uint64_t avoided_us;      // until when it is passed over for having been stuck repeatedly
@@ -107,20 +107,21 @@ struct origin {
     bool is_applied : 1;   // with `claim`: the local replica has applied the write
     bool is_past_gate : 1; // the request does not wait for uncached pages again (fetch/)
     bool has_read : 1;     // the record that the request changes has been read for it
-    uint8_t removal_read : 2; // enum removal_read, while it waits for that read (kv/behind.c)
+    uint8_t removal_read : 2; // enum removal_read, while it waits for that read (prepare/behind.c)
     bool read_timed_out : 1;  // too few owners have answered that read in time
-    bool is_watched : 1;      // its key has an abandoned put (kv/abandoned.c)
+    bool is_watched : 1;      // its key has an abandoned put (abandoned/abandoned.c)
     int8_t repair_err;        // why the local replica could not apply what was read, or 0
     uint8_t rereads;          // how often an expire has had to read again
     uint32_t op; // the low bits of the id of the last operation that had it, for the slow log
-    uint8_t flow, cost;    // share.c; flow 0: none
-    uint16_t client_port;  // tells the connections of this node's clients apart; 0: unknown
-    uint32_t delayed_us;   // how long the request waited in its flow's queue
-    uint64_t claim;        // the OP_LOCK under which the request runs or waits; 0: none
-    uint64_t id;           // ticket, or the peer's op
-    uint64_t peer;         // node id
-    uint64_t since_us;     // when the request came, however often it has begun anew since
-    uint64_t lease_end_us; // no write may be made for it from this time on (kv/lease.c); 0: never
+    uint8_t flow, cost;   // share.c; flow 0: none
+    uint16_t client_port; // tells the connections of this node's clients apart; 0: unknown
+    uint32_t delayed_us;  // how long the request waited in its flow's queue
+    uint64_t claim;       // the OP_LOCK under which the request runs or waits; 0: none
+    uint64_t id;          // ticket, or the peer's op
+    uint64_t peer;        // node id
+    uint64_t since_us;    // when the request came, however often it has begun anew since
+    uint64_t
+        lease_end_us; // no write may be made for it from this time on (relay/lease.c); 0: never
 };
 
 // A request that may be answered in this step without an operation of its own, described for the
@@ -160,7 +161,7 @@ enum op_kind {
     OP_SIZES,            // the members are asked for the sizes of buckets
     OP_CHANGES,          // a request for a page of the change feed
     OP_FED,              // an owner's answer to one, which waits for the disk
-    OP_WATCH,            // a write of a key that has an abandoned put (kv/abandoned.c)
+    OP_WATCH,            // a write of a key that has an abandoned put (abandoned/abandoned.c)
     OP_POLLS = OP_PARKED // those before are a struct poll
 };
 
@@ -247,8 +248,8 @@ struct node {
     uint64_t agreed_ms; // wall_ms if it comes from the members' clocks, and otherwise 0
     bool seals;         // set by auth/: causal contexts in replies are signed
     bool draining;
-    bool is_restarting;   // peers still avoid this node after its graceful restart (kv/shutdown.c)
-    enum release release; // the oldest that any member runs (release.c)
+    bool is_restarting; // peers still avoid this node after its graceful restart (route/shutdown.c)
+    enum release release;        // the oldest that any member runs (release.c)
     enum release release_stored; // the same, as the disk has it
 
     struct topology *topology; // NULL: none
@@ -285,6 +286,9 @@ struct node {
     uint64_t next_upkeep_us;
     struct table stand_ins; // by shard: the cached order of its fallback nodes (owners.c)
 
+    struct table behind;        // key -> struct line: the writes that wait for its read (behind.c)
+    struct table transitions;   // shard -> struct transition
+    bool serves_locks;          // it has coordinated a request in a lockable bucket
     struct buffer claim_events; // of this step
     uint64_t agreed_read;       // see range_is_agreed
 
@@ -313,16 +317,22 @@ struct node {
     struct conditional_state *conditional;
     struct repair *repair;
     struct observe_state *observe;
-    struct kv_state *kv;
-    struct bases *bases; // feed/
+    struct read_state *reads;
+    struct bucket_state *buckets;
+    struct relay_state *relay;
+    struct abandoned_state *abandoned;
+    struct lock_state *locks;
+    struct expiry_state *expiry;
+    struct shutdown_state *shutdown; // route/
+    struct bases *bases;             // feed/
     struct admin_state *admin;
     struct gate *gate; // fetch/
 
     struct shares *shares; // share.c
     uint64_t ready_flows;  // a bit for each flow whose first waiting request may be able to start
     bool tracks_flows;     // the node has recently been busy
-    bool has_quotas;       // set by kv/: it has seen a bucket with a quota
-    // Set by kv/: is given the reply to a watched request. Returns true if it sends that itself.
+    bool has_quotas;       // set by bucket/: it has seen a bucket with a quota
+    // Set by abandoned/: gets the reply to a watched request. Returns true if it sends that itself.
     bool (*on_watched)(struct node *node, const struct origin *origin, const struct reply *reply);
     void (*encode)(const struct message *message, struct buffer *out); // see node_set_encoder
 };

@@ -152,7 +152,7 @@ bool peer_is_silent(const struct node *node, uint64_t id, uint64_t for_us)
     return peer && node->now_us - peer->received_us >= for_us + peer_distance_us(node, id);
 }
 
-// Returns for how long the peer has owed an answer (kv/lease.c).
+// Returns for how long the peer has owed an answer (relay/lease.c).
 static uint64_t owed_us(const struct node *node, const struct peer *peer)
 {
     uint64_t age_us = node->now_us - peer->forwarded_us;

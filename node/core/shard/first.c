@@ -4,7 +4,7 @@
 // all that its coordinator has seen, so a client's writes replace each other in order.
 //
 // Each node applies this rule to its own view, so each side of a partition has a leader. Terms make
-// that safe for conditional writes, and kv/succession.c prevents it during planned changes.
+// that safe for conditional writes, and lock/succession.c prevents it during planned changes.
 #include "node/core/shard/first.h"
 
 #include "node/core/runtime/disk_watch.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The secrets of users' keys (node/data/access_key.h). To check a signature takes the secret
+// The secrets of users' keys (data/security/access_key.h). To check a signature takes the secret
 // itself: a hash, as passwords have one, would not do. So the list of users has it
 //
 //      u8 0, the secret                              as it is

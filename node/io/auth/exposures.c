@@ -2,7 +2,7 @@
 // A port that is bound to loopback counts like any other, since every local process can reach it.
 #include "node/io/auth/exposures.h"
 
-#include "node/data/exposure.h"
+#include "node/data/security/exposure.h"
 #include "node/io/auth/certificates.h"
 
 static uint32_t of_ports(const struct settings *settings)

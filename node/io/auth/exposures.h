@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Works out which exposures (node/data/exposure.h) follow from this node's settings and
+// Works out which exposures (node/data/security/exposure.h) follow from this node's settings and
 // certificate, hands them to the state machine, and logs those that undermine `access on`.
 #ifndef NODE_IO_AUTH_EXPOSURES_H
 #define NODE_IO_AUTH_EXPOSURES_H

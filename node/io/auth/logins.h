@@ -10,7 +10,7 @@
 #define NODE_IO_AUTH_LOGINS_H
 
 #include "net/secret.h"
-#include "node/data/access.h"
+#include "node/data/security/access.h"
 #include "node/io/auth/access_keys.h"
 #include "node/io/config/address.h"
 #include "node/io/loop/loop.h"

@@ -6,7 +6,7 @@
 #include "node/data/hash.h"
 #include "node/data/process.h"
 #include "node/data/region.h"
-#include "node/data/secrets.h"
+#include "node/data/security/secrets.h"
 #include "node/io/config/log_text.h"
 
 #include <assert.h>

@@ -2,11 +2,11 @@
 #include "sim/faults/check/frontends.h"
 
 #include "sim/faults/check/machines.h"
-#include "sim/faults/check/pipelines.h"
-#include "sim/faults/check/quotas.h"
 #include "sim/faults/check/regions.h"
-#include "sim/faults/check/retriers.h"
 #include "sim/faults/dynamo/workload.h"
+#include "sim/faults/native/pipelines.h"
+#include "sim/faults/native/quotas.h"
+#include "sim/faults/native/retriers.h"
 #include "sim/faults/redis/workload.h"
 
 static const struct {

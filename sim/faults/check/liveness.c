@@ -8,7 +8,7 @@
 #include "sim/cluster/world/host.h"
 #include "sim/cluster/world/net.h"
 #include "sim/faults/check/machines.h"
-#include "sim/faults/check/retriers.h"
+#include "sim/faults/native/retriers.h"
 
 #include <inttypes.h>
 

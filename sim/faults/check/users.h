@@ -12,6 +12,7 @@
 #include "sim/faults/check/regions.h"
 #include "sim/faults/checker/history.h"
 #include "sim/faults/checker/incidents.h"
+#include "sim/faults/frontend/frontend.h"
 
 struct asked {
     uint64_t number;
@@ -76,7 +77,8 @@ struct deletion {
     struct dot dot;
     struct clock context;
     uint64_t at_us;
-    bool is_retraction; // a replica has deleted one version by itself (node/core/kv/retract.c)
+    bool
+        is_retraction; // a replica has deleted one version by itself (core/abandoned/retract.c)
 };
 
 enum users_mode {
@@ -157,12 +159,6 @@ bool user_draws(struct user *user, uint64_t share);
 
 // The user's own node, or any of those that may be asked.
 uint32_t user_node(struct users *users, struct user *user, bool any);
-
-// A write whose condition does not hold is told what is there.
-static inline bool reply_tells_present(const struct reply *reply)
-{
-    return reply->err == ERR_PRECONDITION && reply->kv.replies;
-}
 
 // fight.c
 uint32_t users_keys(const struct knobs *knobs);

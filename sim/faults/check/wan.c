@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sim/faults/check/wan.h"
 
-#include "node/core/kv/abandoned.h"
+#include "node/core/abandoned/abandoned.h"
 #include "node/data/region.h"
 #include "sim/cluster/world/host.h"
 #include "sim/cluster/world/net.h"

@@ -34,7 +34,7 @@
 //   S16 redis        Redis replies are true                    sim/faults/redis
 //   S17 dynamodb     DynamoDB responses are true               sim/faults/dynamo
 //   S18 feed         mirrors of the change feed are right      sim/faults/check/watched.h
-//   S19 abandoned    an abandoned write undoes no later one    sim/faults/check/retriers.h
+//   S19 abandoned    an abandoned write undoes no later one    sim/faults/native/retriers.h
 //   S20 short TTL    an acknowledged put has its whole TTL     sim/faults/check/deadlines.h
 //   L1  diverged     owners become equal, rests and dot logs   states (states_converged)
 //                    empty

@@ -148,4 +148,10 @@ void frontend_reply(struct frontend *frontend, uint64_t ticket, const struct rep
 bool frontend_resume(struct frontend *frontend, uint32_t node);
 void frontend_closed(struct frontend *frontend, uint32_t node);
 
+// A write whose condition does not hold is told what is there.
+static inline bool reply_tells_present(const struct reply *reply)
+{
+    return reply->err == ERR_PRECONDITION && reply->kv.replies;
+}
+
 #endif

@@ -4,7 +4,7 @@
 // must hold: an owner answers a get in place if and only if it answers the request at once, with
 // the same bytes; and it counts both alike.
 #include "base/err.h"
-#include "node/core/kv/behind.h"
+#include "node/core/prepare/behind.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/shard/copies.h"
 #include "node/wire/client.h"

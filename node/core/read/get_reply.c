@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/core/read/get_reply.h"
+
+#include "node/core/quorum/answer.h"
+#include "node/core/quorum/deadlines.h"
+#include "node/core/quorum/poll_reply.h"
+#include "node/core/runtime/operation.h"
+#include "node/core/runtime/reply.h"
+#include "node/core/time/api.h"
+#include "node/core/types/api.h"
+
+void get_reply_local(struct node *node, const struct origin *origin, const struct key *key,
+                     const struct at_hand *local, const struct bucket_properties *properties)
+{
+    struct reply *reply = reply_new(node, METHOD_GET);
+
+    reply->kv.unanimous = true;
+    reply->kv.replies = reply->kv.r = 1;
+    reply_versions(node, reply, key, &local->object, properties->conflict);
+    reply->kv.token = at_hand_token(node, key, local->context);
+    at_hand_measure(node, 0);
+    reply_of_key(node, reply, key);
+    reply_send(node, origin, reply);
+}
+
+void get_reply_merged(struct node *node, struct get *get, const struct object *merged)
+{
+    struct poll *poll = &get->poll;
+    struct reply *reply = reply_new(node, METHOD_GET);
+    struct object dated = deadlines_of_read(node, poll, merged);
+
+    reply->kv.unanimous = get->is_unanimous;
+    reply->kv.replies = quorum_count(&poll->quorum);
+    reply->kv.r = poll->quorum.needed;
+    reply_versions(node, reply, &poll->key, &dated, poll->properties.conflict);
+    trace_winner(poll, reply, merged);
+    reply->kv.token = context_token(node, poll->key.bucket, poll->key.key, &merged->rest);
+    get_mark_fallback_only(node, poll, reply);
+    reply_explain(node, poll, reply);
+    histogram_add(&node->get_us, op_age_us(node, &poll->op));
+    reply_outcome(node, &poll->op, reply);
+}
+
+void get_reply_error(struct node *node, struct get *get, int err)
+{
+    const char *text = reply_shortfall(node, &get->poll, err);
+
+    reply_send(node, &get->poll.op.origin, reply_failure(node, &get->poll, err, text));
+}
+
+void get_mark_fallback_only(struct node *node, const struct poll *poll, struct reply *reply)
+{
+    reply->fallback_only = quorum_owner_count(&poll->quorum) == 0;
+    node->counts.fallback_reads += reply->fallback_only;
+}
+
+bool get_may_have_expired(struct node *node, const struct get *get, const struct object *merged)
+{
+    struct object dated;
+
+    if (get->kind->ignores_expiry || !clocks_wait(node))
+        return false;
+    dated = deadlines_of_read(node, &get->poll, merged);
+    return clocks_doubt(node, dated.versions, dated.count);
+}

@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+// Turns the result of a get into what its client sees.
+#ifndef NODE_CORE_READ_GET_REPLY_H
+#define NODE_CORE_READ_GET_REPLY_H
+
+#include "node/core/read/at_hand.h"
+#include "node/core/read/get_op.h"
+
+void get_reply_local(struct node *node, const struct origin *origin, const struct key *key,
+                     const struct at_hand *local, const struct bucket_properties *properties);
+void get_reply_merged(struct node *node, struct get *get, const struct object *merged);
+void get_reply_error(struct node *node, struct get *get, int err);
+
+// Tells the client if no owner has answered, because the key may then only seem to be missing.
+void get_mark_fallback_only(struct node *node, const struct poll *poll, struct reply *reply);
+
+// Whether the result depends on the cluster's time, which this node does not know yet.
+bool get_may_have_expired(struct node *node, const struct get *get, const struct object *merged);
+
+#endif

@@ -1,0 +1,215 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/core/relay/transition.h"
+
+#include "node/core/bucket/bucket.h"
+#include "node/core/bucket/locality.h"
+#include "node/core/relay/state.h"
+#include "node/core/runtime/owners.h"
+#include "node/core/runtime/peers.h"
+#include "node/core/runtime/queue.h"
+#include "node/core/runtime/release.h"
+#include "node/core/runtime/send.h"
+#include "node/data/program.h"
+
+#include <stdlib.h>
+
+struct transition *transition_find(const struct node *node, uint32_t shard)
+{
+    return node->transitions.count ? table_find(&node->transitions, shard) : NULL;
+}
+
+// At `local`, each region has a leader of its own, which must not wait for another region.
+static bool is_regional(const struct node *node, const struct request *request, uint32_t shard)
+{
+    const struct bucket_properties *bucket = bucket_last_known(node, request->bucket);
+
+    return bucket->r == LEVEL_LOCAL || bucket->w == LEVEL_LOCAL ||
+           locality_of(node, request, shard).first != RANKS_ALL;
+}
+
+bool transition_concerns(const struct node *node, const struct request *request, uint32_t shard)
+{
+    return method_has_key(request->method) && bucket_class_of(request->bucket)->is_lockable &&
+           (method_writes(request->method) || request->lock.mode || request_is_program(request)) &&
+           !(node->topology->regions.count > 1 && is_regional(node, request, shard));
+}
+
+struct transition *transition_begin(struct node *node, uint32_t shard, uint64_t end_ms)
+{
+    struct transition *transition = transition_find(node, shard);
+
+    if (!transition) {
+        transition = memory_new(sizeof *transition);
+        transition->shard = shard;
+        transition->admitted_us = node->now_us;
+        table_set(&node->transitions, shard, transition);
+    }
+    if (end_ms > transition->end_ms) {
+        transition->end_ms = end_ms;
+        transition->notified = 0;
+    }
+    return transition;
+}
+
+void transitions_begin(struct node *node, uint64_t owner)
+{
+    int member;
+
+    if (!node->topology || !cluster_runs(node, RELEASE_0_6))
+        return;
+    member = topology_member(node->topology, owner);
+    for (uint32_t shard = 0; shard < node->topology->shards; shard++) {
+        if (!owner || topology_rank(node->topology, shard, member) >= 0)
+            (void)transition_begin(node, shard, node->wall_ms + TRANSITION_MS);
+    }
+}
+
+struct rival *transition_rival(const struct node *node, struct transition *transition, uint64_t id)
+{
+    for (uint32_t i = 0; i < transition->rival_count; i++) {
+        if (transition->rivals[i].id == id)
+            return &transition->rivals[i];
+    }
+    if (id == node->settings.self.id || transition->rival_count == RIVALS_MAX)
+        return NULL;
+    transition->rivals[transition->rival_count].id = id;
+    return &transition->rivals[transition->rival_count++];
+}
+
+// ---- changes of topology ------------------------------------------------------------------------
+
+static uint64_t owner_at(const struct topology *topology, uint32_t shard, uint32_t rank)
+{
+    return topology->members[topology_owners(topology, shard % topology->shards)[rank]].id;
+}
+
+static bool awaits_handoff(const struct topology *topology, uint32_t shard, uint32_t rank)
+{
+    const struct handover *handover = topology_handover(topology, shard % topology->shards, rank);
+
+    return handover && handover->need_count;
+}
+
+static bool leader_may_differ(const struct topology *a, const struct topology *b, uint32_t shard)
+{
+    bool differs = a->replicas != b->replicas;
+
+    for (uint32_t rank = 0; !differs && rank < a->replicas; rank++)
+        differs = owner_at(a, shard, rank) != owner_at(b, shard, rank) ||
+                  awaits_handoff(a, shard, rank) != awaits_handoff(b, shard, rank);
+    return differs;
+}
+
+// Both halves of a doubled shard inherit its transition. Its requests have the old name, so they
+// are sent again.
+static void transition_split(struct node *node, struct transition *whole, uint32_t shard)
+{
+    struct transition *half = transition_begin(node, shard, whole->end_ms);
+
+    for (uint32_t i = 0; i < whole->rival_count; i++)
+        (void)transition_rival(node, half, whole->rivals[i].id);
+    whole->tenure = TENURE_NONE;
+    queue_wake(node, &whole->parked, 0, NULL);
+}
+
+static void shard_follow(struct node *node, const struct topology *before, uint32_t shard)
+{
+    struct transition *transition = transition_find(node, shard % before->shards);
+
+    if (transition && shard >= before->shards)
+        transition_split(node, transition, shard);
+    if (!leader_may_differ(before, node->topology, shard))
+        return;
+    transition = transition_begin(node, shard, node->wall_ms + TRANSITION_MS);
+    for (uint32_t rank = 0; rank < before->replicas; rank++)
+        (void)transition_rival(node, transition, owner_at(before, shard, rank));
+}
+
+void transitions_follow(struct node *node)
+{
+    struct topology *before = node->relay->followed;
+
+    if (!node->topology || (before && before->epoch == node->topology->epoch))
+        return;
+    if (before && cluster_runs(node, RELEASE_0_6)) {
+        for (uint32_t shard = 0; shard < node->topology->shards; shard++)
+            shard_follow(node, before, shard);
+    }
+    topology_free(before);
+    node->relay->followed = topology_clone(node->topology);
+}
+
+// ---- messages -----------------------------------------------------------------------------------
+
+void transition_send(struct node *node, const struct transition *transition, uint64_t to,
+                     enum succession_step step, struct slice rest)
+{
+    struct message message = {.kind = MESSAGE_SUCCESSION};
+    struct buffer payload = {0};
+
+    if (!peer_has(node, to, FEATURE_0_6))
+        return;
+    buffer_add_u8(&payload, (uint8_t)step);
+    buffer_add_varint(&payload, shard_name(node, transition->shard));
+    buffer_add_varint(&payload, transition->end_ms);
+    buffer_add_slice(&payload, rest);
+    message.payload = arena_copy(&node->arena, buffer_slice(&payload));
+    buffer_done(&payload);
+    node_send(node, to, &message);
+}
+
+void transition_notify(struct node *node, uint64_t to, const struct request *request,
+                       uint32_t shard)
+{
+    struct transition *transition = transition_find(node, shard);
+
+    if (!transition || transition->notified == to || transition->end_ms <= node->wall_ms ||
+        !transition_concerns(node, request, shard))
+        return;
+    transition->notified = to;
+    transition_send(node, transition, to, SUCCESSION_NOTICE, (struct slice){0});
+}
+
+// ---- the end ------------------------------------------------------------------------------------
+
+static void transition_free(struct transition *transition)
+{
+    clock_done(&transition->inherited);
+    buffer_done(&transition->locks);
+    free(transition);
+}
+
+static bool is_over(const struct node *node, const struct transition *transition)
+{
+    for (uint32_t i = 0; i < transition->rival_count; i++) {
+        if (transition->rivals[i].ticket)
+            return false;
+    }
+    return transition->end_ms <= node->wall_ms && !transition->parked.first;
+}
+
+void transitions_upkeep(struct node *node)
+{
+    struct table *all = &node->transitions;
+    uint64_t latest_ms = node->wall_ms + UINT64_C(2) * TRANSITION_MS;
+
+    transitions_follow(node);
+    for (uint32_t shard = 0; all->count && shard < node->topology->shards; shard++) {
+        struct transition *transition = table_find(all, shard);
+
+        if (transition && transition->end_ms > latest_ms) // a wall clock is wrong
+            transition->end_ms = node->wall_ms;
+        if (transition && is_over(node, transition))
+            transition_free(table_remove(all, shard));
+    }
+}
+
+void transitions_done(struct node *node)
+{
+    struct transition *transition;
+
+    for (size_t at = 0; (transition = table_next(&node->transitions, &at));)
+        transition_free(transition);
+    table_done(&node->transitions);
+    topology_free(node->relay->followed);
+}

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/data/security/exposure.h"
+
+static const char authenticate[] = "run quorate access on, or set client-cert = yes";
+static const char encrypt[] = "set tls = required";
+
+const struct exposure_text exposure_texts[EXPOSURE_COUNT] = {
+    [EXPOSURE_REPORTED] = {"old_release", "the node runs a release that cannot be checked",
+                           "upgrade it"},
+    [EXPOSURE_ACCESS_OFF] = {"access_off", "access is off, so every client has every permission",
+                             "run quorate access on"},
+    [EXPOSURE_CLIENT_OPEN] = {"client_port_open", "the client port requires no authentication",
+                              authenticate},
+    [EXPOSURE_HTTP_OPEN] = {"http_port_open", "the HTTP port requires no authentication",
+                            authenticate},
+    [EXPOSURE_REDIS_OPEN] = {"redis_port_open", "the Redis port requires no authentication",
+                             authenticate},
+    [EXPOSURE_PEER_OPEN] = {"peer_port_open",
+                            "the peer port requires no authentication, so any process that "
+                            "reaches it can pose as a member and bypass access control",
+                            "set cluster-key and peer-proof = yes, or tls = required"},
+    [EXPOSURE_GOSSIP_OPEN] = {"gossip_port_open",
+                              "the gossip port accepts unencrypted messages, so members and "
+                              "failures can be forged",
+                              "set gossip-key, and leave gossip-verify at both"},
+    [EXPOSURE_CLIENT_PLAIN] = {"client_plaintext", "the client port accepts passwords in plaintext",
+                               encrypt},
+    [EXPOSURE_HTTP_PLAIN] = {"http_plaintext",
+                             "the HTTP port accepts passwords and tokens in plaintext", encrypt},
+    [EXPOSURE_REDIS_PLAIN] = {"redis_plaintext", "the Redis port accepts passwords in plaintext",
+                              encrypt},
+    [EXPOSURE_PEER_PLAIN] = {"peer_plaintext",
+                             "the peer port carries data and password hashes in plaintext",
+                             encrypt},
+    [EXPOSURE_NO_CLUSTER_KEY] = {"no_cluster_key",
+                                 "there is no cluster key to encrypt API secrets and sign causal "
+                                 "contexts with",
+                                 "set cluster-key, then peer-proof = yes"},
+    [EXPOSURE_SECRETS_PLAIN] = {"api_secrets_plaintext", "API secrets are stored unencrypted",
+                                "set cluster-key, then peer-proof = yes"},
+    [EXPOSURE_CERTIFICATE_REFUSED] = {"certificate_unusable",
+                                      "other nodes will refuse the node's certificate",
+                                      "see its log for the reason, and replace the certificate"},
+    [EXPOSURE_CERTIFICATE_USAGE] = {"certificate_without_eku",
+                                    "the node's certificate has no extended key usage, so nodes "
+                                    "cannot be told from clients",
+                                    "reissue it with serverAuth and clientAuth, then set "
+                                    "tls-require-eku = yes"},
+    [EXPOSURE_PEER_USAGE] = {"peer_without_eku",
+                             "a certificate with no extended key usage was accepted as a node's",
+                             "see the log for its name, and set tls-require-eku = yes"},
+};
