@@ -6,7 +6,9 @@
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 
-archives=$(ls build/release/lib/*.a 2>/dev/null | grep -v '/libquorate\.a$')
+# An archive that is older than the list of sources may belong to a folder that no longer exists.
+archives=$(find build/release/lib -name '*.a' ! -name libquorate.a \
+    \( -newer build/release/sources -o -name llhttp.a \) 2>/dev/null)
 [ -n "$archives" ] || { echo 'no archives in build/release/lib; run make CFG=release cfg-everything' && exit 1; }
 
 libraries=$(ldd build/release/bin/quorate-node build/release/bin/quorate |

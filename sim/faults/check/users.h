@@ -77,8 +77,7 @@ struct deletion {
     struct dot dot;
     struct clock context;
     uint64_t at_us;
-    bool
-        is_retraction; // a replica has deleted one version by itself (core/abandoned/retract.c)
+    bool is_retraction; // a replica has deleted one version by itself (core/abandoned/retract.c)
 };
 
 enum users_mode {
