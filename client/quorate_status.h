@@ -107,6 +107,8 @@ struct quorate_status {
     uint64_t pass_lag_ms; /* by which the slowest background pass is behind schedule */
     /* "none" below 5 minutes; otherwise "scrub", "index", "index-check", "count" or "sizes" */
     char lagging_pass[16];
+    /* When the node's or its CA's certificate expires, since 1970. 0 without TLS or before 0.7. */
+    uint64_t certificate_end_ms;
 };
 
 #endif

@@ -56,7 +56,8 @@ static int take_record(struct observation *observation, const struct message *re
         return ERR_TOO_LARGE;
     row->disputed |= row->told && row->state != record->state;
     same_life = row->told++ && record->incarnation == row->incarnation;
-    if (record->incarnation < row->incarnation || (same_life && record->state <= row->state))
+    if (row->has_answered || record->incarnation < row->incarnation ||
+        (same_life && record->state <= row->state))
         return 0;
     row->address = record->address;
     row->state = record->state;

@@ -28,7 +28,17 @@ struct observed {
     uint8_t meta[SWIM_META_MAX];
     size_t told;   // how many told of it
     bool disputed; // some told another state
+    // A survey sets these. Once a member has answered, its own record stands.
+    bool was_asked;
+    bool has_answered;
+    bool has_refused; // its address refuses connections, or another member answers there
 };
+
+// A node reports the wildcard address for a member of its topology that it has never met.
+static inline bool observed_has_address(const struct observed *row)
+{
+    return memcmp(row->address.bytes, (uint8_t[SWIM_ADDRESS_V6]){0}, SWIM_ADDRESS_V6) != 0;
+}
 
 struct observation {
     struct names names; // their numbers are those of the rows

@@ -53,6 +53,7 @@ static int members_ask(struct quorate_client *client, enum method method, bool r
         ptrdiff_t index = asking.members[i] - report->members;
         int err = report->members[index].err = results[i]->err;
 
+        report->members[index].was_asked = true;
         survey->results[index] = results[i];
         if (!err && method == METHOD_STATUS)
             report->members[index].status = *result_reply_of(results[i])->status;
@@ -77,6 +78,7 @@ int survey_members(struct quorate_client *client, enum method method, bool reset
         out->report = cluster_report_begin(reply->cluster.topology, reply->cluster.members,
                                            reply->cluster.member_count, &out->arena);
     code = reply ? members_ask(client, method, reset, out) : complain_result(out->topology);
+    out->report.wall_ms = cli_wall_ms();
     if (code)
         cli_survey_done(out);
     else if (method == METHOD_STATUS)

@@ -199,6 +199,11 @@ void quorate_close(struct quorate_client *client)
     free(client);
 }
 
+uint64_t client_certificate_end_ms(const struct quorate_client *client)
+{
+    return client->turn.hub.tls ? client->turn.hub.tls->end_ms : 0;
+}
+
 int quorate_use_tls(struct quorate_client *client, const char *ca, const char *certificate,
                     const char *key, const char **why)
 {

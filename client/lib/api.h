@@ -50,4 +50,7 @@ struct bucket_rules {
 int bucket_rules_set(struct quorate_client *client, const struct quorate_bytes *bucket,
                      unsigned set, const struct bucket_rules *rules, struct quorate_result **out);
 
+// When the client's certificate or its CA expires, since 1970; 0: it has no certificate.
+uint64_t client_certificate_end_ms(const struct quorate_client *client);
+
 #endif

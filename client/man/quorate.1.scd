@@ -313,7 +313,8 @@ context, which tables label _token_ and options call TOKEN. Colour and progress 
 *cluster status*
 	Shows the members with their shards, keys, bytes and problems. All members are queried in parallel
 	and have one second (*--timeout*) to answer. The exit code is 3 if a member is unhealthy. The first
-	line is the verdict: _healthy_, _catching up_ or _degraded_, with the members concerned. A member whose peer links are
+	line is the verdict: _healthy_, _catching up_ or _degraded_, with the members concerned. It names faults as
+	*quorate-members*(1) does, and warns 30 days before the certificate of a node or of the caller expires. A member whose peer links are
 	down is shown as _cut off_. Like *keys*, *dump* and *verify*, the command needs only one reachable
 	endpoint, which relays its requests to the other members.
 

@@ -6,6 +6,7 @@
 #include "base/text.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 const struct column_kind column_kinds[COLUMNS] = {
@@ -82,7 +83,7 @@ static void write_address(const struct row *row, struct buffer *out)
 {
     char text[SWIM_ADDRESS_TEXT];
 
-    if (memcmp(row->seen->address.bytes, (uint8_t[SWIM_ADDRESS_V6]){0}, SWIM_ADDRESS_V6) != 0)
+    if (observed_has_address(row->seen))
         write_text(swim_address_text(&row->seen->address, text), out);
 }
 
@@ -242,8 +243,15 @@ static void write_topology(const struct report *report, struct buffer *out)
 
 static void write_agreement(const struct report *report, struct buffer *out)
 {
-    size_t answered = report->survey->answered;
+    size_t answered = report->survey->answered, silent = 0;
 
+    for (size_t i = 0; i < report->count && report->survey->is_widened; i++) {
+        const struct observed *seen = report->rows[i].seen;
+
+        silent += seen->state == MEMBER_ALIVE && seen->was_asked && !seen->has_answered;
+    }
+    if (silent)
+        buffer_add_format(out, "; %zu of those alive did not answer", silent);
     if (answered < report->survey->count)
         buffer_add_format(out, "; %zu of %zu queried members answered", answered,
                           report->survey->count);
@@ -255,15 +263,19 @@ static void write_agreement(const struct report *report, struct buffer *out)
         buffer_add_format(out, "; %zu shown", report->shown_count);
 }
 
-static void write_verdict(const struct report *report, struct buffer *out)
+static void write_owners(const struct report *report, struct buffer *out)
 {
-    buffer_add_format(out, "%s: ", report->healthy ? "healthy" : "degraded");
     if (report->short_shards)
-        buffer_add_format(out, "%" PRIu64 " shard%s without a quorum of owners; ",
-                          report->short_shards, plural(report->short_shards));
+        buffer_add_format(out, "%" PRIu64 " shard%s without a quorum of owners%s; ",
+                          report->short_shards, plural(report->short_shards),
+                          report->diagnosis.side_count > 1 ? " on one side" : "");
     if (report->absent)
         buffer_add_format(out, "%" PRIu64 " owner%s down; ", report->absent,
                           plural(report->absent));
+}
+
+static void write_counts(const struct report *report, struct buffer *out)
+{
     if (report->stalled_disks)
         buffer_add_format(out, "%zu disk%s stalled; ", report->stalled_disks,
                           plural(report->stalled_disks));
@@ -283,31 +295,54 @@ static const char *clear_of(const struct grid_look *look)
     return look->clear ? look->clear : "";
 }
 
-// Wraps at the marks between its parts where the line is too short for it.
+// Wraps the text, and indents its later lines to the width of the label.
+static void write_labelled(const char *label, const char *text, const struct grid_look *look,
+                           struct buffer *out)
+{
+    unsigned indent = (unsigned)strlen(label);
+    struct buffer lines = {0};
+
+    sheet_paragraph(&lines, text, (unsigned)look->width, indent);
+    for (size_t i = 0; i < lines.size; i++) {
+        if (i == 0 || lines.data[i - 1] == '\n')
+            write_text(clear_of(look), out);
+        buffer_add_u8(out, i < indent ? (uint8_t)label[i] : lines.data[i]);
+    }
+    buffer_done(&lines);
+}
+
+void grid_write_notes(const struct report *report, const struct grid_look *look, struct buffer *out)
+{
+    for (uint32_t i = 0; i < report->text.note_count; i++) {
+        char label[16];
+
+        (void)snprintf(label, sizeof label, "%-8s", report->text.notes[i].label);
+        write_labelled(label, report->text.notes[i].text, look, out);
+    }
+}
+
 void grid_write_verdict(const struct report *report, const struct grid_look *look,
                         struct buffer *out)
 {
-    struct buffer text = {0};
-    size_t used = 0, at = 0;
+    const char *word = report->healthy ? "healthy: " : "degraded: ", *fault = report->text.summary;
+    struct buffer buffer = {0};
+    const char *counts;
 
-    write_verdict(report, &text);
-    buffer_add_format(out, "%s", clear_of(look));
-    if (look->color)
-        buffer_add_format(out, "%s", report->healthy ? "\033[32m" : "\033[33m");
-    while (at < text.size) {
-        const uint8_t *mark = memchr(text.data + at, ';', text.size - at);
-        size_t size = mark ? (size_t)(mark - text.data) + 1 - at : text.size - at;
-
-        if (used && used + size > look->width) {
-            buffer_add_format(out, "\n%s ", clear_of(look));
-            used = 1;
-        }
-        buffer_add(out, text.data + at, size);
-        used += size;
-        at += size;
+    if (!look->is_terminal || !*fault || !report->diagnosis.shards)
+        write_owners(report, &buffer);
+    write_counts(report, &buffer);
+    buffer_add_u8(&buffer, 0);
+    counts = (const char *)buffer.data;
+    if (look->is_terminal) {
+        write_text(!look->color ? "" : report->healthy ? "\033[32m" : "\033[33m", out);
+        write_labelled(word, *fault ? fault : counts, look, out);
+        write_text(look->color ? "\033[0m" : "", out);
+        grid_write_notes(report, look, out);
+        write_labelled("gossip  ", *fault ? counts : "", look, out);
+    } else {
+        buffer_add_format(out, "%s%s%s%s\n", word, fault, *fault ? "; " : "", counts);
     }
-    buffer_add_format(out, "%s\n", look->color ? "\033[0m" : "");
-    buffer_done(&text);
+    buffer_done(&buffer);
 }
 
 // --- The table -----------------------------------------------------------------------------------

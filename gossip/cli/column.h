@@ -51,14 +51,20 @@ void column_sort(struct report *report, enum column column, bool reverse);
 struct grid_look {
     size_t width; // columns of the terminal
     bool color;
+    bool is_terminal;
     size_t first;      // rows that are not shown at the top (scrolled away)
     size_t rows;       // at most; 0: all
     const char *clear; // in front of each line: what clears it on a screen; NULL: nothing
 };
 
 // The first line: "healthy: 5 members, 5 alive; one epoch (1); the 2 asked agree".
+// It names any fault first. On a terminal, the notes and the counts then get their own lines.
 void grid_write_verdict(const struct report *report, const struct grid_look *look,
                         struct buffer *out);
+
+// What clients lose, what to do, and warnings.
+void grid_write_notes(const struct report *report, const struct grid_look *look,
+                      struct buffer *out);
 
 void grid_write(const struct report *report, const struct grid_look *look, struct buffer *out);
 

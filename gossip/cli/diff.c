@@ -315,11 +315,16 @@ void diff_write(const struct diff *diff, const struct report *report, const stru
     struct arena arena = {0};
     struct writing writing = {.report = report, .sheet.arena = &arena};
 
+    if (look->is_terminal)
+        matrix_write(&report->diagnosis, look, out);
+    // In a partition, the sides differ about every member, and the list would bury the matrix.
+    if (look->is_terminal && faults_include(report->diagnosis.faults, FAULT_PARTITION))
+        return;
     for (size_t i = 0; i < sizeof columns / sizeof columns[0]; i++)
         sheet_column(&writing.sheet, &columns[i]);
     if (walk(diff, report, write_found, &writing) > 0)
         sheet_write(&writing.sheet, &(struct sheet_look){.columns = (unsigned)look->width}, out);
-    else
+    else if (!look->is_terminal || !report->diagnosis.faults)
         buffer_add_format(out, "no differences\n");
     arena_done(&arena);
 }
@@ -387,5 +392,7 @@ void diff_write_json(const struct diff *diff, const struct report *report, struc
     json_number(out, "answered", report->survey->answered);
     json_open(out, "differences", '[');
     walk(diff, report, write_found_json, &writing);
-    buffer_add_format(out, "]}\n");
+    json_close(out, ']');
+    diagnosis_json(&report->diagnosis, out);
+    buffer_add_format(out, "}\n");
 }

@@ -47,6 +47,10 @@ void diff_take(void *data, size_t teller, const struct observation *said);
 // How many cells of the members shown differ.
 size_t diff_count(const struct diff *diff, const struct report *report);
 
+// Who reaches whom. On a terminal, diff_write begins with it.
+void matrix_write(const struct diagnosis *diagnosis, const struct grid_look *look,
+                  struct buffer *out);
+
 // For each cell that differs a block of lines: member, cell, value, by how many and whom.
 void diff_write(const struct diff *diff, const struct report *report, const struct grid_look *look,
                 struct buffer *out);

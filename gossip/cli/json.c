@@ -123,5 +123,7 @@ void json_write(const struct report *report, struct buffer *out)
     json_open(out, "members", '[');
     for (size_t i = 0; i < report->shown_count; i++)
         add_row(out, report->shown[i]);
-    buffer_add_format(out, "]}\n");
+    json_close(out, ']');
+    diagnosis_json(&report->diagnosis, out);
+    buffer_add_format(out, "}\n");
 }

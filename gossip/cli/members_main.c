@@ -16,6 +16,41 @@
 #include <time.h>
 #include <unistd.h>
 
+// ---------------------------------------------------------------- whom to ask
+
+enum { FURTHER_MS = 1000 }; // for further members, once one has answered
+
+static bool answers_disagree(const struct survey *survey)
+{
+    for (size_t i = 0; i < survey->all.count; i++) {
+        if (survey->all.rows[i].disputed)
+            return true;
+    }
+    return false;
+}
+
+// Scripts get the view of the addresses that they gave, unless they ask for more. --wait makes no
+// query that its condition does not need.
+static void survey_make(struct survey *survey, const struct options *options, struct survey_how how)
+{
+    bool waits = options->given & GIVEN_WAIT, asks_all = options->all || options->diff;
+    bool may_widen = !waits && options->format == FORMAT_TABLE;
+    bool hurries = !(options->given & (GIVEN_WAIT | GIVEN_TIMEOUT));
+
+    if (hurries && (asks_all || (may_widen && options->is_terminal)))
+        how.ask.after_first_ms = FURTHER_MS;
+    survey_ask(survey, options->addresses, options->count, &how);
+    if (hurries)
+        how.ask.timeout_ms = FURTHER_MS;
+    if (how.ask.aside && !how.ask.aside->ready(how.ask.aside->data))
+        return; // the user has quit
+    if (asks_all)
+        survey_ask_rest(survey, waits ? SURVEY_LIVE : SURVEY_ALL, &how);
+    else if (may_widen && (options->is_terminal || answers_disagree(survey)))
+        survey_ask_rest(survey, SURVEY_OPTIONAL, &how);
+    survey_finish(survey);
+}
+
 // ---------------------------------------------------------------- watch
 
 // The table again and again, on all of the terminal.
@@ -156,8 +191,10 @@ static void bound_scroll(struct watch *watch)
 static void draw(struct watch *watch)
 {
     struct terminal_size size = terminal_size();
-    struct grid_look look = {
-        .width = size.width, .color = !watch->options->no_color, .clear = clear};
+    struct grid_look look = {.width = size.width,
+                             .color = !watch->options->no_color,
+                             .is_terminal = true,
+                             .clear = clear};
     struct buffer screen = {0};
     size_t used;
 
@@ -245,13 +282,10 @@ static void ask_round(struct watch *watch)
 {
     const struct options *options = watch->options;
     struct ask_aside aside = {STDIN_FILENO, hear, watch};
-    struct survey_how how = {.ask = {&options->guard, options->timeout_ms, &aside}};
+    struct survey_how how = {.ask = {&options->guard, options->timeout_ms, &aside, 0}};
     struct survey survey = {0};
 
-    survey_ask(&survey, options->addresses, options->count, &how);
-    if (options->all && !watch->quit)
-        survey_ask_rest(&survey, &how);
-    survey_finish(&survey);
+    survey_make(&survey, options, how);
     survey_done(&watch->failed);
     if (watch->quit) {
         survey_done(&survey);
@@ -333,7 +367,9 @@ static void print_problems(const struct survey *survey)
 static void print_report(const struct report *report, const struct diff *diff,
                          const struct options *options)
 {
-    struct grid_look look = {.width = terminal_size().width, .color = !options->no_color};
+    struct grid_look look = {.width = terminal_size().width,
+                             .color = !options->no_color,
+                             .is_terminal = options->is_terminal};
     struct buffer out = {0};
     bool answered = report->survey->answered;
 
@@ -352,6 +388,12 @@ static void print_report(const struct report *report, const struct diff *diff,
     else if (answered)
         grid_write(report, &look, &out);
     fwrite(out.data, 1, out.size, stdout);
+    if (options->format == FORMAT_TABLE && !options->is_terminal && report->text.note_count) {
+        out.size = 0;
+        grid_write_notes(report, &look, &out);
+        fflush(stdout);
+        fwrite(out.data, 1, out.size, stderr);
+    }
     buffer_done(&out);
 }
 
@@ -362,26 +404,17 @@ static int exit_code(const struct report *report)
     return report->healthy ? 0 : EXIT_DEGRADED;
 }
 
-static void survey_make(struct survey *survey, const struct options *options,
-                        const struct survey_how *how)
-{
-    survey_ask(survey, options->addresses, options->count, how);
-    if (options->all || how->look)
-        survey_ask_rest(survey, how);
-    survey_finish(survey);
-}
-
 static int run_once(const struct options *options)
 {
     struct diff diff = {0};
     struct survey_look look = {diff_take, &diff};
-    struct survey_how how = {.ask = {&options->guard, options->timeout_ms, NULL},
+    struct survey_how how = {.ask = {&options->guard, options->timeout_ms, NULL, 0},
                              .look = options->diff ? &look : NULL};
     struct survey survey = {0};
     struct report report;
     int code;
 
-    survey_make(&survey, options, &how);
+    survey_make(&survey, options, how);
     report_make(&report, &survey, &options->filter);
     print_problems(&survey);
     print_report(&report, options->diff ? &diff : NULL, options);
@@ -412,13 +445,13 @@ static bool wait_is_over(const struct report *report, const struct options *opti
 // 0 when it is over; else the exit code of now, printed when it is the last try.
 static int try_once(const struct options *options, uint64_t timeout_ms, bool last)
 {
-    struct survey_how how = {.ask = {&options->guard, timeout_ms, NULL}};
+    struct survey_how how = {.ask = {&options->guard, timeout_ms, NULL, 0}};
     struct survey survey = {0};
     struct report report;
     bool over;
     int code;
 
-    survey_make(&survey, options, &how);
+    survey_make(&survey, options, how);
     report_make(&report, &survey, &options->filter);
     over = wait_is_over(&report, options);
     code = over ? 0 : survey.answered ? EXIT_DEGRADED : err_exit(ERR_CONNECT);

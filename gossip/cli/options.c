@@ -96,9 +96,10 @@ static int set_label(const struct option_row *row, void *into, const char *text,
 static const char *const formats[] = {"table", "json", "plain", NULL};
 
 static const struct option_row rows[] = {
-    {"all", NULL, "Also query every member that the given members know", option_on, AT(all),
-     .letter = 'a'},
-    {"diff", NULL, "Query all members and show only where their views differ", option_on, AT(diff)},
+    {"all", NULL, "Query every member, as on a terminal, and require the live ones to answer",
+     option_on, AT(all), .letter = 'a'},
+    {"diff", NULL, "Show who reaches whom (on a terminal), and where the views differ", option_on,
+     AT(diff)},
     {"watch", NULL, "Refresh the table continuously; q quits, h lists the keys", option_on,
      AT(watch), .letter = 'w'},
     {"interval", "TIME", "Refresh interval for --watch", option_seconds, AT(interval_ms), "1s", 1,
@@ -108,8 +109,10 @@ static const struct option_row rows[] = {
      option_number, AT(wait), NULL, 0, OBSERVER_ROWS_MAX, .mark = GIVEN_WAIT,
      .repeat = OPTION_LAST},
     {"timeout", "TIME",
-     "Timeout per address (3s), or in total with --wait (30s): 500ms, 10s, 5m, or seconds",
-     option_seconds, AT(timeout_ms), NULL, 1, TIME_MAX_MS, .letter = 't', .repeat = OPTION_LAST},
+     "Timeout per address (3s; 1s for further members), or in total with --wait (30s): 500ms, 10s, "
+     "5m, or seconds",
+     option_seconds, AT(timeout_ms), NULL, 1, TIME_MAX_MS, .letter = 't', .mark = GIVEN_TIMEOUT,
+     .repeat = OPTION_LAST},
     {"state", "STATE",
      "Show only members in these states, comma-separated: alive, suspect, dead, stopped (or left)",
      .read = add_states, .repeat = OPTION_EACH},
@@ -170,16 +173,13 @@ void members_options_read(int argc, char **argv, struct options *options)
         .version = PROGRAM,
         .arguments = "[HOST[:PORT]...]",
         .text =
-            "Shows the members of a gossip pool and their states, as seen by the members at the "
-            "given gossip "
-            "addresses (default 127.0.0.1:7401).\vQueries are read-only and do not join the pool. "
-            "With "
-            "several "
-            "addresses, the answers are compared, and a ? marks a state on which they disagree.\n\n"
+            "Shows the members of a gossip pool, and names crashes, partitions and broken links. "
+            "It asks the given gossip addresses (default 127.0.0.1:7401) and, on a terminal, "
+            "every other member.\vQueries are read-only and do not join the pool. A ? marks a "
+            "state on which the answers disagree.\n\n"
             "Exit status: 0 healthy (--wait: COUNT members are alive; --diff: no differences); 2 "
-            "usage error; 3 "
-            "a member is suspect or dead, epochs or views differ, or an address does not answer; 5 "
-            "no address answers.",
+            "usage error; 3 a fault is named, a member is suspect or dead, epochs or views "
+            "differ, or an address does not answer; 5 no address answers.",
         .tables = {{rows, options, .marks = &options->given}}};
     static char loopback[] = "127.0.0.1:7401", *local[] = {loopback};
     const char *no_color = getenv("NO_COLOR"), *secrets = getenv("QUORATE_SECRETS");
@@ -199,6 +199,7 @@ void members_options_read(int argc, char **argv, struct options *options)
     }
     if (options->timeout_ms == 0)
         options->timeout_ms = options->given & GIVEN_WAIT ? WAIT_MS : TIMEOUT_MS;
-    if (!isatty(STDOUT_FILENO) || (no_color && no_color[0]))
+    options->is_terminal = isatty(STDOUT_FILENO);
+    if (!options->is_terminal || (no_color && no_color[0]))
         options->no_color = true;
 }

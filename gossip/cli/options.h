@@ -7,7 +7,7 @@
 
 enum format { FORMAT_TABLE, FORMAT_JSON, FORMAT_PLAIN };
 
-enum { GIVEN_FORMAT = 1, GIVEN_WAIT = 2 };
+enum { GIVEN_FORMAT = 1, GIVEN_WAIT = 2, GIVEN_TIMEOUT = 4 };
 
 struct options {
     char **addresses;
@@ -16,8 +16,9 @@ struct options {
     uint64_t timeout_ms;
     enum format format;
     bool no_color;
-    bool all;  // ask those that the asked ones name, too
-    bool diff; // print what differs only
+    bool is_terminal; // of the output
+    bool all;         // ask those that the asked ones name, too
+    bool diff;        // print what differs only
     bool watch;
     uint64_t interval_ms; // of watching
     uint64_t wait;        // until so many are alive

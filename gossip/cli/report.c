@@ -65,7 +65,7 @@ static void make_row(const struct observed *seen, struct row *row)
 
 // --- What tellers told besides -------------------------------------------------------------------
 
-static struct row *row_of(const struct report *report, uint64_t node_id)
+struct row *report_row_of(const struct report *report, uint64_t node_id)
 {
     char name[MEMBER_NAME_DIGITS + 1];
     ptrdiff_t number;
@@ -77,7 +77,7 @@ static struct row *row_of(const struct report *report, uint64_t node_id)
 
 static void take_teller(struct report *report, const struct teller *teller)
 {
-    struct row *row = row_of(report, teller->load.node_id);
+    struct row *row = report_row_of(report, teller->load.node_id);
 
     if (teller->load.absent > report->absent)
         report->absent = teller->load.absent;
@@ -93,7 +93,7 @@ static void take_teller(struct report *report, const struct teller *teller)
         row->load = &teller->load;
     }
     for (size_t i = 0; i < teller->view_count; i++) {
-        row = row_of(report, teller->views[i].node_id);
+        row = report_row_of(report, teller->views[i].node_id);
         if (row)
             take_view(row, &teller->views[i]);
     }
@@ -135,6 +135,19 @@ static void count_epoch(struct report *report, const struct row *row, const stru
         report->digests_differ = true;
 }
 
+// Each side of a partition counts the owners on the other sides as down.
+static void correct_absent(struct report *report)
+{
+    const struct diagnosis *diagnosis = &report->diagnosis;
+
+    if (!faults_include(diagnosis->faults, FAULT_PARTITION))
+        return;
+    report->absent = 0;
+    for (size_t i = 0; i < report->count; i++)
+        report->absent += report->rows[i].meta.shards && diagnosis->members[i].name &&
+                          !diagnosis->members[i].is_running;
+}
+
 static void count_rows(struct report *report)
 {
     const struct row *first = NULL;
@@ -152,7 +165,8 @@ static void count_rows(struct report *report)
     report->healthy = report->survey->answered == report->survey->count && report->count > 0 &&
                       report->counts[MEMBER_SUSPECT] == 0 && report->counts[MEMBER_DEAD] == 0 &&
                       report->absent == 0 && report->disputed == 0 && !report->epochs_differ &&
-                      !report->digests_differ && report->stalled_disks == 0;
+                      !report->digests_differ && report->stalled_disks == 0 &&
+                      !report->diagnosis.faults;
 }
 
 // --- Choosing ------------------------------------------------------------------------------------
@@ -246,12 +260,16 @@ void report_make(struct report *report, const struct survey *survey, const struc
     report->shown = memory_new((report->count + 1) * sizeof *report->shown);
     report->of_teller = memory_new((survey->count + 1) * sizeof *report->of_teller);
     make_rows(report);
+    report_diagnose(report);
+    report->text = diagnosis_describe(&report->diagnosis);
+    correct_absent(report);
     count_rows(report);
     choose_rows(report, filter);
 }
 
 void report_done(struct report *report)
 {
+    arena_done(&report->arena);
     free(report->rows);
     free(report->shown);
     free(report->of_teller);

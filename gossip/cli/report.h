@@ -5,6 +5,7 @@
 
 #include "gossip/cli/tags.h"
 #include "gossip/query/survey.h"
+#include "node/report/diagnosis_text.h"
 
 struct row {
     const struct observed *seen;
@@ -50,11 +51,20 @@ struct report {
     uint64_t absent;       // members that own shards and are away, by who misses most
     uint64_t short_shards; // the same: of which half of the owners or more are away
     bool healthy;
+    struct arena arena;
+    struct diagnosis diagnosis; // by row
+    struct diagnosis_text text;
 };
 
 // Of a finished survey, which must outlive the report.
 void report_make(struct report *report, const struct survey *survey, const struct filter *filter);
 void report_done(struct report *report);
+
+// Fills in the diagnosis, as a step of report_make.
+void report_diagnose(struct report *report);
+
+// NULL if no answer names this node.
+struct row *report_row_of(const struct report *report, uint64_t node_id);
 
 // What a person calls it; what stands for its zone and build, "" for none. Tags of Serf agents
 // named zone or dc, and build, count as such.

@@ -4,7 +4,7 @@ quorate-members(1)
 
 # NAME
 
-quorate-members - show the members of a gossip pool and their states
+quorate-members - show the members of a gossip pool and diagnose its faults
 
 # SYNOPSIS
 
@@ -18,8 +18,15 @@ pool. Any pool that uses the memberlist protocol can be queried, including those
 of Serf and Consul. Members that are not quorate nodes show their tags, and _-_ in
 the columns that do not apply.
 
-The first line is a summary that starts with _healthy_ or _degraded_. If owners
-are down, it says how many, and how many shards lack a quorum. It then gives the
+For a table on a terminal, it also queries every other member, including those that are
+reported dead. It does so for a table in a pipe only if the given addresses disagree. A member
+that answers is alive. One that does not is no fault as long as the other members reach it.
+
+The first line starts with _healthy_ or _degraded_, and names any fault: a member that is down
+or has stopped, a partition, a lost or one-way link, a blocked peer port, or an expired certificate.
+Lines labelled _impact_, _action_ and _warning_ say what clients lose, what to do, and which
+certificates expire within 30 days. In a pipe they go to stderr, and the summary is one line, which
+also counts the owners that are down and the shards without a quorum. The summary gives the
 number of members in each state, the topology epoch of the live members, and
 whether the queried members agree. A _?_ marks a state on which the queried
 members disagree, or a member that some of them do not know. A member of the
@@ -68,12 +75,14 @@ dropped from the end of this list. Without a terminal, the width is COLUMNS, or
 # OPTIONS
 
 *-a*, *--all*
-	Also query every alive or suspect member that the given members know.
+	Query every member, also in a pipe and in every format. The status is 3 if one that is
+	reported alive or suspect does not answer. With *--wait*, only those are queried.
 
 *--diff*
 	Query all members and print only where their views differ: the member, the field,
 	each value, and which members reported it. _unknown_ means that they did not
-	report the member at all.
+	report the member at all. On a terminal, a matrix first shows who reaches whom: _yes_,
+	_no_, _gossip_ (but no peer link), or _?_ (no answer). It replaces the list during a partition.
 
 *-w*, *--watch*
 	Refresh the table continuously, full screen. Keys: _q_ quits, _h_ lists
@@ -87,7 +96,8 @@ dropped from the end of this list. Without a terminal, the width is COLUMNS, or
 	the filters. Then print the table and exit with status 0.
 
 *-t*, *--timeout*=TIME
-	Timeout per address, from 1ms to 1h (default: 3s). With *--wait*, the total time
+	Timeout per address, from 1ms to 1h (default: 3s, but when all members are queried, 1s after
+	the first answer). With *--wait*, the total time
 	to wait (default: 30s). Write it as 500ms, 3s, 5m, or a number of seconds.
 
 *--state*=STATE[,STATE...], *--region*=PATTERN, *--zone*=PATTERN, *--name*=PATTERN
@@ -131,6 +141,12 @@ _members_
 	_client_address_, _peer_address_, _build_, _cluster_, _digest_, _epoch_, _shards_, _weight_ and perhaps
 	_region_, _lag_ and _disk_stalled_. If queried directly, it adds _keys_, _bytes_, _repair_debt_ and _in_flight_.
 
+_diagnosis_
+	The _summary_, which is empty without a fault. _faults_, each with its _members_ and a _kind_: partition,
+	down, silent (down or cut off), unreachable, stopped, peer_port, lost_link, one_way_link, certificate or,
+	in *quorate cluster status*, no_answer. During a fault, the _sides_ whose _members_ can serve requests
+	together, each with its number of shards _without_quorum_, if known. _notes_, each with a _label_ and a _text_.
+
 _differences_
 	With *--diff*: _id_, _member_, _cell_ and _values_, each with a _value_ or null, and its _tellers_.
 
@@ -141,7 +157,7 @@ _differences_
 |  2
 :< usage error
 |  3
-:< degraded: a member is suspect or dead, an owner is down, a disk is stalled, epochs or views
+:< degraded: a fault is named, a member is suspect or dead, an owner is down, a disk is stalled, epochs or views
    differ, or an address does not answer
 |  5
 :< no address answers

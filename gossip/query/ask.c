@@ -147,6 +147,10 @@ static uint64_t rtt_of(int connection)
 
 static void finish(struct asking *asking, struct call *call, int err)
 {
+    uint64_t soon_us = ask_now_us() + asking->how->after_first_ms * 1000;
+
+    if (!err && asking->how->after_first_ms && soon_us < asking->deadline_us)
+        asking->deadline_us = soon_us;
     if (!err)
         call->question->rtt_us = rtt_of(call->socket);
     hang_up(asking, call);
@@ -193,6 +197,7 @@ static void connected(struct asking *asking, struct call *call)
     socklen_t size = sizeof error;
 
     if (getsockopt(call->socket, SOL_SOCKET, SO_ERROR, &error, &size) || error) {
+        call->question->is_refused = error == ECONNREFUSED;
         hang_up(asking, call);
         dial(asking, call);
         return;

@@ -12,6 +12,7 @@ struct question {
     const char *text;            // "HOST[:PORT]", as it was typed; borrowed
     struct swim_address address; // where it was sent to; size 0: nowhere
     int err;                     // 0: `answer` is complete
+    bool is_refused;             // the host is reachable, but nothing listens on the port
     uint64_t rtt_us;      // round trip, as the kernel measured it on the connection; 0: it did not
     uint64_t took_us;     // until the answer was complete
     struct buffer answer; // out of all wrappers
@@ -29,6 +30,7 @@ struct ask_how {
     const struct guard *guard; // the ring's label and keys
     uint64_t timeout_ms;
     const struct ask_aside *aside; // may be NULL
+    uint64_t after_first_ms;       // the others get at most this long after an answer; 0: no limit
 };
 
 // Sets all but `text` and asks; questions must be zeroed but for it. `err` is then 0 or

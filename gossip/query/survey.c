@@ -6,6 +6,7 @@
 #include "base/text.h"
 
 #include <stdlib.h>
+#include <time.h>
 
 void survey_done(struct survey *survey)
 {
@@ -13,6 +14,8 @@ void survey_done(struct survey *survey)
         free(survey->tellers[i].text);
         free(survey->tellers[i].views);
         buffer_done(&survey->tellers[i].refusal);
+        buffer_done(&survey->tellers[i].user_state);
+        buffer_done(&survey->tellers[i].states);
     }
     free(survey->tellers);
     observation_done(&survey->all);
@@ -51,28 +54,56 @@ static int read_refusal(struct slice answer, struct teller *teller)
     return ERR_PRECONDITION;
 }
 
+// A node names itself in its answer. Any other member is recognized by its address.
+static bool is_own_record(const struct teller *teller, const struct observed *record)
+{
+    if (teller->load.node_id)
+        return member_read_name(slice_of_text(record->name)) == teller->load.node_id;
+    return record->state == MEMBER_ALIVE && swim_address_equal(&record->address, &teller->address);
+}
+
+static void take_states(struct observation *all, struct teller *teller,
+                        const struct observation *said)
+{
+    for (size_t i = 0; i < all->count; i++) {
+        struct observed *row = &all->rows[i], own;
+        ptrdiff_t at = names_find(&said->names, slice_of_text(row->name));
+
+        buffer_add_u8(&teller->states,
+                      (uint8_t)(at == NAMES_NONE ? MEMBER_DEAD : said->rows[at].state));
+        if (at == NAMES_NONE || !is_own_record(teller, &said->rows[at]))
+            continue;
+        own = said->rows[at];
+        own.told = row->told;
+        own.disputed = row->disputed;
+        own.has_answered = true;
+        *row = own;
+    }
+}
+
 static int take_answer(struct survey *survey, size_t at, struct slice answer,
                        const struct survey_look *look)
 {
+    struct teller *teller = &survey->tellers[at];
     struct observation said = {0};
-    struct buffer user_state = {0};
+    struct buffer unused = {0};
     int err;
 
     if (answer.size && answer.data[0] == MESSAGE_ERROR)
-        return read_refusal(answer, &survey->tellers[at]);
-    err = observation_take(&said, answer, &user_state);
+        return read_refusal(answer, teller);
+    err = observation_take(&said, answer, &teller->user_state);
     if (!err) {
-        take_told(&survey->tellers[at], buffer_slice(&user_state));
-        take_forgotten(&said, &survey->tellers[at]);
-        take_forgotten(&survey->all, &survey->tellers[at]);
-        survey->tellers[at].load.forgotten = (struct slice){0}; // it points into user_state
-        buffer_reset(&user_state, 0);
-        err = observation_take(&survey->all, answer, &user_state);
+        take_told(teller, buffer_slice(&teller->user_state));
+        take_forgotten(&said, teller);
+        take_forgotten(&survey->all, teller);
+        err = observation_take(&survey->all, answer, &unused);
     }
+    if (!err)
+        take_states(&survey->all, teller, &said);
     if (!err && look)
         look->answered(look->data, at, &said);
     observation_done(&said);
-    buffer_done(&user_state);
+    buffer_done(&unused);
     return err;
 }
 
@@ -87,6 +118,7 @@ void survey_take(struct survey *survey, const struct question *question,
     *teller = (struct teller){.text = memory_text(question->text),
                               .address = question->address,
                               .err = question->err,
+                              .is_refused = question->is_refused,
                               .rtt_us = question->rtt_us,
                               .took_us = question->took_us};
     if (!teller->err)
@@ -111,36 +143,85 @@ void survey_ask(struct survey *survey, char *const *addresses, size_t count,
     free(questions);
 }
 
-static bool was_asked(const struct survey *survey, const struct swim_address *address)
+static const struct teller *teller_at(const struct survey *survey,
+                                      const struct swim_address *address)
 {
     for (size_t i = 0; i < survey->count; i++) {
         if (swim_address_equal(&survey->tellers[i].address, address))
-            return true;
+            return &survey->tellers[i];
     }
-    return false;
+    return NULL;
 }
 
-void survey_ask_rest(struct survey *survey, const struct survey_how *how)
+// A dead member's address may now belong to another member, even one of another pool, so an answer
+// that is not required counts only if it reports the member as alive at that address.
+static void take_optional(struct survey *survey, size_t index, const struct question *question,
+                          const struct survey_look *look)
 {
-    char **addresses = memory_new((survey->all.count + 1) * sizeof *addresses);
+    struct observed *row = &survey->all.rows[index];
+    struct observation said = {0};
+    struct buffer unused = {0};
+    bool is_valid =
+        !question->err && !observation_take(&said, buffer_slice(&question->answer), &unused);
+    ptrdiff_t at = is_valid ? names_find(&said.names, slice_of_text(row->name)) : NAMES_NONE;
+
+    row->was_asked = true;
+    row->has_refused = question->is_refused || is_valid;
+    if (at != NAMES_NONE && said.rows[at].state == MEMBER_ALIVE &&
+        swim_address_equal(&said.rows[at].address, &question->address))
+        survey_take(survey, question, look);
+    observation_done(&said);
+    buffer_done(&unused);
+}
+
+void survey_ask_rest(struct survey *survey, enum survey_scope scope, const struct survey_how *how)
+{
+    struct question *questions = memory_new((survey->all.count + 1) * sizeof *questions);
+    struct {
+        size_t row;
+        bool is_required;
+        char address[SWIM_ADDRESS_TEXT];
+    } *asked = memory_new((survey->all.count + 1) * sizeof *asked);
     size_t count = 0;
 
     for (size_t i = 0; i < survey->all.count; i++) {
         const struct observed *row = &survey->all.rows[i];
-        char text[SWIM_ADDRESS_TEXT];
+        bool is_live = row->state <= MEMBER_SUSPECT;
 
-        if (row->state <= MEMBER_SUSPECT && !was_asked(survey, &row->address))
-            addresses[count++] = memory_text(swim_address_text(&row->address, text));
+        if (row->has_answered || !observed_has_address(row) || teller_at(survey, &row->address) ||
+            (!is_live && scope == SURVEY_LIVE))
+            continue;
+        asked[count].row = i;
+        asked[count].is_required = is_live && scope != SURVEY_OPTIONAL;
+        questions[count].text = swim_address_text(&row->address, asked[count].address);
+        count++;
     }
-    survey_ask(survey, addresses, count, how);
-    for (size_t i = 0; i < count; i++)
-        free(addresses[i]);
-    free(addresses);
+    ask_all(&how->ask, questions, count);
+    for (size_t i = 0; i < count; i++) {
+        if (asked[i].is_required)
+            survey_take(survey, &questions[i], how->look);
+        else
+            take_optional(survey, asked[i].row, &questions[i], how->look);
+        buffer_done(&questions[i].answer);
+    }
+    survey->is_widened = scope == SURVEY_OPTIONAL;
+    free(questions);
+    free(asked);
 }
 
 void survey_finish(struct survey *survey)
 {
     observation_finish(&survey->all);
+    survey->wall_ms = (uint64_t)time(NULL) * 1000;
+    for (size_t i = 0; i < survey->all.count; i++) {
+        struct observed *row = &survey->all.rows[i];
+        const struct teller *teller = teller_at(survey, &row->address);
+
+        row->was_asked |= teller != NULL;
+        row->has_refused |= teller && (teller->is_refused || !teller->err);
+        // Members forget one that has left at different times, which is no fault.
+        row->disputed &= !(survey->is_widened && row->state == MEMBER_LEFT);
+    }
 }
 
 // --- Problems ------------------------------------------------------------------------------------

@@ -18,6 +18,9 @@ struct teller {
     struct node_load load;   // node_id 0: not told
     struct node_view *views; // of others
     size_t view_count;
+    bool is_refused;          // see struct question
+    struct buffer user_state; // `load` points into it
+    struct buffer states; // an enum member_state for the first rows of the survey; dead if unknown
 };
 
 // Looks at the answer of one teller by itself, before it is taken in.
@@ -31,6 +34,8 @@ struct survey {
     size_t count;
     size_t answered;
     struct observation all;
+    bool is_widened;  // by SURVEY_OPTIONAL
+    uint64_t wall_ms; // when it finished, since 1970
 };
 
 // A zeroed survey is empty and ready.
@@ -48,8 +53,15 @@ void survey_ask(struct survey *survey, char *const *addresses, size_t count,
 void survey_take(struct survey *survey, const struct question *question,
                  const struct survey_look *look);
 
-// Asks all members that are not known to be gone, but for those that were reached already.
-void survey_ask_rest(struct survey *survey, const struct survey_how *how);
+// Which other members are asked. Only one that is required counts as a teller if it fails.
+enum survey_scope {
+    SURVEY_LIVE,    // those that are alive or suspect, and they are required
+    SURVEY_ALL,     // also those that are dead or have left, which are not required
+    SURVEY_OPTIONAL // the same members, but none is required
+};
+
+// Asks the members that the answers so far name, except at addresses that were asked already.
+void survey_ask_rest(struct survey *survey, enum survey_scope scope, const struct survey_how *how);
 
 // When all answers are in; once.
 void survey_finish(struct survey *survey);

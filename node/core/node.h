@@ -180,8 +180,8 @@ bool node_has_lock_sets(const struct node *node);
 bool node_may_be_strict(const struct node *node, struct slice name);
 
 // What the driver's configuration would leave open if access were off and users had API keys: a set
-// of EXPOSED(...). The status reports those that apply.
-void node_set_exposures(struct node *node, uint32_t exposures);
+// of EXPOSED(...). The status reports those that apply, and when the certificate expires.
+void node_set_exposures(struct node *node, uint32_t exposures, uint64_t certificate_end_ms);
 
 // Lets the reply to a forwarded request wait for its link. The ACTION_SEND of a reply that has
 // waited has no `reply`; its `payload` is the output of `encode`.

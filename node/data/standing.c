@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/data/standing.h"
 
-#include "base/table.h"
 #include "base/text.h"
 
 #include <inttypes.h>
@@ -48,59 +47,4 @@ bool round_trip_next(struct slice *rest, struct round_trip *out)
             return true;
     }
     return false;
-}
-
-// The next member in `rest` that answers; NULL at the end.
-static struct reach *missed_next(const struct table *answering, struct slice *rest)
-{
-    struct reach *other = NULL;
-    struct link_down link;
-
-    while (!other && link_down_next(rest, &link))
-        other = table_find(answering, link.peer);
-    return other;
-}
-
-static void broken_count(const struct table *answering, struct reach *member)
-{
-    struct slice rest = member->links_why;
-    struct reach *other;
-    uint32_t missed = 0;
-
-    while ((other = missed_next(answering, &rest))) {
-        other->broken += 1;
-        missed += 1;
-    }
-    member->broken += missed;
-    member->isolated = missed > 0 && missed + 1 >= answering->count;
-}
-
-static void broken_attribute(const struct table *answering, struct reach *member)
-{
-    struct slice rest = member->links_why;
-    struct reach *other;
-
-    while ((other = missed_next(answering, &rest))) {
-        member->cut_off |= member->broken >= other->broken;
-        other->cut_off |= other->broken >= member->broken;
-    }
-}
-
-void reach_judge(struct reach *members, size_t count)
-{
-    struct table answering = {0};
-
-    for (size_t i = 0; i < count; i++) {
-        if (members[i].answers)
-            table_set(&answering, members[i].id, &members[i]);
-    }
-    for (size_t i = 0; i < count; i++) {
-        if (members[i].answers)
-            broken_count(&answering, &members[i]);
-    }
-    for (size_t i = 0; i < count; i++) {
-        if (members[i].answers)
-            broken_attribute(&answering, &members[i]);
-    }
-    table_done(&answering);
 }

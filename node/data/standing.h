@@ -1,11 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
-// The peer links in a member's status, and which member is to blame for those that are down.
+// The peer links in a member's status and in its gossip reply.
 #ifndef NODE_DATA_STANDING_H
 #define NODE_DATA_STANDING_H
 
 #include "base/buffer.h"
 
-#define LINK_NEVER_SEEN "gossip has not seen it" // a reason that cluster status recognizes
+// Reasons that cluster status recognizes. The last is a suffix, which releases before 0.7 omit.
+#define LINK_NEVER_SEEN  "gossip has not seen it"
+#define LINK_SHUT_DOWN   "it has shut down"
+#define LINK_STILL_ALIVE " (alive in gossip)"
+
+// How one member reaches another, from best to worst. The numbers are part of the gossip reply.
+enum reach {
+    REACH_UNKNOWN,
+    REACH_LINKED,  // its peer link works
+    REACH_ALIVE,   // gossip works, and nothing is known against the peer link
+    REACH_BLOCKED, // gossip works, but the peer link is down
+    REACH_LOST,    // neither works
+    REACH_STOPPED  // the other member has announced its shutdown
+};
+
+static inline bool reach_is_down(enum reach reach)
+{
+    return reach >= REACH_BLOCKED;
+}
 
 // One line of status.links_why.
 struct link_down {
@@ -28,21 +46,6 @@ void round_trip_add(struct buffer *lines, struct round_trip trip);
 
 // Takes the next line from `rest`; false at the end. Malformed lines are skipped.
 bool round_trip_next(struct slice *rest, struct round_trip *out);
-
-// A member's peer links, judged together with those of all other members.
-struct reach {
-    uint64_t id;
-    bool answers;           // it reported its status, and is expected to serve
-    struct slice links_why; // of that status
-    // results; only links between members that answer count
-    uint32_t broken; // links from it or to it that are down
-    bool cut_off;    // it has at least as many of those as the other end of one of them
-    bool isolated;   // it can reach none of the others
-};
-
-// Attributes each link that is down to the end that has more of them, or to both on a tie. A member
-// that only misses a failed member is therefore healthy.
-void reach_judge(struct reach *members, size_t count);
 
 // Whether so many living owners of a shard are too few for a quorum.
 static inline bool owners_are_short(uint32_t living, uint32_t replicas)

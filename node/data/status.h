@@ -98,7 +98,8 @@
     X(expiry_lag_ms, U64, "ms", NODE, "by which the removal of expired keys is behind")            \
     X(expiry_lag_cause, WORD, "", NODE, "cause of an expiry lag of 30 seconds or more, or none")   \
     X(pass_lag_ms, U64, "ms", NODE, "by which the slowest background pass is behind schedule")     \
-    X(lagging_pass, WORD, "", NODE, "background pass that is 5 minutes or more behind, or none")
+    X(lagging_pass, WORD, "", NODE, "background pass that is 5 minutes or more behind, or none")   \
+    X(certificate_end_ms, U64, "ms", NONE, "Unix time at which its certificate expires; 0: no TLS")
 
 enum { STATUS_PING = 6 };
 

@@ -31,6 +31,8 @@ static const bool left_out[STATUS_ROWS] = {
     [STATUS_ROW_links_why] = true,   // free text; links_down counts its lines
     [STATUS_ROW_region_lags] = true, // a line for each region
     [STATUS_ROW_round_trips] = true, // a line for each member
+
+    [STATUS_ROW_certificate_end_ms] = true, // only with TLS: metrics_write_process
 };
 
 // ---- parts of a line ----------------------------------------------------------------------------

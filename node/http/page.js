@@ -106,6 +106,7 @@ const TROUBLES = {
     'unreachable': 'cannot be reached',
     'no answer': 'did not answer within a second',
     'cut off': 'cannot connect to some members; quorate cluster status says why',
+    'certificate expired': 'has an expired certificate',
     'answers': 'answers, but gossip does not report it as alive',
     'disk stalled': 'has a disk that is hung or very slow',
     'stalled': 'makes no progress with repair or a move; quorate cluster status says why',
@@ -125,37 +126,34 @@ function troubleNotes(members) {
     });
 }
 
-function judgeShort(ill) {
-    return ['bad', `${number(cluster.short_shards)} of ${plural(cluster.shards, 'shard')} ` +
-        'without a quorum', [...troubleNotes(ill.filter((one) => !one.reachable)),
-        `Requests need fallback nodes, and strict ones fail, on shards ${ranges(cluster.short)}`,
-        ...troubleNotes(ill.filter((one) => one.reachable))]];
-}
+// The node words the diagnosis, as for quorate-members and quorate cluster status.
+const diagnosisNotes = (isWarning) => cluster.diagnosis.notes
+    .filter(({label}) => (label === 'warning') === isWarning)
+    .map(({label, text}) => `${label[0].toUpperCase()}${label.slice(1)}: ${plain(text)}`);
 
-function judgeAway(ill, away) {
-    const missing = (owners) => owners.some((owner) => !cluster.members[owner].reachable);
-    const count = table.owners.filter(missing).length;
+function judgeFaults(ill) {
+    const {diagnosis: {summary}, short, shards} = cluster;
+    const notes = [...diagnosisNotes(false), ...troubleNotes(ill)];
 
-    return ['warn', `${names(away, 3)} ${away.length === 1 ? 'is' : 'are'} down`,
-        [`${number(count)} of ${plural(cluster.shards, 'shard')} ${count === 1 ? 'has' : 'have'} ` +
-            'an owner down. Every shard still has a quorum.', ...troubleNotes(ill)]];
+    if (!short.length)
+        return ['warn', plain(summary), notes];
+    return ['bad', `${summary && `${plain(summary)}; `}${number(short.length)} of ` +
+        `${plural(shards, 'shard')} without a quorum`,
+    [...notes, `Shards without a quorum: ${ranges(short)}`]];
 }
 
 function judge() {
     const {epoch, members, moves, replicas} = cluster;
     const owners = members.filter((one) => one.owner && one.role !== 'dead');
     const ill = owners.filter((one) => one.trouble);
-    const away = ill.filter((one) => !one.reachable);
     const behind = owners.filter((one) => one.catching_up);
 
     if (!epoch)
         return ['warn', 'No cluster yet', [`${plural(members.length, 'node')} found. To create a ` +
             `cluster, run: quorate cluster init --nodes ${members.length}` +
             (members.length < 3 ? ` --replicas ${members.length}` : '')]];
-    if (cluster.short_shards)
-        return judgeShort(ill);
-    if (away.length)
-        return judgeAway(ill, away);
+    if (cluster.short_shards || cluster.diagnosis.summary)
+        return judgeFaults(ill);
     if (ill.length)
         return ['warn', 'All members are up, but some need attention', troubleNotes(ill)];
     if (behind.length)
@@ -176,6 +174,12 @@ function withSecurity([level, title, notes]) {
         'Set cluster-key and peer-proof = yes, or tls = required.']];
 }
 
+function withWarnings([level, title, notes]) {
+    const warnings = diagnosisNotes(true);
+
+    return [level || (warnings.length ? 'warn' : ''), title, [...notes, ...warnings]];
+}
+
 function judgeLost() {
     if (!answeredAt)
         return ['bad', 'The node cannot be reached', ['This page keeps retrying.']];
@@ -184,7 +188,7 @@ function judgeLost() {
 }
 
 function showVerdict() {
-    const [level, title, notes] = lostAt ? judgeLost() : withSecurity(judge());
+    const [level, title, notes] = lostAt ? judgeLost() : withWarnings(withSecurity(judge()));
     const silence = Math.round((Date.now() - (answeredAt || lostAt)) / 1000);
 
     mark($('verdict'), 'class', level);

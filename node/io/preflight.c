@@ -7,6 +7,7 @@
 #include "node/io/auth/keys.h"
 #include "node/io/config/processes.h"
 #include "node/io/directory.h"
+#include "node/io/loop/loop.h"
 
 #include <errno.h>
 #include <libgen.h>
@@ -177,6 +178,10 @@ int preflight_run(const struct settings *settings, struct buffer *why)
         err = process_check(preflight, settings, number, why);
     if (!err && settings->port_file)
         err = port_file_check(settings, why);
+    if (!err && certificates_have_expired(preflight->hub.tls, loop_wall_ms()))
+        err = option_refuse(
+            why, "TLS: %s or its CA has expired: renew it with quorate secrets or your CA",
+            settings->tls_cert);
     if (!err)
         changes_print(settings);
     guard_done(&preflight->guard);

@@ -216,13 +216,22 @@ static const struct topology *on_load(void *data, struct node_load *load)
     load->keys = totals.keys;
     load->bytes = totals.bytes;
     load->unknown = totals.unknown;
+    load->certificate_end_ms = service->loop.hub.tls ? service->loop.hub.tls->end_ms : 0;
     load->lag = node_region_lag(service->loop.turn.node);
     load->in_flight = node_in_flight(service->loop.turn.node);
     return node_topology(service->loop.turn.node);
 }
 
-static const struct ring_calls ring_calls = {
-    .lets_in = lets_in, .member = on_member, .left = on_left, .load = on_load};
+static bool is_linked(void *data, uint64_t id)
+{
+    return links_is_up(&((struct service *)data)->links, id);
+}
+
+static const struct ring_calls ring_calls = {.lets_in = lets_in,
+                                             .member = on_member,
+                                             .left = on_left,
+                                             .load = on_load,
+                                             .is_linked = is_linked};
 
 // A development node is ready only when it has formed its cluster. Returns an exit code.
 static int report_ready(struct service *service)

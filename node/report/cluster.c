@@ -2,6 +2,7 @@
 #include "node/report/cluster.h"
 
 #include "base/err.h"
+#include "base/table.h"
 #include "node/data/planner/labels.h"
 #include "node/data/process.h"
 
@@ -88,10 +89,10 @@ static const char *trouble_of(const struct cluster_member *member, uint64_t epoc
         return member->err && !member->view.owner ? "unreachable" : "";
     if (member->err)
         return member->err == ERR_TIMEOUT ? "no answer" : "unreachable";
-    if (member->reach.cut_off)
+    if (member->is_cut_off)
         return "cut off";
     // A node that is cut off calls the healthy ones dead; their broken links explain that view.
-    if (member->view.state != MEMBER_ALIVE && !member->reach.broken)
+    if (member->view.state != MEMBER_ALIVE && !member->broken_links)
         return "answers";
     if (status->disk_stalled)
         return "disk stalled";
@@ -144,26 +145,103 @@ static bool has_move(const struct topology *topology, uint32_t member)
     return any;
 }
 
+static bool mentions(struct slice why, const char *text)
+{
+    return memmem(why.data, why.size, text, strlen(text)) != NULL;
+}
+
+// A status lists only the links that are down.
+static void links_read(struct diagnosis *diagnosis, uint32_t from, struct slice rest,
+                       const struct table *by_id)
+{
+    uint8_t *reach = diagnosis->members[from].reach;
+    struct link_down link;
+
+    memset(reach, REACH_LINKED, diagnosis->count);
+    while (link_down_next(&rest, &link)) {
+        struct diagnosed_member *to = table_find(by_id, link.peer);
+
+        if (!to)
+            continue;
+        reach[to - diagnosis->members] = slice_is(link.why, LINK_SHUT_DOWN)     ? REACH_STOPPED
+                                         : mentions(link.why, LINK_STILL_ALIVE) ? REACH_BLOCKED
+                                                                                : REACH_LOST;
+        if (to->contact == CONTACT_SILENT && mentions(link.why, "connection refused"))
+            to->contact = CONTACT_REFUSED;
+    }
+}
+
+static void statuses_diagnose(struct cluster_report *report)
+{
+    struct diagnosis *diagnosis = &report->diagnosis;
+    struct table by_id = {0};
+
+    *diagnosis = diagnosis_begin(report->topology->member_count, report->arena);
+    diagnosis->owners = report->topology->owners;
+    diagnosis->shards = report->topology->shards;
+    diagnosis->replicas = report->topology->replicas;
+    diagnosis->now_ms = report->wall_ms;
+    diagnosis->needs_answers = true;
+    for (uint32_t i = 0; i < diagnosis->count; i++) {
+        const struct cluster_member *member = &report->members[i];
+        struct diagnosed_member *input = &diagnosis->members[i];
+
+        if (!member->is_expected)
+            continue;
+        input->name = cluster_member_name(member);
+        input->contact = !member->err        ? CONTACT_ANSWERED
+                         : member->was_asked ? CONTACT_SILENT
+                                             : CONTACT_UNASKED;
+        input->has_links = !member->err;
+        input->certificate_end_ms = member->status.certificate_end_ms;
+        table_set(&by_id, member->view.member.id, input);
+    }
+    for (uint32_t i = 0; i < diagnosis->count; i++) {
+        if (diagnosis->members[i].has_links)
+            links_read(diagnosis, i, report->members[i].status.links_why, &by_id);
+    }
+    table_done(&by_id);
+    diagnose(diagnosis);
+}
+
+// How many of the two links between members that both answered are down.
+static uint32_t broken_between(const struct diagnosed_member *members, uint32_t a, uint32_t b)
+{
+    if (!members[a].has_links || !members[b].has_links)
+        return 0;
+    return (uint32_t)reach_is_down(members[a].reach[b]) + reach_is_down(members[b].reach[a]);
+}
+
+// Attributes each link that is down to the end that has more of them, or to both on a tie. The
+// members that remain healthy therefore all reach each other, which can-stop relies on.
+static void links_attribute(struct cluster_member *members, const struct diagnosis *diagnosis)
+{
+    for (uint32_t a = 0; a < diagnosis->count; a++) {
+        for (uint32_t b = 0; b < diagnosis->count; b++)
+            members[a].broken_links += broken_between(diagnosis->members, a, b);
+    }
+    for (uint32_t a = 0; a < diagnosis->count; a++) {
+        for (uint32_t b = 0; b < diagnosis->count && members[a].broken_links; b++)
+            members[a].is_cut_off |= broken_between(diagnosis->members, a, b) &&
+                                     members[a].broken_links >= members[b].broken_links;
+    }
+}
+
 void cluster_report_evaluate(struct cluster_report *report)
 {
     const struct topology *topology = report->topology;
-    struct reach *reaches = arena_new(report->arena, report->count * sizeof *reaches);
 
-    for (uint32_t i = 0; i < report->count; i++) {
-        const struct cluster_member *member = &report->members[i];
-
-        reaches[i] = (struct reach){.id = member->view.member.id,
-                                    .answers = member->is_expected && !member->err,
-                                    .links_why = member->status.links_why};
-    }
-    reach_judge(reaches, report->count);
+    statuses_diagnose(report);
+    links_attribute(report->members, &report->diagnosis);
     report->is_degraded = !topology->epoch;
     report->moves_are_stalled = moves_have_stalled(report);
     for (uint32_t i = 0; i < report->count; i++) {
         struct cluster_member *member = &report->members[i];
 
-        member->reach = reaches[i];
         member->trouble = trouble_of(member, topology->epoch);
+        if (member->is_expected &&
+            faults_include(report->diagnosis.members[i].faults, FAULT_CERTIFICATE))
+            member->trouble = "certificate expired";
         if (!*member->trouble && report->moves_are_stalled && has_move(topology, i))
             member->trouble = "stalled";
         member->is_catching_up = member->is_expected && is_behind(&member->status);
@@ -171,18 +249,6 @@ void cluster_report_evaluate(struct cluster_report *report)
             member->view.state = MEMBER_DEAD; // for longer than gossip remembers
         report->backlog += member->status.repair_backlog;
         report->is_degraded |= member->is_expected && *member->trouble;
-    }
-    report->short_shards = arena_new(report->arena, topology->shards * sizeof(uint32_t));
-    for (uint32_t shard = 0; shard < topology->shards; shard++) {
-        uint32_t serving = 0;
-
-        for (uint32_t rank = 0; rank < topology->replicas; rank++) {
-            const struct reach *owner = &reaches[topology_owners(topology, shard)[rank]];
-
-            serving += owner->answers && !(owner->isolated && topology->replicas > 1);
-        }
-        if (owners_are_short(serving, topology->replicas))
-            report->short_shards[report->short_count++] = shard;
     }
 }
 

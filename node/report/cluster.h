@@ -6,21 +6,23 @@
 
 #include "node/data/message.h"
 #include "node/data/region_report.h"
-#include "node/data/standing.h"
 #include "node/data/status.h"
+#include "node/report/diagnosis_text.h"
 
 struct cluster_member {
     struct member_view view;            // with the labels and the role that are in effect
     const char *not_in_effect;          // describes the settings that differ from them; "": none
     const struct cluster_member *first; // the first process of its node, which may be this one
     bool is_expected;                   // it is in the topology, and was not declared dead
-    // The caller fills in these two.
+    // The caller fills in these three.
+    bool was_asked;
     int err; // 0, or why there is no status
     struct status status;
     // cluster_report_evaluate fills in the rest.
-    struct reach reach;
-    bool is_catching_up; // it serves requests, but lacks more than the writes in flight
-    const char *trouble; // "": healthy. docs/guide/monitor.md lists the words.
+    uint32_t broken_links; // that are down between it and other members that answered
+    bool is_cut_off;       // it has at least as many of those as the other end of one of them
+    bool is_catching_up;   // it serves requests, but lacks more than the writes in flight
+    const char *trouble;   // "": healthy. docs/guide/monitor.md lists the words.
 };
 
 struct cluster_report {
@@ -29,10 +31,10 @@ struct cluster_report {
     struct cluster_member *members;  // by index in the topology, then those that only gossip knows
     struct cluster_member **sorted;  // by region and name
     uint32_t count;
-    uint32_t *short_shards; // the shards that lack a quorum of serving owners
-    uint32_t short_count;
-    uint64_t backlog;       // writes that some owner lacks
-    bool moves_are_stalled; // no member has advanced the rebalancing for a minute
+    uint64_t wall_ms;           // set by the caller, to judge certificates
+    struct diagnosis diagnosis; // of the members of the topology
+    uint64_t backlog;           // writes that some owner lacks
+    bool moves_are_stalled;     // no member has advanced the rebalancing for a minute
     bool is_degraded;
     bool is_restoring; // set by the caller: a full restore has not ended
 };
@@ -62,7 +64,7 @@ static inline bool cluster_member_is_down(const struct cluster_member *member)
 
 static inline bool cluster_member_has_failed(const struct cluster_member *member)
 {
-    return member->is_expected && (member->err || member->reach.cut_off);
+    return member->is_expected && (member->err || member->is_cut_off);
 }
 
 #endif

@@ -102,13 +102,14 @@ void cluster_json_add(const struct cluster_report *report, bool is_sorted, struc
     json_number(out, "shards", report->topology->shards);
     json_number(out, "replicas", report->topology->replicas);
     json_bool(out, "degraded", report->is_degraded);
-    json_number(out, "short_shards", report->short_count);
+    json_number(out, "short_shards", report->diagnosis.short_count);
     json_open(out, "members", '[');
     for (uint32_t i = 0; i < report->count; i++)
         member_json(report, is_sorted ? report->sorted[i] : &report->members[i], out);
     json_close(out, ']');
     if (report->topology->regions.count)
         region_report_json(&regions, true, out);
+    diagnosis_json(&report->diagnosis, out);
 }
 
 // ---- /cluster.json ------------------------------------------------------------------------------
@@ -177,8 +178,8 @@ void overview_write(const struct cluster_report *report, uint64_t self, struct o
     json_text(&out->state, "node", member ? cluster_member_name(member) : "");
     json_id(&out->state, "digest", digest);
     json_open(&out->state, "short", '[');
-    for (uint32_t i = 0; i < report->short_count; i++)
-        element(&out->state, report->short_shards[i]);
+    for (uint32_t i = 0; i < report->diagnosis.short_count; i++)
+        element(&out->state, report->diagnosis.short_shards[i]);
     json_close(&out->state, ']');
     moves_json(report, &out->state);
     cluster_json_add(report, false, &out->state);

@@ -5,7 +5,9 @@
 //     cluster, epoch, digest  its topology; epoch 0 means that there is no cluster yet
 //     shards, replicas        the shard count and the replication factor
 //     degraded                whether any member is unhealthy
-//     short, short_shards     the shards without a quorum of live owners, and their number
+//     short, short_shards     the shards without a quorum of live owners, and their number; in a
+//                             partition, on the side that has the fewest
+//     diagnosis               the faults; the manual page of quorate-members lists its fields
 //     members                 `reachable`, and then the status counters; `trouble`, which is empty
 //                             or names a problem; `catching_up` while it fetches missed writes
 //     regions                 if there are any: name, replicas, members, members_up, links (to,

@@ -73,6 +73,8 @@ static const struct number load_numbers[] = {
     {"absent", offsetof(struct node_load, absent), UINT64_MAX},
     {"short", offsetof(struct node_load, short_shards), UINT64_MAX},
     {"lag", offsetof(struct node_load, lag), UINT64_MAX},
+    {"replicas", offsetof(struct node_load, replicas), UINT64_MAX},
+    {"cert_end", offsetof(struct node_load, certificate_end_ms), UINT64_MAX},
     {NULL, 0, 0},
 };
 
@@ -204,6 +206,14 @@ static void encode_view(const struct node_view *view, struct buffer *out)
     buffer_done(&body);
 }
 
+static void encode_slice(const char *key, struct slice value, struct buffer *out, uint32_t *fields)
+{
+    if (value.size == 0)
+        return;
+    pack_key_raw(out, key, value);
+    ++*fields;
+}
+
 void meta_encode_report(const struct node_load *load, const struct node_view *views, size_t count,
                         struct buffer *out)
 {
@@ -213,10 +223,9 @@ void meta_encode_report(const struct node_load *load, const struct node_view *vi
     check(count <= META_VIEWS_MAX);
     pack_key_u64(&body, "v", META_VERSION);
     encode_numbers(load_numbers, load, &body, &fields);
-    if (load->forgotten.size) {
-        pack_key_raw(&body, "forgotten", load->forgotten);
-        fields++;
-    }
+    encode_slice("forgotten", load->forgotten, &body, &fields);
+    encode_slice("links", load->links, &body, &fields);
+    encode_slice("owners", load->owners, &body, &fields);
     pack_map(out, fields + 1);
     buffer_add_slice(out, buffer_slice(&body));
     buffer_done(&body);
@@ -260,6 +269,8 @@ int meta_decode_report(struct slice bytes, struct node_load *load, struct node_v
     fields = pack_fields_of(&value.unpacked.data);
     decode_numbers(load_numbers, &fields, &own);
     own.forgotten = pack_field_raw(&fields, "forgotten", bytes.size);
+    own.links = pack_field_raw(&fields, "links", bytes.size);
+    own.owners = pack_field_raw(&fields, "owners", bytes.size);
     err = decode_views(&fields, views, room, count);
     pack_value_done(&value);
     if (!err)

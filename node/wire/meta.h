@@ -28,6 +28,7 @@ enum {
     META_REGION_MAX = 31,
     META_ADDRESS_MAX = 64,
     META_BUILD_MAX = 32,
+    META_LINK_SIZE = 9,   // of an entry of node_load.links
     META_VIEWS_MAX = 3072 // members in one user state
 };
 
@@ -79,6 +80,14 @@ struct node_load {
     // The members of its topology that gossip has forgotten, as the records of an exchange
     // (gossip/exchange.h). Borrowed; it may be empty.
     struct slice forgotten;
+    // Releases before 0.7 omit the rest. The slices are borrowed, with little-endian numbers.
+    // For each member of its topology, `links` has the id and a byte with an enum reach, which is
+    // REACH_UNKNOWN if the member was declared dead. For each shard, `owners` has `replicas` 16-bit
+    // indexes into `links`. It is sent only while a link is down, and only if it fits.
+    struct slice links;
+    struct slice owners;
+    uint64_t replicas;
+    uint64_t certificate_end_ms; // since 1970; 0: no TLS
 };
 
 struct node_view {
@@ -90,7 +99,8 @@ struct node_view {
 };
 
 // Appends {"v":1,"id":,"keys":,"bytes":,"debt":,"in_flight":,"absent":,"short":,"lag":,
-// "forgotten":,"members":[{"id":,"age_ms":,"ack_ms":,"rtt_ms":,"accusers":},...]}; zeros are not
+// "replicas":,"cert_end":,"forgotten":,"links":,"owners":,
+// "members":[{"id":,"age_ms":,"ack_ms":,"rtt_ms":,"accusers":},...]}; zeros are not
 // written. count is at most META_VIEWS_MAX.
 void meta_encode_report(const struct node_load *load, const struct node_view *views, size_t count,
                         struct buffer *out);

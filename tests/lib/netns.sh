@@ -84,6 +84,23 @@ net_move() {
     done
 }
 
+# net_drop NAME SELECTOR...: the packets from NAME that match the selector of `ip rule` go to a
+# gateway that does not exist, so the sender gets no error.
+net_drop() {
+    local space=$net_prefix$1
+    ip -n "$space" neigh replace 10.77.0.250 lladdr 02:00:00:00:00:fa dev e0 &&
+        ip -n "$space" route replace default via 10.77.0.250 table 9 &&
+        ip -n "$space" rule add "${@:2}" table 9
+}
+
+# net_heal NAME...: undoes net_drop.
+net_heal() {
+    local name
+    for name in "$@"; do
+        while ip -n "$net_prefix$name" rule del table 9 2>/dev/null; do :; done
+    done
+}
+
 # net_node N [SETTING...]: starts node N; the first one is everybody's seed.
 net_node() {
     local number=$1 join=()

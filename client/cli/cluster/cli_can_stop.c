@@ -178,6 +178,7 @@ static void shards_check(struct stop_check *check, const struct cluster_report *
 {
     struct buffer *out = &check->reasons;
     uint32_t too_few = 0;
+    bool is_network = false;
 
     if (check->shards != check->replicas.shards)
         watermarks_take(check, report);
@@ -200,7 +201,10 @@ static void shards_check(struct stop_check *check, const struct cluster_report *
             buffer_add_format(out, "%s is catching up and lacks %s\n", name,
                               count_of(found->missing, "write").text);
         check->may_catch_up |= found->missing > 0;
+        is_network |= found->obstacle && member->is_cut_off;
     }
+    if (is_network)
+        buffer_add_format(out, "%s\n", diagnosis_describe(&report->diagnosis).summary);
 }
 
 // Returns 0 if there is a result, or else the exit code for a failure that it has printed.

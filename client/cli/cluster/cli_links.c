@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client/cli/cluster/cli_links.h"
 
-#include "client/cli/cluster/cli_nodes.h"
-
 #include <stdlib.h>
 
 enum { LINES_SHOWN = 12 };
@@ -31,9 +29,9 @@ static void broken_collect(const struct cluster_report *report, struct buffer *o
     struct link_down link;
 
     for (size_t i = 0; i < report->count; i++) {
-        struct slice rest = report->sorted[i]->reach.links_why;
+        struct slice rest = report->sorted[i]->status.links_why;
 
-        while (report->sorted[i]->reach.answers && link_down_next(&rest, &link)) {
+        while (report->sorted[i]->is_expected && link_down_next(&rest, &link)) {
             struct broken broken = {report->sorted[i], cluster_report_find(report, link.peer),
                                     link.why};
 
@@ -53,7 +51,7 @@ static size_t line_text(const struct broken *links, size_t count, struct output 
     output_format(output, "%s is unreachable from ", links->to->view.member.name);
     for (; same < count && links[same].to == links->to && slice_equal(links[same].why, links->why);
          same++)
-        name_list_add(&from, links[same].from);
+        name_list_add(&from, cluster_member_name(links[same].from));
     output_format(output, "%s: ", from.text);
     output_shown(output, links->why);
     output_format(output, "\n");

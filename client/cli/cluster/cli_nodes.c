@@ -3,20 +3,6 @@
 
 #include "node/data/process.h"
 
-#include <stdio.h>
-
-void name_list_add(struct name_list *list, const struct cluster_member *member)
-{
-    char *end = list->text + list->shown_size;
-    size_t room = sizeof list->text - list->shown_size;
-
-    if (++list->count > NAME_LIST_SHOWN)
-        (void)snprintf(end, room, " and %u more", list->count - NAME_LIST_SHOWN);
-    else
-        list->shown_size += (size_t)snprintf(end, room, "%s%s", list->count > 1 ? ", " : "",
-                                             cluster_member_name(member));
-}
-
 uint32_t nodes_count(const struct quorate_member *members, size_t count, bool only_owners)
 {
     uint32_t nodes = 0;

@@ -6,17 +6,6 @@
 
 #include "client/cli/cli_survey.h"
 
-enum { NAME_LIST_SHOWN = 5 };
-
-// "n1, n2, n3, n4, n5 and 12 more". A zeroed list is empty and ready.
-struct name_list {
-    uint32_t count;
-    size_t shown_size; // of the text before "and"
-    char text[NAME_LIST_SHOWN * (NAME_SIZE_MAX + 2) + 32];
-};
-
-void name_list_add(struct name_list *list, const struct cluster_member *member);
-
 // How many nodes the members belong to.
 uint32_t nodes_count(const struct quorate_member *members, size_t count, bool only_owners);
 

@@ -14,6 +14,7 @@
 #include "client/cli/cluster/cli_placement.h"
 #include "client/cli/cluster/cli_regions.h"
 #include "client/cli/security/cli_exposure.h"
+#include "client/lib/api.h"
 #include "node/data/expiry/backlog.h"
 #include "node/data/pacing/passes.h"
 #include "node/data/planner/sample.h"
@@ -43,17 +44,21 @@ static void clause_add(struct output *output, const struct name_list *names, con
 
 static void verdict_text(const struct cluster_report *report, struct output *output)
 {
-    struct name_list down = {0}, unhealthy = {0}, behind = {0};
+    const struct diagnosis *diagnosis = &report->diagnosis;
+    struct diagnosis_text text = diagnosis_describe(diagnosis);
+    struct name_list unhealthy = {0}, behind = {0};
     uint32_t nodes = 0;
 
     for (uint32_t i = 0; i < report->count; i++) {
         const struct cluster_member *member = report->sorted[i];
 
         nodes += member->is_expected && member->first == member;
-        if (member->is_expected && *member->trouble)
-            name_list_add(member->err ? &down : &unhealthy, member);
+        if (!member->is_expected || diagnosis->members[member - report->members].faults)
+            continue;
+        if (*member->trouble)
+            name_list_add(&unhealthy, cluster_member_name(member));
         else if (member->is_catching_up)
-            name_list_add(&behind, member);
+            name_list_add(&behind, cluster_member_name(member));
     }
     if (report->is_degraded)
         output_painted(output, COLOUR_RED, "degraded: ");
@@ -63,15 +68,21 @@ static void verdict_text(const struct cluster_report *report, struct output *out
         output_painted(output, COLOUR_GREEN, "healthy: %s up; ", count_of(nodes, "node").text);
     if (report->is_restoring)
         output_format(output, "a restore is running or was interrupted, so keys may be missing; ");
-    clause_add(output, &down, "down");
+    if (*text.summary)
+        output_format(output, "%s; ", text.summary);
     clause_add(output, &unhealthy, "unhealthy");
     clause_add(output, &behind, "fetching missed writes");
-    if (report->short_count)
+    if (diagnosis->side_count > 1)
+        output_painted(output, COLOUR_RED, "some clients lack a quorum");
+    else if (diagnosis->short_count)
         output_painted(output, COLOUR_RED, "%u of %u shards without a quorum of owners",
-                       report->short_count, report->topology->shards);
+                       report->diagnosis.short_count, report->topology->shards);
     else
         output_format(output, "every shard has a quorum");
-    output_format(output, "\ncluster %016" PRIx64 ", epoch %" PRIu64 ", %s, %s of each\n",
+    output_format(output, "\n");
+    for (uint32_t i = 0; i < text.note_count; i++)
+        output_labelled(output, text.notes[i].label, text.notes[i].text);
+    output_format(output, "cluster %016" PRIx64 ", epoch %" PRIu64 ", %s, %s of each\n",
                   report->topology->cluster, report->topology->epoch,
                   count_of(report->topology->shards, "shard").text,
                   count_of(report->topology->replicas, "replica").text);
@@ -97,14 +108,15 @@ static void row_cells(const struct cluster_report *report, struct cell_table *ta
                       const struct cluster_member *row, uint32_t processes)
 {
     const char *trouble = row->trouble;
-    bool is_alive = row->view.state == MEMBER_ALIVE;
+    // The node that supplied the gossip states may be on the other side of a partition.
+    enum member_state state = row->broken_links ? MEMBER_ALIVE : row->view.state;
     struct buffer bytes = {0};
 
     text_add_bytes(&bytes, row->status.bytes);
     buffer_add_u8(&bytes, 0);
     cell_add(table, COLOUR_BOLD, "%s", row->view.member.name);
-    cell_add(table, is_alive ? COLOUR_GREEN : COLOUR_RED, "%s",
-             row->view.state == MEMBER_LEFT ? "stopped" : member_state_name(row->view.state));
+    cell_add(table, state == MEMBER_ALIVE ? COLOUR_GREEN : COLOUR_RED, "%s",
+             state == MEMBER_LEFT ? "stopped" : member_state_name(state));
     if (regions_are_shown(report))
         cell_add(table, COLOUR_PLAIN, "%s",
                  *row->view.member.region ? row->view.member.region : "-");
@@ -209,9 +221,9 @@ static const char *repair_note(const struct cluster_report *report,
         if (slice_is(status->repair_state, states[i][0]))
             return states[i][1];
     }
-    for (uint32_t i = 0; i < report->count && !member->reach.cut_off; i++) {
+    for (uint32_t i = 0; i < report->count && !member->is_cut_off; i++) {
         if (cluster_member_has_failed(report->sorted[i]))
-            name_list_add(&failed, report->sorted[i]);
+            name_list_add(&failed, cluster_member_name(report->sorted[i]));
     }
     return arena_text(report->arena, "waiting for %s", failed.count ? failed.text : "peer links");
 }
@@ -352,7 +364,7 @@ static void notes_text(const struct cluster_report *report, struct note_kind kin
                 continue;
             texts[k] = NULL;
             group[names.count] = report->sorted[k];
-            name_list_add(&names, report->sorted[k]);
+            name_list_add(&names, cluster_member_name(report->sorted[k]));
         }
         output_painted(output, COLOUR_DIM, "%-8s", kind.label);
         output_format(output, "%s: %s", names.text, text);
@@ -481,7 +493,7 @@ static const char *staged_fetch(struct quorate_client *client, const struct clus
     struct quorate_result *result = NULL;
     const char *steps = report->topology->epoch ? NULL : "";
 
-    if (!steps && !report->short_count && quorate_plan_show(client, &result) == 0)
+    if (!steps && !report->diagnosis.short_count && quorate_plan_show(client, &result) == 0)
         steps = samples_omit(result->plan->steps, report->arena);
     quorate_result_free(result);
     return steps;
@@ -490,7 +502,7 @@ static const char *staged_fetch(struct quorate_client *client, const struct clus
 static bool has_restore_mark(struct quorate_client *client, const struct cluster_report *report)
 {
     struct quorate_result *result = NULL;
-    bool is_set = report->topology->epoch && !report->short_count &&
+    bool is_set = report->topology->epoch && !report->diagnosis.short_count &&
                   quorate_bucket_show(client, quorate_text(RULES_RESTORE_MARK), &result) == 0 &&
                   strcmp(result->source, "bucket") == 0;
 
@@ -501,7 +513,7 @@ static bool has_restore_mark(struct quorate_client *client, const struct cluster
 static bool is_any_cut_off(const struct cluster_report *report)
 {
     for (size_t i = 0; i < report->count; i++) {
-        if (report->sorted[i]->reach.cut_off)
+        if (report->sorted[i]->is_cut_off)
             return true;
     }
     return false;
@@ -520,6 +532,18 @@ static int survey_settled(struct quorate_client *client, struct survey *survey)
     return code;
 }
 
+static void own_certificate_warn(const struct quorate_client *client,
+                                 const struct cluster_report *report)
+{
+    const char *left =
+        certificate_time_left(client_certificate_end_ms(client), report->wall_ms, report->arena);
+
+    if (left)
+        complain("warning: your client certificate or its CA expires in %s; renew it with quorate "
+                 "secrets or your CA",
+                 left);
+}
+
 int command_cluster_status(struct cli *cli)
 {
     struct quorate_client *client = survey_client_open(cli);
@@ -535,6 +559,7 @@ int command_cluster_status(struct cli *cli)
             status_json(cli, &survey, staged);
         else
             status_text(cli, &survey, staged);
+        own_certificate_warn(client, &survey.report);
         code = survey.report.is_degraded ? err_exit(ERR_UNAVAILABLE) : 0;
         cli_survey_done(&survey);
     }

@@ -74,7 +74,7 @@ static const char *link_why(const struct node *node, uint64_t id)
     const struct peer *peer = peer_find(node, id);
 
     if (node_state_of(node, id) == MEMBER_LEFT)
-        return "it has shut down";
+        return LINK_SHUT_DOWN;
     if (peer && peer->link_why[0])
         return peer->link_why;
     if (node_state_of(node, id) == MEMBER_DEAD)
@@ -92,7 +92,9 @@ static void status_links(struct node *node, struct status *status)
         if (node_reachable(node, id) || member_is_dead(node, id))
             continue;
         status->links_down += 1;
-        link_down_add(&lines, id, link_why(node, id));
+        link_down_add(&lines, id,
+                      arena_text(&node->arena, "%s%s", link_why(node, id),
+                                 node_state_of(node, id) == MEMBER_ALIVE ? LINK_STILL_ALIVE : ""));
     }
     status->links_why = arena_copy(&node->arena, buffer_slice(&lines));
     buffer_done(&lines);

@@ -306,9 +306,10 @@ bool node_knows(const struct node *node, const struct identity *who)
     return !node->auth->access.is_on || access_known(&node->auth->access, who);
 }
 
-void node_set_exposures(struct node *node, uint32_t exposures)
+void node_set_exposures(struct node *node, uint32_t exposures, uint64_t certificate_end_ms)
 {
     node->auth->exposures = exposures;
+    node->counts.certificate_end_ms = certificate_end_ms;
 }
 
 void auth_new(struct node *node)

@@ -167,6 +167,11 @@ int certificates_reload(const struct settings *settings, const struct places *pl
     return is_worse ? ERR_INVALID : 0;
 }
 
+bool certificates_have_expired(const struct tls_context *context, uint64_t now_ms)
+{
+    return context && context->end_ms && now_ms >= context->end_ms;
+}
+
 void certificates_watch(const struct tls_context *context, uint64_t now_ms, uint64_t *told_ms)
 {
     uint64_t end_ms = context ? context->end_ms : 0;

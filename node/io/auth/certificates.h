@@ -22,6 +22,9 @@ void certificates_start(struct tls_context *context, const struct settings *sett
 int certificates_reload(const struct settings *settings, const struct places *places,
                         struct hub *hub, struct buffer *why);
 
+// Whether the certificate or its CA has expired. Accepts a NULL context.
+bool certificates_have_expired(const struct tls_context *context, uint64_t now_ms);
+
 // Some times a second: warns each day when the end is near. `now_ms` since 1970; *told_ms is when
 // it was said last.
 void certificates_watch(const struct tls_context *context, uint64_t now_ms, uint64_t *told_ms);

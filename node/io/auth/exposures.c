@@ -63,7 +63,7 @@ void exposures_sweep(struct exposures *exposures, struct loop *loop)
                      of_certificate(loop->hub.tls, now_ms);
     bool is_on = node_asks_who(loop->turn.node);
 
-    node_set_exposures(loop->turn.node, found);
+    node_set_exposures(loop->turn.node, found, loop->hub.tls ? loop->hub.tls->end_ms : 0);
     if (is_on && !exposures->has_warned)
         warn(found);
     exposures->has_warned = is_on;

@@ -69,6 +69,7 @@ static void results_write(struct survey *survey)
     struct top top;
 
     if (survey->method == METHOD_STATUS) {
+        survey->report.wall_ms = loop_wall_ms();
         cluster_report_evaluate(&survey->report);
         overview_write(&survey->report, survey->loop->turn.self, &survey->overview);
         return;
@@ -122,7 +123,8 @@ static void begin(struct survey *survey)
     for (uint32_t i = 0; i < survey->report.count && i < MEMBERS_MAX; i++) {
         struct cluster_member *member = &survey->report.members[i];
 
-        if (member->view.linked && !ask(survey, survey->method, member->view.member.id, i))
+        member->was_asked = member->view.linked;
+        if (member->was_asked && !ask(survey, survey->method, member->view.member.id, i))
             member->err = ERR_OVERLOADED;
     }
     uv_timer_start(&survey->timer, on_time, 0, 0);

@@ -9,6 +9,7 @@
 #include "node/http/kv.h"
 #include "node/http/metrics.h"
 #include "node/http/page.h"
+#include "node/io/auth/certificates.h"
 #include "node/io/config/memory_shares.h"
 #include "node/io/config/settings.h"
 #include "node/io/loop/board.h"
@@ -117,6 +118,9 @@ static void ready_finish(struct web_conn *conn, const struct reply *reply)
     else if (lacks_a_process(conn->web->port.loop->settings->processes.board))
         web_refuse(conn, HTTP_STATUS_SERVICE_UNAVAILABLE, err_code(ERR_NOT_SERVING),
                    "a process of this node is not serving");
+    else if (certificates_have_expired(conn->web->port.loop->hub.tls, loop_wall_ms()))
+        web_refuse(conn, HTTP_STATUS_SERVICE_UNAVAILABLE, err_code(ERR_NOT_SERVING),
+                   "the certificate of this node or its CA has expired");
     else if (node_is_cut_off(conn->web->port.loop->turn.node))
         web_refuse(conn, HTTP_STATUS_SERVICE_UNAVAILABLE, err_code(ERR_UNAVAILABLE),
                    "this node reaches fewer than half of the members");

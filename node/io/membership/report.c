@@ -4,18 +4,24 @@
 #include "base/check.h"
 #include "gossip/exchange.h"
 #include "gossip/swim.h"
+#include "node/data/standing.h"
 #include "node/data/topology.h"
 #include "node/io/config/address.h"
 
 #include <stdlib.h>
 
-enum { FORGOTTEN_BYTES_MAX = 128 << 10 }; // half of what gossip carries
+enum {
+    FORGOTTEN_BYTES_MAX = 128 << 10, // half of what gossip carries
+    OWNERS_BYTES_MAX = 48 << 10,
+    DIAL_MS = 3000 // allowed for a link to a member that has just appeared
+};
 
 struct views {
     struct node_view items[META_VIEWS_MAX];
     size_t count;
     bool is_listed[MEMBERS_MAX]; // by member of the topology: gossip remembers it
     bool is_up[MEMBERS_MAX];
+    uint8_t reach[MEMBERS_MAX];
 };
 
 static void view_add(struct views *views, const struct swim_member *member, uint64_t now_ms)
@@ -92,6 +98,7 @@ static void forgotten_write(const struct ring *ring, const struct topology *topo
         if (views->is_listed[i] || topology->members[i].role == ROLE_DEAD)
             continue;
         known = known_find(ring->known, topology->members[i].id);
+        views->reach[i] = known && known->has_left ? REACH_STOPPED : REACH_LOST;
         record_add(topology, i, known, &records);
         count++;
         if (known && known->state_since_ms)
@@ -107,12 +114,39 @@ static void forgotten_write(const struct ring *ring, const struct topology *topo
     buffer_done(&records);
 }
 
+static enum reach reach_of(const struct ring *ring, const struct swim_member *member,
+                           uint64_t now_ms)
+{
+    if (member_is_gone(member))
+        return member->state == MEMBER_LEFT ? REACH_STOPPED : REACH_LOST;
+    if (member->local || ring->calls->is_linked(ring->data, member->node_id))
+        return REACH_LINKED;
+    if (member->state == MEMBER_SUSPECT)
+        return REACH_LOST;
+    return now_ms < member->state_since_ms + DIAL_MS ? REACH_ALIVE : REACH_BLOCKED;
+}
+
+static void links_write(const struct topology *topology, const struct views *views,
+                        struct buffer *links, struct buffer *owners)
+{
+    uint32_t places = topology->shards * topology->replicas;
+    bool is_any_down = false;
+
+    for (uint32_t i = 0; i < topology->member_count; i++) {
+        buffer_add_u64(links, topology->members[i].id);
+        buffer_add_u8(links, views->reach[i]);
+        is_any_down |= reach_is_down(views->reach[i]);
+    }
+    for (uint32_t i = 0; is_any_down && places <= OWNERS_BYTES_MAX / 2 && i < places; i++)
+        buffer_add_u16(owners, topology->owners[i]);
+}
+
 void report_write(const struct ring *ring, uint64_t now_ms, struct buffer *out)
 {
     struct node_load load = {.node_id = ring->self};
     const struct topology *topology = ring->calls->load(ring->data, &load);
     struct views *views = memory_new(sizeof *views);
-    struct buffer forgotten = {0};
+    struct buffer forgotten = {0}, links = {0}, owners = {0};
 
     for (size_t i = 0; i < swim_count(ring->swim); i++) {
         const struct swim_member *member = swim_at(ring->swim, i);
@@ -122,15 +156,23 @@ void report_write(const struct ring *ring, uint64_t now_ms, struct buffer *out)
         if (index < 0)
             continue;
         views->is_listed[index] = true;
-        views->is_up[index] =
-            member->state <= MEMBER_SUSPECT && topology->members[index].role != ROLE_DEAD;
+        if (topology->members[index].role == ROLE_DEAD)
+            continue;
+        views->is_up[index] = member->state <= MEMBER_SUSPECT;
+        views->reach[index] = (uint8_t)reach_of(ring, member, now_ms);
     }
     if (topology) {
         absent_count(topology, views->is_up, &load);
         forgotten_write(ring, topology, now_ms, views, &forgotten);
+        links_write(topology, views, &links, &owners);
+        load.replicas = topology->replicas;
     }
     load.forgotten = buffer_slice(&forgotten);
+    load.links = buffer_slice(&links);
+    load.owners = buffer_slice(&owners);
     meta_encode_report(&load, views->items, views->count, out);
     buffer_done(&forgotten);
+    buffer_done(&links);
+    buffer_done(&owners);
     free(views);
 }

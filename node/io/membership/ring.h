@@ -39,6 +39,8 @@ struct ring_calls {
     void (*left)(void *data);
     // Fills in how the node fares, and returns its topology or NULL.
     const struct topology *(*load)(void *data, struct node_load *load);
+    // Whether the peer link to this member is up.
+    bool (*is_linked)(void *data, uint64_t id);
 };
 
 struct ring {

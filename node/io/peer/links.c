@@ -581,6 +581,13 @@ void links_send(struct links *links, uint64_t to, const struct message *message)
         dial_send(link->dial, message);
 }
 
+bool links_is_up(const struct links *links, uint64_t id)
+{
+    const struct link *link = table_find(&links->by_id, id);
+
+    return link && link->state == LINK_UP;
+}
+
 bool links_are_idle(const struct links *links)
 {
     const struct link *link;

@@ -46,6 +46,8 @@ void links_forget(struct links *links, uint64_t id);
 // Carries out ACTION_SEND.
 void links_send(struct links *links, uint64_t to, const struct message *message);
 
+bool links_is_up(const struct links *links, uint64_t id);
+
 // True when nothing waits to be sent.
 bool links_are_idle(const struct links *links);
 

@@ -35,7 +35,7 @@ SOON_HAS='healthy: 3 nodes up' soon 0 cluster status
 node_stop 3
 says 0 put key value
 SOON_HAS='repair  n1, n2: waiting for n3 (' soon 3 cluster status --timeout 30s
-has 'degraded: n3 is down; every shard has a quorum'
+has 'degraded: n3 stopped gracefully; every shard has a quorum'
 has 'link    n3 is unreachable from n1'
 cut_off
 

@@ -24,10 +24,10 @@ says 3 cluster status
 for _ in $(seq 300); do
     out=$("$QUORATE_BIN/quorate-members" "${gossips[0]}")
     code=$?
-    [[ $out == 'degraded: 16 shards without a quorum of owners; 2 owners down;'* ]] && break
+    [[ $out == 'degraded: n2, n3 stopped gracefully; 16 shards without a quorum of owners; 2 owners down;'* ]] && break
     sleep 0.1
 done
-has 'degraded: 16 shards without a quorum of owners; 2 owners down;'
+has 'degraded: n2, n3 stopped gracefully; 16 shards without a quorum of owners; 2 owners down;'
 [ "$code" = 3 ] || fail "quorate-members exits with $code, not 3"
 "$QUORATE_BIN/quorate-node" --data "${folders[2]}" --rebuild --name n3 --listen 127.0.0.1:0 \
     --gossip 127.0.0.1:0 --peer 127.0.0.1:0 --join "${gossips[0]}" 2>log &

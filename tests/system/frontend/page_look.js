@@ -170,12 +170,12 @@ async function main() {
     await checkLarge(browser);
     hasLost = true;
     process.kill(pids.shift(), 'SIGKILL');
-    await until(browser, 'one is away', '$("title").textContent.endsWith("is down")');
+    await until(browser, 'one is away', '$("title").textContent.includes("is unreachable")');
     await write(url, 30);
     await until(browser, 'the backlog', '$("owed").textContent === "30"');
     await lookAt(browser, 'one is away');
     process.kill(pids.shift(), 'SIGKILL');
-    await until(browser, 'no quorum', '$("title").textContent.startsWith("16 of 16 shards")');
+    await until(browser, 'no quorum', '$("title").textContent.includes("16 of 16 shards")');
     await lookAt(browser, 'no quorum');
     await browser.takePicture(picture);
     browser.listeners.splice(browser.listeners.indexOf(listener), 1); // it may complain now

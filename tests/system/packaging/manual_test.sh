@@ -6,7 +6,7 @@
 #
 # In a ```console block, a line that starts with "$ " is a command. It must exit with 0, or with N if it
 # ends in "# exit code N". The lines below it must appear in its output; order, numbers, units, IDs
-# and spacing may differ, and "..." stands for omitted lines. A comment <!-- test: COMMAND --> prepares
+# and spacing may differ, and "..." stands for omitted lines or columns. A comment <!-- test: COMMAND --> prepares
 # what the page assumes. A ```demo block is a script for `quorate demo`.
 #
 #     manual_test.sh [PAGE...]
@@ -68,6 +68,14 @@ shape() {
                          s/0 ([KMG]?i?B|[mu]?s)\b/0/g; s/ +/ /g; s/^ | $//g'
 }
 
+has_line() {
+    if [[ $1 == *'  ...' ]]; then
+        shape <output | grep -qFe "$(shape <<<"${1%...}")"
+    else
+        shape <output | grep -qxFe "$(shape <<<"$1")"
+    fi
+}
+
 stop() {
     echo "$page: $1"
     exit 1
@@ -101,7 +109,7 @@ page_run() {
         setup) eval "$text" >output 2>&1 || stop 'failed' ;;
         command) command_run "$text" ;;
         demo) printf '%s\n' "$text" >>demo.txt ;;
-        output) shape <output | grep -qxFe "$(shape <<<"$text")" || stop "no line: $text" ;;
+        output) has_line "$text" || stop "no line: $text" ;;
         esac
     done
 }

@@ -55,6 +55,7 @@ static const char *scene_read(const struct scene *scene, uint64_t known, char *o
         cluster_report_begin(&scene->topology, scene->views, MEMBERS, &arena);
 
     for (int i = 0; i < MEMBERS; i++) {
+        report.members[i].was_asked = true;
         report.members[i].err = scene->rows[i].err;
         report.members[i].status = scene->rows[i].status;
     }
@@ -104,7 +105,7 @@ static void all_is_well(void **state)
                      "\"cluster\":\"00000000000000c1\",\"epoch\":5,\"shards\":4,\"replicas\":2,"
                      "\"degraded\":false,\"short_shards\":0,\"members\":[{");
     assert_has(text, member_1);
-    assert_has(text, "],\"owners\":[[0,1],[1,2],[2,0],[0,1]],\"heirs\":[]}\n");
+    assert_has(text, "},\"owners\":[[0,1],[1,2],[2,0],[0,1]],\"heirs\":[]}\n");
 }
 
 static void owners_are_sent_when_they_are_new(void **state)
@@ -115,7 +116,7 @@ static void owners_are_sent_when_they_are_new(void **state)
     (void)state;
     scene_set(&scene);
     assert_null(strstr(scene_read(&scene, 77, text, sizeof text), "owners"));
-    assert_has(text, "}]}\n");
+    assert_has(text, "]}}\n");
     assert_has(scene_read(&scene, 76, text, sizeof text), "\"owners\":[[");
 }
 

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+// Who reaches whom. Members with equal rows and equal columns form one group.
+#include "gossip/cli/diff.h"
+
+#include "base/sheet.h"
+
+enum { GROUPS_MAX = 12 };
+
+static const char *cell_of(const struct diagnosis *diagnosis, uint32_t from, uint32_t to)
+{
+    static const char *const cells[] = {
+        [REACH_UNKNOWN] = "?",      [REACH_LINKED] = "yes", [REACH_ALIVE] = "yes",
+        [REACH_BLOCKED] = "gossip", [REACH_LOST] = "no",    [REACH_STOPPED] = "no"};
+
+    return cells[diagnosis->members[from].reach[to]];
+}
+
+static bool are_alike(const struct diagnosis *diagnosis, uint32_t a, uint32_t b)
+{
+    for (uint32_t i = 0; i < diagnosis->sorted_count; i++) {
+        uint32_t other = diagnosis->sorted[i];
+
+        if (strcmp(cell_of(diagnosis, a, other), cell_of(diagnosis, b, other)) != 0 ||
+            strcmp(cell_of(diagnosis, other, a), cell_of(diagnosis, other, b)) != 0)
+            return false;
+    }
+    return true;
+}
+
+void matrix_write(const struct diagnosis *diagnosis, const struct grid_look *look,
+                  struct buffer *out)
+{
+    struct name_list names[GROUPS_MAX + 1] = {0}; // the last has those that do not fit
+    struct sheet sheet = {.arena = diagnosis->arena};
+    uint32_t first[GROUPS_MAX], count = 0;
+
+    sheet_column(&sheet, &(struct sheet_column){"", "FROM \\ TO", SHEET_TEXTS, 0, 16});
+    for (uint32_t i = 0; i < diagnosis->sorted_count; i++) {
+        uint32_t member = diagnosis->sorted[i], group = 0;
+
+        while (group < count && !are_alike(diagnosis, first[group], member))
+            group++;
+        name_list_add(&names[group], diagnosis->members[member].name);
+        if (group < count || count == GROUPS_MAX)
+            continue;
+        first[count++] = member;
+        sheet_column(&sheet,
+                     &(struct sheet_column){"", arena_text(sheet.arena, "%c", 'A' + (int)group),
+                                            SHEET_TEXTS, 0, 0});
+    }
+    for (uint32_t from = 0; from < count; from++) {
+        struct sheet_cell *cells = sheet_line(&sheet);
+
+        cells[0].text = arena_text(sheet.arena, "%c: %s", 'A' + (int)from, names[from].text);
+        for (uint32_t to = 0; to < count; to++)
+            cells[1 + to].text = cell_of(diagnosis, first[from], first[to]);
+    }
+    sheet_write(&sheet, &(struct sheet_look){.columns = (unsigned)look->width}, out);
+    if (names[GROUPS_MAX].count)
+        buffer_add_format(out, "not shown: %s\n", names[GROUPS_MAX].text);
+}

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+// Names the faults of a cluster from what its members report about their links. quorate-members,
+// cluster status and the status page can each ask different members, so the diagnosis claims only
+// what follows from the answers that it was given.
+#ifndef NODE_REPORT_DIAGNOSIS_H
+#define NODE_REPORT_DIAGNOSIS_H
+
+#include "base/arena.h"
+#include "node/data/standing.h"
+
+// The result of asking a member.
+enum contact { CONTACT_UNASKED, CONTACT_ANSWERED, CONTACT_SILENT, CONTACT_REFUSED };
+
+// In the order in which they are reported.
+enum fault_kind {
+    FAULT_PARTITION,
+    FAULT_DOWN,        // its machine refuses connections
+    FAULT_SILENT,      // it answers neither its peers nor the caller
+    FAULT_UNREACHABLE, // its peers cannot reach it, and the caller did not try
+    FAULT_STOPPED,
+    FAULT_NO_ANSWER, // its peers have links to it, but see `needs_answers`
+    FAULT_PEER_PORT,
+    FAULT_LOST_LINK,
+    FAULT_ONE_WAY,
+    FAULT_CERTIFICATE,
+    FAULT_KINDS
+};
+
+struct diagnosed_member {
+    // The caller fills in these.
+    const char *name; // NULL: ignore this member
+    enum contact contact;
+    uint8_t *reach;              // an enum reach for each member; all unknown unless it answered
+    bool has_links;              // `reach` covers its peer links, and not only gossip
+    uint64_t certificate_end_ms; // since 1970; 0: none
+    // diagnose fills in the rest.
+    unsigned faults; // 1 << FAULT_* for each fault that involves it
+    bool is_running; // it answered, or a member that answered reaches it
+    // These two identify a set of running members by the index of the one that sorts first.
+    uint32_t part;         // connected by gossip or links; several parts are a partition
+    uint32_t side;         // connected by links that work both ways
+    uint32_t short_shards; // for the first of a side: the shards without a quorum on that side
+};
+
+struct diagnosis {
+    struct arena *arena;
+    struct diagnosed_member *members;
+    uint32_t count;
+    // The caller may fill in these.
+    const uint16_t *owners; // `replicas` members for each shard
+    uint32_t shards;        // 0: the owners are unknown
+    uint32_t replicas;
+    uint64_t now_ms;    // since 1970
+    bool needs_answers; // peers relayed the questions, so a silent member is not serving
+    // diagnose fills in the rest.
+    unsigned faults;  // of all members
+    uint32_t *sorted; // the members that have a name, by name
+    uint32_t sorted_count;
+    uint32_t side_count;
+    uint32_t *short_shards; // without a quorum on the side that has the fewest of them
+    uint32_t short_count;
+};
+
+// Starts a diagnosis in which nothing is known about any member.
+struct diagnosis diagnosis_begin(uint32_t count, struct arena *arena);
+
+// Call it once. It reads only its argument.
+void diagnose(struct diagnosis *diagnosis);
+
+// FAULT_LOST_LINK or FAULT_ONE_WAY if this link is down and no other fault explains that;
+// otherwise FAULT_KINDS. A link counts as lost unless its reverse is known to work.
+enum fault_kind diagnosis_link(const struct diagnosis *diagnosis, uint32_t from, uint32_t to);
+
+static inline bool faults_include(unsigned faults, enum fault_kind kind)
+{
+    return faults >> kind & 1;
+}
+
+static inline bool diagnosed_is_serving(const struct diagnosed_member *member)
+{
+    return member->is_running && !faults_include(member->faults, FAULT_NO_ANSWER);
+}
+
+#endif

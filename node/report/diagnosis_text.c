@@ -1,0 +1,268 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/report/diagnosis_text.h"
+
+#include "base/check.h"
+#include "base/json.h"
+#include "base/plural.h"
+
+enum { ITEMS_SHOWN = 4, DAY_MS = 86400000, WARNING_DAYS = 30 };
+
+#define RENEW "renew with quorate secrets or your CA, install the files and send SIGHUP"
+
+static const struct {
+    const char *kind;       // in JSON
+    const char *before;     // the names
+    const char *one, *many; // after the names
+    const char *action;
+} words[FAULT_KINDS] = {
+    [FAULT_PARTITION] = {"partition", "partitioned: ", "", "",
+                         "repair the network between the sides; their nodes are running, so do "
+                         "not replace them"},
+    [FAULT_DOWN] = {"down", "", " is down", " are down",
+                    "read the log of each node that is down, and restart it; if its disk is lost, "
+                    "replace it"},
+    [FAULT_SILENT] = {"silent", "", " is down or cut off", " are down or cut off",
+                      "a failed machine, a hung process and a partition look the same from here; "
+                      "check on the machine itself"},
+    [FAULT_UNREACHABLE] = {"unreachable", "", " is unreachable", " are unreachable",
+                           "a crash and a network fault look the same from here; quorate-members "
+                           "--all asks every member"},
+    [FAULT_STOPPED] = {"stopped", "", " stopped gracefully", " stopped gracefully",
+                       "start each stopped node again, or remove it from the cluster"},
+    [FAULT_NO_ANSWER] = {"no_answer", "", " does not answer", " do not answer",
+                         "overload, a new failure and a one-way link look the same from here; "
+                         "quorate-members --all asks every member"},
+    [FAULT_PEER_PORT] = {"peer_port", "peer port blocked: ", "", "",
+                         "gossip works, so check the firewall for the peer port; a rejected key "
+                         "or certificate looks the same, and quorate cluster status names it"},
+    [FAULT_LOST_LINK] = {"lost_link", "lost link: ", "", "",
+                         "check the routes and firewalls between these nodes; packet loss in "
+                         "only one direction looks the same"},
+    [FAULT_ONE_WAY] = {"one_way_link", "one-way link: ", "", "",
+                       "connections work in the other direction, so check the firewalls on the "
+                       "way to that peer port"},
+    [FAULT_CERTIFICATE] = {"certificate", "certificate expired: ", "", "", RENEW},
+};
+
+void name_list_add(struct name_list *list, const char *name)
+{
+    char *end = list->text + list->shown_size;
+    size_t room = sizeof list->text - list->shown_size;
+
+    if (++list->count > NAME_LIST_SHOWN)
+        (void)snprintf(end, room, " and %u more", list->count - NAME_LIST_SHOWN);
+    else
+        list->shown_size += (size_t)snprintf(end, room, "%s%.*s", list->count > 1 ? ", " : "",
+                                             NAME_LIST_NAME_MAX, name);
+}
+
+// ---- sets of members ----------------------------------------------------------------------------
+
+enum selector { WITH_FAULT, IN_PART, ON_SIDE };
+
+static bool is_selected(const struct diagnosed_member *member, enum selector by, uint32_t value)
+{
+    if (by == WITH_FAULT)
+        return faults_include(member->faults, value);
+    return by == IN_PART ? member->part == value
+                         : member->side == value && diagnosed_is_serving(member);
+}
+
+static struct name_list names_of(const struct diagnosis *diagnosis, enum selector by,
+                                 uint32_t value)
+{
+    struct name_list names = {0};
+
+    for (uint32_t i = 0; i < diagnosis->sorted_count; i++) {
+        if (is_selected(&diagnosis->members[diagnosis->sorted[i]], by, value))
+            name_list_add(&names, diagnosis->members[diagnosis->sorted[i]].name);
+    }
+    return names;
+}
+
+static void names_json(const struct diagnosis *diagnosis, enum selector by, uint32_t value,
+                       struct buffer *out)
+{
+    json_open(out, "members", '[');
+    for (uint32_t i = 0; i < diagnosis->sorted_count; i++) {
+        if (is_selected(&diagnosis->members[diagnosis->sorted[i]], by, value))
+            json_text(out, NULL, diagnosis->members[diagnosis->sorted[i]].name);
+    }
+    json_close(out, ']');
+}
+
+// ---- the summary --------------------------------------------------------------------------------
+
+static void parts_add(const struct diagnosis *diagnosis, struct buffer *out)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < diagnosis->sorted_count; i++) {
+        uint32_t first = diagnosis->sorted[i];
+
+        if (diagnosis->members[first].part == first && ++count <= ITEMS_SHOWN)
+            buffer_add_format(out, "%s%s", count > 1 ? " | " : "",
+                              names_of(diagnosis, IN_PART, first).text);
+    }
+    if (count > ITEMS_SHOWN)
+        buffer_add_format(out, " | %s", count_of(count - ITEMS_SHOWN, "more side").text);
+}
+
+// Returns whether gossip misses an end of such a link, as while a partition begins or heals.
+static bool links_add(const struct diagnosis *diagnosis, enum fault_kind kind, struct buffer *out)
+{
+    bool is_unsettled = false;
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < diagnosis->sorted_count; i++) {
+        for (uint32_t k = 0; k < diagnosis->sorted_count; k++) {
+            uint32_t from = diagnosis->sorted[i], to = diagnosis->sorted[k];
+            bool is_mutual = diagnosis_link(diagnosis, to, from) == kind;
+
+            if (diagnosis_link(diagnosis, from, to) != kind)
+                continue;
+            is_unsettled |= diagnosis->members[from].reach[to] != REACH_BLOCKED;
+            if ((!is_mutual || i < k) && ++count <= ITEMS_SHOWN)
+                buffer_add_format(out, "%s%s %s %s", count > 1 ? ", " : "",
+                                  diagnosis->members[from].name, is_mutual ? "<->" : "cannot reach",
+                                  diagnosis->members[to].name);
+        }
+    }
+    if (count > ITEMS_SHOWN)
+        buffer_add_format(out, " and %u more", count - ITEMS_SHOWN);
+    return is_unsettled;
+}
+
+// ---- the notes ----------------------------------------------------------------------------------
+
+static void note_add(struct diagnosis_text *text, const char *label, const char *sentence)
+{
+    check(text->note_count < DIAGNOSIS_NOTES_MAX);
+    text->notes[text->note_count++] = (struct diagnosis_note){label, sentence};
+}
+
+static void quorums_describe(const struct diagnosis *diagnosis, struct diagnosis_text *text)
+{
+    struct arena *arena = diagnosis->arena;
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < diagnosis->sorted_count; i++) {
+        const struct diagnosed_member *first = &diagnosis->members[diagnosis->sorted[i]];
+
+        if (first->side != diagnosis->sorted[i] || ++count > ITEMS_SHOWN)
+            continue;
+        note_add(
+            text, "impact",
+            arena_text(arena, "clients of %s: %s", names_of(diagnosis, ON_SIDE, first->side).text,
+                       first->short_shards ? arena_text(arena, "%u of %u shards without a quorum",
+                                                        first->short_shards, diagnosis->shards)
+                                           : "every shard has a quorum"));
+    }
+    if (count > 1 || diagnosis->short_count)
+        note_add(text, "impact",
+                 "on those shards, compare-and-set and strict quorum requests fail, and other "
+                 "requests may fail or miss writes");
+}
+
+const char *certificate_time_left(uint64_t end_ms, uint64_t now_ms, struct arena *arena)
+{
+    if (end_ms <= now_ms || end_ms - now_ms > (uint64_t)WARNING_DAYS * DAY_MS)
+        return NULL;
+    if (end_ms - now_ms < DAY_MS)
+        return "less than a day";
+    return arena_text(arena, "%s", count_of((end_ms - now_ms) / DAY_MS, "day").text);
+}
+
+static void certificates_describe(const struct diagnosis *diagnosis, struct diagnosis_text *text)
+{
+    struct arena *arena = diagnosis->arena;
+    struct name_list names = {0};
+    uint64_t first_ms = UINT64_MAX;
+
+    for (uint32_t i = 0; i < diagnosis->sorted_count; i++) {
+        const struct diagnosed_member *member = &diagnosis->members[diagnosis->sorted[i]];
+
+        if (!certificate_time_left(member->certificate_end_ms, diagnosis->now_ms, arena))
+            continue;
+        name_list_add(&names, member->name);
+        first_ms = member->certificate_end_ms < first_ms ? member->certificate_end_ms : first_ms;
+    }
+    if (names.count)
+        note_add(text, "warning",
+                 arena_text(arena, "%s: a node or CA certificate expires in %s; " RENEW, names.text,
+                            certificate_time_left(first_ms, diagnosis->now_ms, arena)));
+}
+
+struct diagnosis_text diagnosis_describe(const struct diagnosis *diagnosis)
+{
+    struct diagnosis_text text = {0};
+    struct buffer summary = {0};
+    bool is_unsettled = false;
+
+    if (diagnosis->shards && diagnosis->faults & ~(1U << FAULT_CERTIFICATE))
+        quorums_describe(diagnosis, &text);
+    if (faults_include(diagnosis->faults, FAULT_CERTIFICATE))
+        note_add(&text, "impact", "new TLS connections to a node with an expired certificate fail");
+    for (enum fault_kind kind = 0; kind < FAULT_KINDS; kind++) {
+        struct name_list names = names_of(diagnosis, WITH_FAULT, kind);
+
+        if (!names.count)
+            continue;
+        buffer_add_format(&summary, "%s%s", summary.size ? "; " : "", words[kind].before);
+        if (kind == FAULT_PARTITION)
+            parts_add(diagnosis, &summary);
+        else if (kind == FAULT_LOST_LINK || kind == FAULT_ONE_WAY)
+            is_unsettled |= links_add(diagnosis, kind, &summary);
+        else
+            buffer_add_format(&summary, "%s%s", names.text,
+                              names.count == 1 ? words[kind].one : words[kind].many);
+        note_add(&text, "action", words[kind].action);
+    }
+    if (is_unsettled)
+        note_add(&text, "action",
+                 "ask again shortly, because a partition may be starting or ending");
+    certificates_describe(diagnosis, &text);
+    buffer_add_u8(&summary, 0);
+    text.summary = (const char *)arena_copy(diagnosis->arena, buffer_slice(&summary)).data;
+    buffer_done(&summary);
+    return text;
+}
+
+void diagnosis_json(const struct diagnosis *diagnosis, struct buffer *out)
+{
+    struct diagnosis_text text = diagnosis_describe(diagnosis);
+
+    json_open(out, "diagnosis", '{');
+    json_text(out, "summary", text.summary);
+    json_open(out, "faults", '[');
+    for (enum fault_kind kind = 0; kind < FAULT_KINDS; kind++) {
+        if (!faults_include(diagnosis->faults, kind))
+            continue;
+        json_open(out, NULL, '{');
+        json_text(out, "kind", words[kind].kind);
+        names_json(diagnosis, WITH_FAULT, kind, out);
+        json_close(out, '}');
+    }
+    json_close(out, ']');
+    json_open(out, "sides", '[');
+    for (uint32_t i = 0; i < diagnosis->sorted_count && diagnosis->faults; i++) {
+        const struct diagnosed_member *first = &diagnosis->members[diagnosis->sorted[i]];
+
+        if (first->side != diagnosis->sorted[i])
+            continue;
+        json_open(out, NULL, '{');
+        names_json(diagnosis, ON_SIDE, first->side, out);
+        if (diagnosis->shards)
+            json_number(out, "without_quorum", first->short_shards);
+        json_close(out, '}');
+    }
+    json_close(out, ']');
+    json_open(out, "notes", '[');
+    for (uint32_t i = 0; i < text.note_count; i++) {
+        json_open(out, NULL, '{');
+        json_text(out, "label", text.notes[i].label);
+        json_text(out, "text", text.notes[i].text);
+        json_close(out, '}');
+    }
+    buffer_add_format(out, "]}");
+}

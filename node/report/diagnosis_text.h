@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+// A diagnosis in words and as JSON, so that all tools describe a fault alike.
+#ifndef NODE_REPORT_DIAGNOSIS_TEXT_H
+#define NODE_REPORT_DIAGNOSIS_TEXT_H
+
+#include "node/report/diagnosis.h"
+
+enum { NAME_LIST_SHOWN = 5, NAME_LIST_NAME_MAX = 128, DIAGNOSIS_NOTES_MAX = 24 };
+
+// "n1, n2, n3, n4, n5 and 12 more". A zeroed list is empty and ready.
+struct name_list {
+    uint32_t count;
+    size_t shown_size; // of the text before "and"
+    char text[NAME_LIST_SHOWN * (NAME_LIST_NAME_MAX + 2) + 32];
+};
+
+void name_list_add(struct name_list *list, const char *name);
+
+// The texts live in the arena of the diagnosis.
+struct diagnosis_text {
+    const char *summary; // "partitioned: n1, n2 | n3, n4; n5 is down"; "": no fault
+    struct diagnosis_note {
+        const char *label; // "impact", "action" or "warning"
+        const char *text;
+    } notes[DIAGNOSIS_NOTES_MAX];
+    uint32_t note_count;
+};
+
+struct diagnosis_text diagnosis_describe(const struct diagnosis *diagnosis);
+
+// Adds "diagnosis" to an open object. The manual page of quorate-members lists its fields.
+void diagnosis_json(const struct diagnosis *diagnosis, struct buffer *out);
+
+// The time that a certificate has left, such as "12 days". NULL if it has over 30 days or none.
+const char *certificate_time_left(uint64_t end_ms, uint64_t now_ms, struct arena *arena);
+
+#endif
