@@ -364,7 +364,9 @@ void scene_cluster(struct stage *stage, struct phrase *words)
         (uint32_t)stage_number(stage, phrase_value(words, "founders", "0"), settings.nodes);
     settings.founders = settings.founders ? settings.founders : settings.nodes;
     settings.seed = stage_number(stage, phrase_value(words, "seed", "1"), UINT32_MAX);
-    settings.finalizes = phrase_flag(words, "finalized");
+    settings.finalizes = !phrase_flag(words, "unfinalized");
+    if (phrase_flag(words, "finalized") && !settings.finalizes)
+        stage_wrong(stage, "give either finalized or unfinalized");
     settings.indexed = phrase_flag(words, "indexed");
     settings.old_nodes = last_nodes(stage, words, "old", settings.nodes) |
                          last_nodes(stage, words, "previous", settings.nodes) |
