@@ -56,6 +56,9 @@ knobs() {
     [[ $1 == regions-* ]] || printf regions=0,
     [[ $1 == feed-* ]] || printf watchers=0,
     [[ $1 == hosts-* ]] && printf hosts=3, || printf hosts=0,
+    case $1 in # a finalized cluster rarely or never runs the code of these bugs
+    redis-expire-* | redis-script-* | redis-tags-untrue | sum-no-base) printf finalized=0, ;;
+    esac
     case $1 in
     one-source) # one disk is emptied often, and partitions keep writes on two copies of three
         echo moves-ms=0,fold-ms=0,old=0,nodes=3,replicas=3,w=2,sloppy=0,keys=30,fault-ms=200,\
@@ -66,7 +69,7 @@ fault-length-ms=1000,empty=3,halves=3,isolate=3,rollback=0,rot=0,hide=0
 counting=0,nodes=3,replicas=3,empty=0,isolate=50,kill=20,fault-ms=400,fault-length-ms=600,repair-keys=300
         ;;
     abandon-keeps-*) # coordinators are cut off in one direction
-        echo retriers=8,nodes=3,replicas=3,moves-ms=0,fold-ms=0,seconds=20,finalized=1,one-way=100,\
+        echo retriers=8,nodes=3,replicas=3,moves-ms=0,fold-ms=0,seconds=20,one-way=100,\
 fault-ms=1000,fault-length-ms=3000,delay-us=200,tail-us=0,think-us=300000,fighters=0,counting=0
         ;;
     abandon-*) # requests wait in paused nodes and held packets, and gossip is slow
@@ -101,7 +104,7 @@ seconds=60,nodes=3
         echo "dynamo=8,$small,$healthy,delay-us=200,disk-us=1000,seconds=20,finalized=0"
         ;;
     dynamo-fence-ignored)
-        echo "dynamo=8,$small,$healthy,delay-us=200,disk-us=1000,seconds=20,finalized=1"
+        echo "dynamo=8,$small,$healthy,delay-us=200,disk-us=1000,seconds=20"
         ;;
     dynamo-txn-overwrite)
         echo "dynamo=2,dynamo-blind=1,$small,$healthy,delay-us=200,disk-us=1000,seconds=20"
@@ -134,13 +137,13 @@ rollback=0,empty=0,hide=0"
         echo "redis=8,$small,$healthy,seconds=10"
         ;;
     redis-diff-empty) # short partitions leave returning leaders behind
-        echo "redis=4,redis-tags=1,finalized=1,$small,rot=0,rollback=0,empty=0,hide=0,clock=0,\
+        echo "redis=4,redis-tags=1,$small,rot=0,rollback=0,empty=0,hide=0,clock=0,\
 fault-ms=500,fault-length-ms=500,isolate=50,halves=50,detect-ms=200,break-ms=200,seconds=10"
         ;;
     redis-tags-first) echo "redis=1,redis-tags=1,$small,$healthy,seconds=3" ;;
-    redis-commit-*) echo "redis=1,redis-tags=1,finalized=1,$small,fault-ms=3600000,loss=100000,seconds=20" ;;
+    redis-commit-*) echo "redis=1,redis-tags=1,$small,fault-ms=3600000,loss=100000,seconds=20" ;;
     redis-tags-untrue) echo "redis=1,redis-tags=1,$small,fault-ms=300,fault-length-ms=300,loss=30000,seconds=20" ;;
-    redis-sorted-*) echo redis=1,redis-sorted=1,finalized=1,old=0,nodes=3,replicas=3,seconds=5,moves-ms=0 ;;
+    redis-sorted-*) echo redis=1,redis-sorted=1,old=0,nodes=3,replicas=3,seconds=5,moves-ms=0 ;;
     redis-renewal-*) echo "redis=1,redis-watch=1,balance=1,old=0,nodes=3,native=0,$healthy" ;;
     redis-*) echo redis=4 ;;
     regions-*) # short runs on machines that keep up, so that the WAN is watched

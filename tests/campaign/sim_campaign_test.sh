@@ -25,3 +25,7 @@ awk '/simulated hours/ { hours = $3 } END { exit !(hours >= 10) }' campaign.txt 
     echo 'less than ten simulated hours'
     exit 1
 }
+if grep -Ew '0 (strict reads|requests linearized|replicas moved|doublings|declared dead|clock compactions)' campaign.txt; then
+    echo 'one of these counters is 0, so the campaign proves too little'
+    exit 1
+fi

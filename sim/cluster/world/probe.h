@@ -65,6 +65,10 @@
     X(FEED_GAP, "a watcher was told of a gap")                                                     \
     X(FEED_RESYNC, "a shard was sent to a watcher again")                                          \
     X(FEED_COMPARED, "a watcher's mirror was compared with a replica")                             \
+    X(PROGRAM_COMMITTED, "a leader committed a Redis program")                                     \
+    X(TRANSACTED, "a DynamoDB transaction committed")                                              \
+    X(PREMISE_VERIFIED, "a DynamoDB table was verified for a leader")                              \
+    X(FINALIZED, "a running cluster was finalized")                                                \
     X(GUESTED, "a guest took a write")
 
 enum probe {

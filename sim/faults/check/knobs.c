@@ -122,6 +122,14 @@ static const struct {
     [KNOB_LINK_KIB] = {8, {0, 0, 0, 0, 0, 0, 16, 128}},
 };
 
+// A tenth of the runs have older nodes. Recorded seeds depend on the order of these draws.
+static uint64_t old_draw(struct rng *rng)
+{
+    uint64_t nodes = rng_below(rng, 5) ? 0 : 1 + rng_below(rng, rows[KNOB_OLD].most);
+
+    return rng_below(rng, 2) ? nodes : 0;
+}
+
 static uint64_t draw_one(enum knob knob, uint64_t seed)
 {
     struct rng rng;
@@ -144,7 +152,7 @@ static uint64_t draw_one(enum knob knob, uint64_t seed)
     case KNOB_REGIONS: // a fifth of the runs
         return rng_below(&rng, 5) ? 0 : 2 + rng_below(&rng, 2);
     case KNOB_OLD:
-        return rng_below(&rng, 5) ? 0 : 1 + rng_below(&rng, rows[knob].most);
+        return old_draw(&rng);
     case KNOB_SECONDS:
         return 5 + rng_below(&rng, 56);
     case KNOB_KEYS: // half of the runs: one hot key
@@ -461,6 +469,16 @@ static void clients_choose(struct knobs *knobs, uint64_t seed, const struct knob
         suit_shared(knobs, &chosen);
 }
 
+// A cluster starts finalized, as a real one does. Only runs with balance=2, whose operator
+// finalizes under faults, keep the value that was drawn: an eighth of all runs start unfinalized.
+static void finalized_choose(uint64_t *at, const struct knobs_set *set)
+{
+    if (!set->is[KNOB_FINALIZED])
+        at[KNOB_FINALIZED] |= at[KNOB_BALANCE] != 2;
+    else if (!at[KNOB_FINALIZED] && at[KNOB_BALANCE] == 1 && !set->is[KNOB_BALANCE])
+        at[KNOB_BALANCE] = 2; // balance=1 would start finalized
+}
+
 // A bootstrap has no clients and draws its own faults, so only the knobs of machines apply to it.
 static bool has_effect(const struct knobs *knobs, enum knob knob)
 {
@@ -473,7 +491,8 @@ static bool has_effect(const struct knobs *knobs, enum knob knob)
     if (!knobs->at[KNOB_BOOTSTRAP])
         return knobs->at[KNOB_NATIVE] || !is_native;
     return knob == KNOB_BOOTSTRAP || knob == KNOB_REPLICAS || knob == KNOB_SHARDS ||
-           knob == KNOB_HOSTS || (knob >= KNOB_SEGMENT_KIB && knob <= KNOB_GOSSIP_MS) ||
+           knob == KNOB_HOSTS || knob == KNOB_FINALIZED ||
+           (knob >= KNOB_SEGMENT_KIB && knob <= KNOB_GOSSIP_MS) ||
            (knob >= KNOB_LOSS && knob <= KNOB_CORRUPT);
 }
 
@@ -502,6 +521,7 @@ enum knob knobs_try(struct knobs *knobs, uint64_t origin, const struct knobs_set
     clients_choose(knobs, origin, set);
     faults_off(knobs, origin, set);
     set_apply(knobs, set);
+    finalized_choose(at, set);
     at[KNOB_NATIVE] |= !knobs_use_frontend(knobs);
     if (at[KNOB_PROCESSES] < 2)
         at[KNOB_PROCESSES] = 0;

@@ -94,6 +94,8 @@ const struct topology *moves_look(struct moves *moves)
         if (moves->newest) {
             moves->places += places_changed(topology, moves->newest->epoch);
             moves->burials += has_dead(topology) && !has_dead(moves->newest);
+            if (topology->finalized > moves->newest->finalized)
+                probe_hit(moves->sim, PROBE_FINALIZED);
         }
         if (!moves->has_aborted && exceeds_partners(topology))
             moves->scattered_epoch = topology->epoch;

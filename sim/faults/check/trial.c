@@ -490,7 +490,8 @@ void trial_run(const struct trial *trial, struct trial_result *out)
         judge_all(&run);
     }
     if (run.knobs.at[KNOB_THIN_KIB])
-        thin_check(trial->seed, run.knobs.at[KNOB_THIN_KIB] << 10, &run.verdict);
+        thin_check(trial->seed, run.knobs.at[KNOB_THIN_KIB] << 10,
+                   run.knobs.at[KNOB_FINALIZED] && !run.knobs.at[KNOB_OLD], &run.verdict);
     run.verdict.incidents = NULL;
     if (run.knobs.at[KNOB_MAINTENANCE])
         maintenance_check(trial->seed, (uint32_t)run.knobs.at[KNOB_MAINTENANCE], &run.verdict);

@@ -66,6 +66,8 @@ static void responded(void *who, const struct dynamo_response *response)
             caller->writers[call->table][key] = call->writers[key];
     }
     caller->frontend->done += call->status == 200;
+    if (call->status == 200 && call->kind == call_kind_find("TransactWriteItems"))
+        probe_hit(sim, PROBE_TRANSACTED);
     caller->serving--;
     sent->then(sent->data, call);
     call->body = NULL;

@@ -28,6 +28,8 @@ static void pass_on(void *data, uint64_t number)
 
     if (one->server->delays && one->server->frontend->setup.seed % 3 == 0 && !request.lock.releases)
         request.lock = (struct lock_use){0};
+    if (request.premise.ticket && !premise_is_fence(request.premise))
+        probe_hit(one->server->frontend->setup.sim, PROBE_PREMISE_VERIFIED);
     frontend_ask(
         one->server->frontend, one->server->node,
         &(struct frontend_question){&request, {.is_node = true}, answered, one->question, number});

@@ -37,9 +37,12 @@ static void answer(void *data, uint64_t id, const struct reply *reply)
     struct program_result result;
 
     redis_exposure_end(link->ports->frontend, &requests[id >> 32], reply->err);
-    if (requests[id >> 32].is_program && !reply->err && !program_result_of(reply, &result) &&
-        result.outcome >= PROGRAM_CORRUPT)
-        leader_lack(link, &requests[id >> 32]);
+    if (requests[id >> 32].is_program && !reply->err) {
+        if (program_result_of(reply, &result) && result.acks)
+            probe_hit(sim_of(link), PROBE_PROGRAM_COMMITTED);
+        if (result.outcome >= PROGRAM_CORRUPT)
+            leader_lack(link, &requests[id >> 32]);
+    }
     if (reply->err == ERR_OVERLOADED)
         link->ports->overloaded_us = sim_now_us(sim_of(link));
     if (link->state == LINK_OPEN)

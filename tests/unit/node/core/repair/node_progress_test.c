@@ -390,7 +390,7 @@ static void catch_up_adapts_to_slow_links(void **state)
 
     (void)state;
     for (uint64_t seed = 1; seed <= 4; seed++)
-        thin_check(seed, 128 << 10, &verdict);
+        thin_check(seed, 128 << 10, true, &verdict);
     if (verdict_count(&verdict))
         fail_msg("%.*s", (int)verdict.text.size, (const char *)verdict.text.data);
     verdict_done(&verdict);
