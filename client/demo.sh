@@ -1,295 +1,181 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# A tour: five nodes in two zones on this machine, real records, siblings, a killed node, other members
-# and shards. Takes some seconds, leaves nothing behind. QUORATE_BIN is the folder of the programs.
-set -u
+# The tour of `make demo`. `quorate demo` runs the nodes and injects the faults, and this script runs the
+# tools against them. It leaves nothing behind. QUORATE_BIN is the folder of the programs.
+set -u -o pipefail
 
-bin=$(cd "${QUORATE_BIN:-$(dirname "$0")/../build/release/bin}" && pwd) || exit 1
-node=$bin/quorate-node
-members=$bin/quorate-members
-sim=$bin/quorate-sim
-folder=
-declare -A pids=() clients=() gossips=()
-
-# ---- saying ---------------------------------------------------------------------------------------
-
-if [ -t 1 ] && [ -z "${NO_COLOR:-}" ]; then
-    bold=$'\33[1m' dim=$'\33[2m' plain=$'\33[0m'
-else
-    bold='' dim='' plain=''
-fi
+bin=$(dirname "$0")
+[ -x "$bin/quorate" ] || bin=$bin/../build/release/bin
+bin=$(realpath -m "${QUORATE_BIN:-$bin}")
+folder='' pids=() bold='' cyan='' plain=''
+[ ! -t 1 ] || [ -n "${NO_COLOR:-}" ] || bold=$'\33[1m' cyan=$'\33[36m' plain=$'\33[0m'
 
 chapter() {
     printf '\n%s== %s%s\n' "$bold" "$1" "$plain"
 }
 
 note() {
-    echo "$1" | fold -s -w 79 | sed 's/ *$//'
+    echo "$*" | fold -s -w 98 | sed 's/^/# /; s/ *$//'
 }
 
 fail() {
     echo "demo: failed: $*" >&2
-    for log in "$folder"/*.log; do
-        [ -s "$log" ] && tail -n 5 "$log" | sed "s|^|$(basename "$log"): |" >&2
-    done
+    [ -z "$folder" ] || tail -n 5 "$folder"/*.log >&2
     exit 1
 }
 
-# ---- nodes ----------------------------------------------------------------------------------------
-
 cleanup() {
-    local pid
-    trap - EXIT INT TERM
-    for pid in "${pids[@]}"; do
-        kill "$pid" 2>/dev/null
-    done
-    for pid in "${pids[@]}"; do
-        wait "$pid" 2>/dev/null
-    done
-    [ -z "$folder" ] || rm -rf "$folder"
+    trap '' INT TERM
+    kill "${pids[@]}" 2>/dev/null
+    wait
+    rm -rf "$folder"
 }
 
-# wait_for WHAT COMMAND...: until the command succeeds, 20 seconds at most.
-wait_for() {
-    local what=$1 left=400
-    shift
-    until "$@" >/dev/null 2>&1; do
-        left=$((left - 1))
-        [ $left -gt 0 ] || fail "timed out waiting for $what"
-        sleep 0.05
-    done
-}
-
-port_of() {
-    sed -n "s/^$2=//p" "$folder/$1.ports"
-}
-
-# start NAME ZONE: any free ports, told in a file once the node is ready.
-start() {
-    local name=$1 zone=$2 join=()
-    [ "$name" = n1 ] || join=(--join "${gossips[n1]}")
-    rm -f "$folder/$name.ports"
-    "$node" --data "$folder/$name" --name "$name" --zone "$zone" --listen 127.0.0.1:0 \
-        --gossip 127.0.0.1:0 --peer 127.0.0.1:0 --gossip-profile local \
-        --port-file "$folder/$name.ports" "${join[@]}" >>"$folder/$name.log" 2>&1 &
-    pids[$name]=$!
-    wait_for "$name to start" test -s "$folder/$name.ports"
-    clients[$name]=$(port_of "$name" client)
-    gossips[$name]=$(port_of "$name" gossip)
-}
-
-# ---- requests -------------------------------------------------------------------------------------
-
-quorate() {
-    "$bin/quorate" "$@"
-}
-
-# Shows a command and runs it; its failure ends the demo. What a terminal gets without asking, a pipe
-# gets as well here.
+# show COMMAND [STATUS]: prints a line of shell and runs that same line, which must exit with STATUS (0).
 show() {
-    printf '%s$ quorate %s%s\n' "$dim" "$*" "$plain"
-    quorate --format text "$@" || fail "quorate $* exited with code $?"
+    printf '%s$ %s%s\n' "$cyan" "$1" "$plain"
+    eval "$1" 2>&1
+    local status=$?
+    [ $status = "${2:-0}" ] || fail "that command exited with code $status"
 }
 
-endpoints() {
-    local IFS=,
-    export QUORATE_ENDPOINTS="${clients[*]}"
+# wait_for WHAT COMMAND...: repeats the command until it succeeds, for at most a minute.
+wait_for() {
+    local deadline=$((SECONDS + 60))
+    until "${@:2}" >waiting.log 2>&1; do
+        [ $SECONDS -lt $deadline ] || fail "timed out waiting for $1"
+        sleep 0.1
+    done
 }
 
-records() {
-    local file
-    if command -v dpkg-query >/dev/null &&
-        dpkg-query -W -f '${Package}\t${binary:Summary}\n' >"$folder/all.tsv" 2>/dev/null; then
-        what='the names and descriptions of the packages on this machine'
-    else
-        file=/etc/services
-        [ -r $file ] || file=/etc/passwd
-        what="the lines of $file"
-        awk '{ gsub(/\t/, " "); print "line " NR "\t" $0 }' "$file" >"$folder/all.tsv"
-    fi
-    # A backslash would begin an escape.
-    sed 's|\\|/|g' "$folder/all.tsv" >"$folder/records.tsv"
-    [ -s "$folder/records.tsv" ] || fail 'found no records to load'
+# inject COMMAND: gives `quorate demo` one of its own commands, and waits for the reply.
+inject() {
+    { (echo "\\$1" >&3) && read -r _ <&4; } || fail "quorate demo could not run \\$1"
 }
 
-# Reads many keys, each by a program of its own, and tells how fast.
-read_many() {
-    local count=0 began ended key
-    began=$(date +%s%N)
-    while IFS=$'\t' read -r key _; do
-        quorate get "$key" --r "$1" >/dev/null || fail "get $key --r $1 exited with code $?"
-        count=$((count + 1))
-    done < <(head -n 100 "$folder/records.tsv")
-    ended=$(date +%s%N)
-    printf '%d reads at r %s, each in a new process: %d/s\n' "$count" "$1" \
-        "$((count * 1000000000 / (ended - began + 1)))"
+# address NODE client|gossip
+address() {
+    sed -n "s/^$2=//p" "$1.ports"
 }
 
-token_of() {
-    quorate get "$1" --format json | sed 's/.*"context":"\([^"]*\)".*/\1/'
-}
-
+# members_say TEXT [OPTION...]
 members_say() {
-    "$members" "${gossips[n1]}" | grep -q "$1"
+    [[ $(quorate-members "${@:2}" "$gossip") == *"$1"* ]]
 }
 
-# Every node has links to all five (itself counted).
-all_linked() {
-    local name
-    for name in "${!clients[@]}"; do
-        [ "$(quorate cluster status -e "${clients[$name]}" --format json |
-            grep -o '"linked":true' | wc -l)" = 5 ] || return 1
-    done
+# Prints what a terminal would get, without the causal contexts, dots and timestamps.
+quorate() {
+    "$bin/quorate" --format text "$@" | sed -E '/^(token| +written) /d; s/, dot [0-9a-f:]+//'
 }
 
-# Every node finds all nodes well.
-all_well() {
-    local name
-    for name in "${!clients[@]}"; do
-        quorate cluster status -e "${clients[$name]}" || return 1
+is_healthy() {
+    local node
+    for node in n1 n2 n3 n4 n5; do
+        quorate cluster status -e "$(address $node client)" || return
     done
+    quorate-members --all "$gossip"
 }
 
 sees_n6() {
-    quorate cluster status | grep -q '^n6 .*not in the topology'
+    [[ $(quorate cluster status) == *$'\nn6 '* ]]
 }
 
-# ---- the tour -------------------------------------------------------------------------------------
-
-part_cluster() {
-    local name
-    chapter 'Five nodes in two zones, three replicas of each key'
-    for name in n1 n2 n3 n4 n5; do
-        case $name in
-        n1 | n3 | n5) start $name east ;;
-        *) start $name west ;;
-        esac
-    done
-    endpoints
-    wait_for 'the nodes to see each other' members_say '5 members, 5 alive'
-    wait_for 'links between all nodes' all_linked
-    show cluster init --nodes 5 --replicas 3
-    wait_for 'the cluster to be healthy' all_well
-    show cluster status
+part_quorums() {
+    chapter 'Five nodes, three replicas of each key, and a quorum for each request'
+    mkfifo commands replies
+    "$bin/quorate" demo --keep . <commands >replies 2>demo.log &
+    pids+=($!)
+    exec 3>commands 4<replies
+    { read -r _ && read -r _; } <&4 || fail 'the cluster did not start'
+    gossip=$(address n1 gossip)
+    show "export QUORATE_ENDPOINTS=$(address n1 client),$(address n2 client)"
+    wait_for 'a healthy cluster' is_healthy
+    show "seq 1000 | sed 's/.*/user:&\\tprofile &/' | quorate load -"
+    note 'A write waits until W replicas have it on disk, and a read until R replicas have answered.'
+    show "quorate put greeting 'hello, world' --w all"
+    show 'quorate get greeting --r 1'
 }
 
-part_records() {
-    chapter 'Load real records'
-    records
-    note "$(wc -l <"$folder/records.tsv") records: $what. Each write is on two disks before it is acknowledged."
-    show load records.tsv
-    key=$(sed -n '7s/\t.*//p' "$folder/records.tsv")
-    show get "$key" --r 1
-    show get "$key" --r 2
-    read_many 1
-    read_many 2
+part_crash() {
+    chapter 'A node crashes'
+    inject 'kill n5'
+    note 'n5 was killed with SIGKILL. Every key still has a quorum, so all of them can be rewritten.'
+    show "seq 1000 | sed 's/.*/user:&\\tnew profile &/' | quorate load - --blind overwrite"
+    wait_for 'the crash to be detected' members_say '4 alive'
+    show "quorate-members $gossip" 3
+    inject 'start n5'
+    wait_for 'n5 to return' is_healthy
+    note 'n5 has restarted. Hinted handoff and anti-entropy bring it the writes that it missed.'
+    show 'quorate verify --wait 1m'
 }
 
-part_placement() {
-    chapter 'Would consistent hashing have spread these keys better?'
-    printf '%s$ quorate-sim placement --scheme static,ring --nodes 5 --zones 2 --trace KEYS%s\n' \
-        "$dim" "$plain"
-    cut -f 1 "$folder/records.tsv" >"$folder/keys"
-    "$sim" placement --scheme static,ring --nodes 5 --zones 2 --trace "$folder/keys" \
-        >"$folder/placement" 2>"$folder/said" || fail "quorate-sim: $(cat "$folder/said")"
-    sed 's|^.*/keys: |KEYS: |' "$folder/said"
-    sed '/^Setup:/,$d' "$folder/placement"
-}
-
-part_explain() {
-    chapter 'Trace a read'
-    show get "$key" --r all --explain
+part_partition() {
+    chapter 'The network splits'
+    inject 'cut n1,n2'
+    inject wait
+    wait_for 'the partition to be detected' members_say 'partitioned: n1, n2 | n3, n4, n5' --all
+    show "quorate-members --all $gossip" 3
+    note 'Both sides accept a write to the same key. Fallback nodes replace the unreachable replicas.'
+    show "quorate put cart book -e $(address n1 client)"
+    show "quorate put cart lamp -e $(address n3 client)"
 }
 
 part_siblings() {
-    chapter 'Two clients write the same key concurrently'
-    show put colour red -e "${clients[n1]}"
-    show put colour blue -e "${clients[n2]}"
-    note 'Both values are kept as siblings. One causal context covers both.'
-    show get colour
-    note 'A write that passes this context replaces both siblings.'
-    show put colour violet --context "$(token_of colour)"
-    show get colour
-    [ "$(quorate get colour)" = violet ] || fail 'the siblings are not resolved'
-    chapter 'Delete'
-    show del colour --context "$(token_of colour)"
-    quorate get colour >/dev/null 2>&1
-    [ $? = 1 ] || fail 'a deleted key still exists'
-    note 'quorate get colour: exit code 1, not found'
+    local context
+    chapter 'The network heals, and neither write is lost'
+    inject heal
+    wait_for 'the partition to heal' is_healthy
+    show 'quorate verify --wait 1m'
+    note 'Vector clocks show that the writes were concurrent, so both are kept as siblings.'
+    show 'quorate get cart'
+    [[ $(quorate get cart 2>&1) == *'2 siblings'* ]] || fail 'expected two siblings'
+    note 'Each read returns a token, its causal context. A write with that token replaces what was read.'
+    context=$("$bin/quorate" get cart --format json | sed 's/.*"context":"\([^"]*\)".*/\1/')
+    show "quorate put cart 'book, lamp' --context $context"
+    show 'quorate get cart'
+    [ "$("$bin/quorate" get cart)" = 'book, lamp' ] || fail 'the siblings were not resolved'
 }
 
-part_death() {
-    chapter 'A node crashes: kill -9'
-    kill -KILL "${pids[n5]}" || fail 'n5 had already exited'
-    wait "${pids[n5]}" 2>/dev/null
-    unset 'pids[n5]'
-    note 'Quorum reads and writes still succeed, even before the other nodes detect the crash:'
-    show put during 'n5 is dead' --w quorum
-    show get during --r quorum
-    wait_for 'the others to see that n5 is dead' members_say '^n5 .*dead'
-    printf '%s$ quorate-members %s%s\n' "$dim" "${gossips[n1]}" "$plain"
-    "$members" "${gossips[n1]}"
-    note 'Exit code 3 means degraded. Now write all records again while n5 is down:'
-    unset 'clients[n5]'
-    endpoints
-    show load records.tsv --blind overwrite
-}
-
-part_return() {
-    chapter 'The node restarts with its existing data'
-    start n5 east
-    endpoints
-    wait_for 'n5 to serve again' all_well
-    note 'Fallback nodes stored the writes that n5 missed. It catches up through hinted handoff and anti-entropy, and verify compares the replicas:'
-    show verify --wait 30s
-    wait_for 'gossip to agree' "$members" "${gossips[n1]}"
-    show cluster status
-    printf '%s$ quorate-members %s%s\n' "$dim" "${gossips[n1]}" "$plain"
-    "$members" "${gossips[n1]}" || fail "quorate-members exited with code $?"
-    show get during --r all
-}
-
-part_change() {
-    chapter 'Add a node and double the number of shards'
-    start n6 west
-    endpoints
+part_growth() {
+    chapter 'The cluster grows'
+    quorate-node --data n6 --name n6 --listen 127.0.0.1:0 --gossip 127.0.0.1:0 --peer 127.0.0.1:0 \
+        --gossip-profile local --memtable 4M --log-segment 1M --join "$gossip" >n6.log 2>&1 3>&- &
+    pids+=($!)
+    wait_for 'n6 to start' quorate-members --all --wait 6 "$gossip"
     wait_for 'n6 to be seen' sees_n6
-    note 'Stage the steps, review the plan and commit it. The cluster keeps serving while replicas move.'
-    show cluster plan join n6
-    show cluster plan double
-    show cluster plan commit --wait
-    chapter 'Remove a node'
-    show cluster plan leave n2
-    show cluster plan commit --wait
-    note 'n2 has handed off its data and can be stopped. Every record still has three replicas:'
-    kill "${pids[n2]}" || fail 'n2 had already exited'
-    wait "${pids[n2]}" || fail "n2 exited with code $?"
-    unset 'pids[n2]' 'clients[n2]'
-    endpoints
-    show verify --wait 30s
-    show get "$key" --r all
+    note 'A sixth node has started. Only its share of the replicas moves, while the cluster keeps serving.'
+    show 'quorate cluster plan join n6'
+    show 'quorate cluster plan commit --wait'
+    wait_for 'six healthy nodes' is_healthy
+    show "quorate-members --all $gossip"
+    show 'quorate get user:7 --r all'
+}
+
+part_placement() {
+    chapter 'Static sharding or consistent hashing? Ask the simulator'
+    note 'Under Zipfian load, a few keys get most requests. Balanced sharding moves shards by their load.'
+    show 'quorate-sim placement --scheme static,ring,static-balanced --theta 0,0.99,1.2 --keys 10k'
 }
 
 for program in quorate quorate-node quorate-members quorate-sim; do
-    [ -x "$bin/$program" ] || {
-        echo "demo: $bin/$program is missing: run make first" >&2
-        exit 1
-    }
+    [ -x "$bin/$program" ] || fail "$bin/$program is missing: run make first"
 done
+prefix=$(printf '%q/' "${bin#"$PWD"/}")
+[ "$(type -P quorate)" != "$bin/quorate" ] || prefix=
+PATH=$bin:$PATH
+unset "${!QUORATE_@}" # the settings of a real cluster
+folder=$(mktemp -d "$(realpath "${TMPDIR:-/tmp}")/quorate-demo.XXXXXX") && cd "$folder" || exit 1
 trap cleanup EXIT
 trap 'exit 130' INT TERM
-folder=$(mktemp -d "${TMPDIR:-/tmp}/quorate-demo.XXXXXX") && cd "$folder" || exit 1
-unset QUORATE_ENDPOINTS
-part_cluster
-part_records
-part_placement
-part_explain
+part_quorums
+part_crash
+part_partition
 part_siblings
-part_death
-part_return
-part_change
-chapter 'Done'
-note 'The nodes and their data have been removed. Next: quorate --help, quorate-node --help.'
-note 'To watch quorums, siblings and repair message by message in a browser, run:'
-printf '\n    %q explore\n' "${bin#"$OLDPWD"/}/quorate-sim"
+part_growth
+part_placement
+chapter 'What to try next'
+printf '%s%-21s # %s\n' \
+    "$prefix" 'quorate demo' 'a cluster like this one, with your commands and faults' \
+    "$prefix" 'quorate-sim explore' 'follow each message in a browser' \
+    "$prefix" 'quorate-node --dev' 'one node with the Redis, DynamoDB and HTTP APIs'

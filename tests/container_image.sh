@@ -29,7 +29,9 @@ builder commit --quiet --rm "$base" localhost/debian
 builder bud --pull=false --build-arg BASE=localhost/debian \
     -f deploy/container/Containerfile -t localhost/quorate .
 
-IMAGE_ROOT=$(builder mount "$(builder from --pull=false localhost/quorate)")
+container=$(builder from --pull=false localhost/quorate)
+builder run "$container" quorate-tour
+IMAGE_ROOT=$(builder mount "$container")
 mkdir "$folder/tmp"
 IMAGE_ROOT=$IMAGE_ROOT TMPDIR=$folder/tmp tests/system/packaging/containers_test.sh
 echo 'the image was built and played'
