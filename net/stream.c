@@ -90,6 +90,7 @@ static void on_close(uv_handle_t *handle)
     buffer_done(&stream->output);
     buffer_done(&stream->flying);
     buffer_done(&stream->late);
+    buffer_done(&stream->wait.marks);
     if (tls)
         buffer_done(&tls->sealed);
     stream_account(stream);
@@ -153,11 +154,11 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *out)
     if (stream->pressure && ledger_is_exhausted(stream->pressure->ledger) && !stream->uploaded)
         size = LEDGER_TINY;
     if (stream->input.size == 0 || stream->finishing || stream->tls) {
-        *out = uv_buf_init((char *)hub->memory, (unsigned)size);
+        *out = uv_buf_init((char *)hub->memory, (unsigned)stream_read_limit(stream, size));
         return;
     }
     out->base = (char *)buffer_reserve(&stream->input, size);
-    out->len = stream->input.capacity - stream->input.size;
+    out->len = stream_read_limit(stream, stream->input.capacity - stream->input.size);
 }
 
 // Notes since when the other side owes the rest of a frame.
@@ -172,10 +173,14 @@ static void note_rest(struct stream *stream, bool progress)
 void stream_offer(struct stream *stream, struct slice bytes)
 {
     bool shared = bytes.data != stream->input.data;
+    struct stream_wait *wait = &stream->wait;
     size_t taken;
 
     stream->is_stale |= stream->stale_input > 0;
+    wait->ms = wait->front_ms + stream->hub->running_ms - wait->since_ms;
     taken = stream->calls->take(stream, bytes);
+    wait->front_ms = taken ? 0 : wait->ms;
+    wait->since_ms = taken ? wait->arrived_ms : stream->hub->running_ms;
     stream->is_stale = false;
     stream->stale_input -= taken < stream->stale_input ? taken : stream->stale_input;
     check(taken <= bytes.size);
@@ -251,6 +256,8 @@ static void on_read(uv_stream_t *handle, ssize_t size, const uv_buf_t *buffer)
     is_stale = stream->is_stale = stream->stale_unread > 0;
     stream->stale_unread -=
         (size_t)size < stream->stale_unread ? (size_t)size : stream->stale_unread;
+    if (stream->wait.is_measured)
+        stream_note_read(stream, (size_t)size, (size_t)size == buffer->len);
     take_read(stream, (size_t)size, buffer);
     stream->is_stale = false;
     if (is_stale)
@@ -264,7 +271,7 @@ void stream_read_on(struct stream *stream)
     if (stream->reading || stream->paused || stream->over || stream->closing ||
         stream->connecting || stream->is_shaking || stream->is_starved)
         return;
-    stream->reading = true;
+    stream->reading = stream->wait.may_lag = true;
     err = uv_read_start((uv_stream_t *)&stream->handle, on_alloc, on_read);
     if (err)
         stream_close(stream, err);

@@ -48,6 +48,18 @@ struct stream_calls {
     void (*closed)(struct stream *stream);
 };
 
+// How long input has waited in this process and in its kernel (stream_stale.c).
+struct stream_wait {
+    bool is_measured;    // set by the owner, whose hub has pause_ms
+    bool may_lag;        // reading has stopped, or the last read may have left bytes in the socket
+    uint64_t ms;         // during `take`: how long the bytes have waited, at least
+    uint64_t front_ms;   // how long the first frame had waited at since_ms
+    uint64_t arrived_ms; // of the bytes last read
+    uint64_t since_ms;   // that time, or that of a later offer of which nothing was taken
+    uint64_t read_bytes; // in total
+    struct buffer marks; // when the unread bytes arrived, oldest first
+};
+
 struct stream {
     uv_tcp_t handle;
     uv_write_t write;
@@ -62,25 +74,26 @@ struct stream {
     struct buffer flying;      // being sent by uv_write
     struct tls *tls;           // NULL: plain
     struct buffer late;        // of the handshake: arrived, and waits for its turn
-    uint64_t handed;           // bytes ever given to the system, flying ones included
-    size_t accounted;          // bytes charged to the account
-    size_t uploaded;           // of those, for a large incomplete frame; 0: it has none
-    uint64_t upload_since_ms;  // when the upload last advanced, or began to wait
-    size_t upload_mark;        // its size at that time
-    size_t keep;               // an empty buffer of up to so many bytes is kept
-    size_t unread_max;         // unsent bytes that the other side may leave unread for long
-    uint64_t stall_ms;         // the bound of that, and of a frame's arrival; 0: none
-    uint64_t input_since_ms;   // since when an unfinished frame is there; 0: none
-    uint64_t output_since_ms;  // since when nothing could be sent; 0: nothing to send
-    size_t flying_left;        // of flying, at the last look
-    size_t stale_input;        // bytes at the front of `input` that waited through a long pause
-    size_t stale_unread;       // the same in the socket
-    int unacknowledged;        // bytes in the kernel's send queue, at the last look
-    int why;                   // 0: closed by us; else libuv's error; see stream_why
-    bool is_stale;             // during `take`: the bytes waited while the process was paused
-    bool takes_tls;            // set before stream_accept: the other side may begin with TLS
-    bool undecided;            // whether it does is not known yet
-    bool dials;                // we have connected
+    struct stream_wait wait;
+    uint64_t handed;          // bytes ever given to the system, flying ones included
+    size_t accounted;         // bytes charged to the account
+    size_t uploaded;          // of those, for a large incomplete frame; 0: it has none
+    uint64_t upload_since_ms; // when the upload last advanced, or began to wait
+    size_t upload_mark;       // its size at that time
+    size_t keep;              // an empty buffer of up to so many bytes is kept
+    size_t unread_max;        // unsent bytes that the other side may leave unread for long
+    uint64_t stall_ms;        // the bound of that, and of a frame's arrival; 0: none
+    uint64_t input_since_ms;  // since when an unfinished frame is there; 0: none
+    uint64_t output_since_ms; // since when nothing could be sent; 0: nothing to send
+    size_t flying_left;       // of flying, at the last look
+    size_t stale_input;       // bytes at the front of `input` that waited through a long pause
+    size_t stale_unread;      // the same in the socket
+    int unacknowledged;       // bytes in the kernel's send queue, at the last look
+    int why;                  // 0: closed by us; else libuv's error; see stream_why
+    bool is_stale;            // during `take`: the sender may have given up; see stream_mark_stale
+    bool takes_tls;           // set before stream_accept: the other side may begin with TLS
+    bool undecided;           // whether it does is not known yet
+    bool dials;               // we have connected
     bool connecting;
     bool writing;
     bool is_starved;  // its upload waits for memory
@@ -116,6 +129,8 @@ struct hub {
     uint64_t running_ms; // when the process was last seen running
     uint64_t woke_ms;    // when the last pause ended; 0: there was none
     uint64_t paused_ms;  // its length, until the owner clears it
+    uint64_t polling_ms; // when this loop iteration began to poll; set by the owner
+    uint64_t polled_ms;  // the same for the previous iteration
     size_t count;
     size_t count_max;           // accepted connections beyond are closed at once; 0: any number
     struct stream_list all;     // oldest first
@@ -176,6 +191,14 @@ void stream_keep_alive(struct stream *stream, uint64_t timeout_ms);
 // Closes a paused connection if the other side has closed or reset it, but not if that side has
 // only stopped sending. It takes two calls, a round trip apart, to tell these cases apart.
 void stream_probe(struct stream *stream);
+
+// What the kernel knows about the other side, even while input is unread. A side that has closed
+// its socket seems only to have ended its output, until it is sent something.
+enum stream_remote { REMOTE_OPEN, REMOTE_ENDED, REMOTE_GONE };
+enum stream_remote stream_remote(const struct stream *stream);
+
+// Sets is_stale for all input that has arrived so far, as a pause of the process does.
+void stream_mark_stale(struct stream *stream);
 
 // The buffer to append to; what is in it leaves at the end of the turn.
 struct buffer *stream_output(struct stream *stream);

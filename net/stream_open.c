@@ -81,20 +81,29 @@ void stream_keep_alive(struct stream *stream, uint64_t timeout_ms)
     setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &probes, sizeof probes);
 }
 
+enum stream_remote stream_remote(const struct stream *stream)
+{
+    struct pollfd state = {.events = POLLRDHUP};
+
+    if (stream->closing || uv_fileno((const uv_handle_t *)&stream->handle, &state.fd))
+        return REMOTE_GONE;
+    if (poll(&state, 1, 0) <= 0)
+        return REMOTE_OPEN;
+    return state.revents & (POLLERR | POLLHUP) ? REMOTE_GONE : REMOTE_ENDED;
+}
+
 // Both cases send the same FIN, but only a closed socket answers data with a reset. One urgent byte
 // serves as that data, because the receiver's kernel leaves it out of the stream. A second one
 // would put the first back in.
 void stream_probe(struct stream *stream)
 {
-    struct pollfd state = {.events = POLLRDHUP};
+    enum stream_remote remote = stream_remote(stream);
+    uv_os_fd_t fd;
 
-    if (stream->closing || uv_fileno((uv_handle_t *)&stream->handle, &state.fd) ||
-        poll(&state, 1, 0) <= 0)
-        return;
-    if (state.revents & (POLLERR | POLLHUP))
+    if (remote == REMOTE_GONE || uv_fileno((uv_handle_t *)&stream->handle, &fd))
         stream_close(stream, UV_ECONNRESET);
-    else if (!stream->is_probed && !stream_unsent(stream))
-        stream->is_probed = send(state.fd, "\n", 1, MSG_OOB | MSG_NOSIGNAL) == 1;
+    else if (remote == REMOTE_ENDED && !stream->is_probed && !stream_unsent(stream))
+        stream->is_probed = send(fd, "\n", 1, MSG_OOB | MSG_NOSIGNAL) == 1;
 }
 
 struct sockaddr_storage stream_peer(const struct stream *stream)

@@ -38,4 +38,9 @@ void hub_shake_hands(struct hub *hub);
 bool hub_notice_pause(struct hub *hub);
 void stream_notice_backlog(struct stream *stream); // the same for one that was just accepted
 
+// These maintain struct stream_wait. A read of at most stream_read_limit has one arrival time.
+void stream_note_unread(struct stream *stream);
+size_t stream_read_limit(const struct stream *stream, size_t size);
+void stream_note_read(struct stream *stream, size_t size, bool is_full);
+
 #endif

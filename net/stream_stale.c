@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// Marks the input that waited while the whole process was paused. Its senders may have given up.
-// Input that waits because its connection is throttled is not marked, however long it waits.
+// Finds out how long input has waited, because its sender may have given up meanwhile.
+//
+// The kernel knows only when the newest byte of a connection arrived. That is exact for a client
+// with one request in flight. For a client that keeps sending, each sweep notes how far the input
+// had come. No sweep runs while the whole process is paused, so a long pause marks all input as
+// stale. The time that a sender takes to complete a frame is no waiting time.
 #include "net/stream_private.h"
 
 #include "net/uptime.h"
@@ -9,7 +13,13 @@
 #include <netinet/tcp.h>
 #include <sys/ioctl.h>
 
-enum { TICK_MS = 10 }; // the resolution of the kernel's times, at worst
+enum { TICK_MS = 10 };    // the resolution of the kernel's times, at worst
+enum { LAG_MS = 20 };     // a shorter wait is not worth a system call
+enum { MARKS_MAX = 256 }; // the sweeps of a minute, which is the longest timeout
+
+struct arrival_mark {
+    uint64_t bytes, ms; // so many bytes had arrived by this time
+};
 
 static size_t socket_unread(const struct stream *stream)
 {
@@ -19,6 +29,75 @@ static size_t socket_unread(const struct stream *stream)
     if (uv_fileno((const uv_handle_t *)&stream->handle, &fd) || ioctl(fd, FIONREAD, &size))
         return 0;
     return (size_t)size;
+}
+
+// A time by which all bytes in the socket had arrived.
+static uint64_t socket_arrival_ms(const struct stream *stream)
+{
+    struct tcp_info info;
+    socklen_t size = sizeof info;
+    uv_os_fd_t fd;
+    uint64_t ms;
+
+    if (uv_fileno((const uv_handle_t *)&stream->handle, &fd) ||
+        getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size))
+        info.tcpi_last_data_recv = 0;
+    ms = uptime_us() / 1000;
+    return info.tcpi_last_data_recv > TICK_MS ? ms + TICK_MS - info.tcpi_last_data_recv : ms;
+}
+
+void stream_note_unread(struct stream *stream)
+{
+    struct stream_wait *wait = &stream->wait;
+    const struct arrival_mark *marks = (const void *)wait->marks.data;
+    size_t count = wait->marks.size / sizeof *marks;
+    struct arrival_mark mark;
+
+    if ((stream->reading && !wait->may_lag) || count == MARKS_MAX)
+        return;
+    mark.bytes = wait->read_bytes + socket_unread(stream);
+    wait->may_lag = mark.bytes > wait->read_bytes;
+    if (mark.bytes <= (count ? marks[count - 1].bytes : wait->read_bytes))
+        return;
+    mark.ms = socket_arrival_ms(stream);
+    buffer_add(&wait->marks, &mark, sizeof mark);
+}
+
+size_t stream_read_limit(const struct stream *stream, size_t size)
+{
+    const struct stream_wait *wait = &stream->wait;
+    const struct arrival_mark *mark = (const void *)wait->marks.data;
+
+    if (wait->marks.size && mark->bytes - wait->read_bytes < size)
+        return mark->bytes - wait->read_bytes;
+    return size;
+}
+
+void stream_note_read(struct stream *stream, size_t size, bool is_full)
+{
+    struct stream_wait *wait = &stream->wait;
+    const struct arrival_mark *mark = (const void *)wait->marks.data;
+    uint64_t now_ms = stream->hub->running_ms, ms = now_ms;
+
+    wait->read_bytes += size;
+    if (wait->marks.size) {
+        ms = mark->ms;
+        if (wait->read_bytes >= mark->bytes)
+            buffer_drop(&wait->marks, sizeof *mark);
+    } else if (wait->arrived_ms + LAG_MS <= now_ms &&
+               (wait->may_lag || stream->hub->polled_ms + LAG_MS <= now_ms)) {
+        ms = socket_arrival_ms(stream);
+    }
+    wait->arrived_ms = ms < now_ms ? ms : now_ms;
+    if (wait->since_ms < wait->arrived_ms)
+        wait->since_ms = wait->arrived_ms;
+    wait->may_lag = is_full;
+}
+
+void stream_mark_stale(struct stream *stream)
+{
+    stream->stale_input = stream->input.size;
+    stream->stale_unread = socket_unread(stream);
 }
 
 bool hub_notice_pause(struct hub *hub)
@@ -34,8 +113,7 @@ bool hub_notice_pause(struct hub *hub)
     hub->woke_ms = hub->running_ms;
     hub->paused_ms = hub->running_ms - before_ms;
     TAILQ_FOREACH(stream, &hub->all, entry) {
-        stream->stale_input = stream->input.size;
-        stream->stale_unread = socket_unread(stream);
+        stream_mark_stale(stream);
     }
     return true;
 }
@@ -44,15 +122,9 @@ bool hub_notice_pause(struct hub *hub)
 void stream_notice_backlog(struct stream *stream)
 {
     struct hub *hub = stream->hub;
-    struct tcp_info info;
-    socklen_t size = sizeof info;
-    uv_os_fd_t fd;
 
     (void)hub_notice_pause(hub);
-    if (!hub->woke_ms || hub->running_ms - hub->woke_ms >= hub->pause_ms ||
-        uv_fileno((uv_handle_t *)&stream->handle, &fd) ||
-        getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size))
-        return;
-    if (info.tcpi_last_data_recv > hub->running_ms - hub->woke_ms + TICK_MS)
-        stream->stale_unread = socket_unread(stream);
+    if (hub->woke_ms && hub->running_ms - hub->woke_ms < hub->pause_ms &&
+        socket_arrival_ms(stream) < hub->woke_ms)
+        stream_mark_stale(stream);
 }

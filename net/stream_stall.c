@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Closes connections whose other side has stopped sending or reading.
 #include "net/pressure.h"
+#include "net/stream_private.h"
 
 #include <sys/ioctl.h>
 
@@ -52,5 +53,7 @@ void hub_sweep(struct hub *hub)
             stream_close(stream, UV_ETIMEDOUT);
         if (!stream->closing && stream->pressure)
             pressure_relieve(stream);
+        if (stream->wait.is_measured)
+            stream_note_unread(stream);
     }
 }

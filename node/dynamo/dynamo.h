@@ -9,6 +9,7 @@
 #define DYNAMO_CONTENT_TYPE "application/x-amz-json-1.0"
 
 enum { DYNAMO_BODY_SIZE_MAX = 16 << 20 }; // bytes of a request: what Amazon takes
+enum { DYNAMO_TIMEOUT_MS = 9000 };        // from the arrival of a request
 
 struct dynamo; // tables that were seen lately
 
@@ -59,7 +60,7 @@ struct dynamo_request {
     // Logs a warning, before dynamo_begin returns. May be NULL.
     void (*warn)(void *asker, const char *text);
     void *asker;
-    uint64_t waited_ms; // for memory, which counts towards the deadline
+    uint64_t waited_ms; // since its arrival, which counts towards the deadline
     size_t weight;      // bytes charged to the store's account until the operation has ended
 };
 

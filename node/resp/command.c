@@ -209,7 +209,8 @@ static void start_scarce(struct task *task)
 
 static void start_stale(struct task *task)
 {
-    say_error(task, "TRYAGAIN the command waited while this node was paused: nothing was written");
+    say_error(task, "TRYAGAIN the command waited too long while this node was paused, busy or "
+                    "checking a password: nothing was written");
 }
 
 const struct command command_stale = {.name = "", .start = start_stale};

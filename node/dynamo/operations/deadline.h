@@ -8,7 +8,7 @@
 
 #include "node/dynamo/operations/operation.h"
 
-enum { DEADLINE_COMPETE_MS = 3000, DEADLINE_MS = 9000 };
+enum { DEADLINE_COMPETE_MS = 3000, DEADLINE_MS = DYNAMO_TIMEOUT_MS };
 
 // Intercepts the operation's response. `is_repeatable`: the request may take effect twice.
 void deadline_start(struct operation *op, bool is_repeatable);

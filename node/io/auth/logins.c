@@ -37,28 +37,54 @@ static uint64_t now_ms(void)
 
 // ---- passwords known again ----------------------------------------------------------------------
 
-static struct known_login *known_place(struct logins *logins, const struct login_user *user)
+struct known_login {
+    struct login_user user; // with the proof of the secret that was checked
+    uint8_t mark[SECRET_MARK_SIZE];
+};
+
+static uint64_t known_id(const struct login_user *user)
 {
-    return &logins->known[access_proof(slice_of(user->name, user->size)) % LOGINS_KNOWN];
+    return access_proof(slice_of(user->name, user->size));
 }
 
 // By a secret that has not changed since; NULL: it is not known.
 static const struct known_login *known_find(struct logins *logins, const struct login_user *user)
 {
-    const struct known_login *known = known_place(logins, user);
+    const struct known_login *known = table_find(&logins->known, known_id(user));
 
-    return known->user.size == user->size && known->user.proof == user->proof &&
+    return known && known->user.size == user->size && known->user.proof == user->proof &&
                    memcmp(known->user.name, user->name, user->size) == 0
                ? known
                : NULL;
 }
 
+// Keeps only the users that `node` has, or none if it is NULL.
+static void known_prune(struct logins *logins, const struct node *node)
+{
+    struct table kept = {0};
+    struct known_login *known;
+
+    for (size_t at = 0; (known = table_next(&logins->known, &at));) {
+        if (node && node_has_user(node, login_identity(&known->user).user))
+            table_set(&kept, known_id(&known->user), known);
+        else
+            free(known);
+    }
+    table_done(&logins->known);
+    logins->known = kept;
+    logins->known_max = 2 * kept.count;
+}
+
 static void known_add(struct logins *logins, const struct login *login)
 {
-    struct known_login *known = known_place(logins, &login->user);
+    struct known_login *known = memory_new(sizeof *known);
 
     known->user = login->user;
     secret_mark(logins->key, buffer_slice(&login->password), known->mark);
+    free(table_remove(&logins->known, known_id(&known->user)));
+    table_set(&logins->known, known_id(&known->user), known);
+    if (logins->known.count > logins->known_max)
+        known_prune(logins, logins->loop->turn.node);
 }
 
 // ---- the end of one -----------------------------------------------------------------------------
@@ -431,5 +457,6 @@ void logins_done(struct logins *logins)
         return;
     list_free(&logins->waiting);
     list_free(&logins->late);
+    known_prune(logins, NULL);
     access_keys_done(&logins->keys);
 }

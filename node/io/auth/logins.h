@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Who is this name and password? Asked by each door: clients, HTTP, and whatever speaks another
-// protocol. A password that was right a moment ago is known again at once. Any other is checked by
+// protocol. A process hashes a correct password only once. Any other password is checked by
 // the slow hash, in a thread of libuv, and answered later.
 //
 // One hash is made at a time, and addresses take turns. A wrong password is answered a second late,
@@ -9,6 +9,7 @@
 #ifndef NODE_IO_AUTH_LOGINS_H
 #define NODE_IO_AUTH_LOGINS_H
 
+#include "base/table.h"
 #include "net/secret.h"
 #include "node/data/security/access.h"
 #include "node/io/auth/access_keys.h"
@@ -16,9 +17,8 @@
 #include "node/io/loop/loop.h"
 
 enum {
-    LOGINS_KNOWN = 256, // passwords that are known again
-    LOGINS_MAX = 1024,  // that may wait
-    LOGINS_EACH = 64,   // of them, from one address
+    LOGINS_MAX = 1024, // that may wait
+    LOGINS_EACH = 64,  // of them, from one address
     // Bytes of a request before its client has authenticated, while access is on.
     LOGINS_REQUEST_MAX = 16 << 10
 };
@@ -55,11 +55,6 @@ struct login_question {
     void *holder;
 };
 
-struct known_login {
-    struct login_user user; // with the proof of the secret that was checked
-    uint8_t mark[SECRET_MARK_SIZE];
-};
-
 TAILQ_HEAD(login_list, login);
 
 struct logins {
@@ -72,7 +67,8 @@ struct logins {
     char served[ADDRESS_TEXT]; // the address whose turn it was last
     uv_timer_t timer;
     uint8_t key[SECRET_MARK_SIZE];
-    struct known_login known[LOGINS_KNOWN];
+    struct table known; // the verified password of each user
+    size_t known_max;   // entries above which those of removed users are dropped
     bool is_closed;
 };
 

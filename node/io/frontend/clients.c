@@ -94,7 +94,7 @@ static void send_got(struct conn *conn, const struct quick_get *get)
 
 // --- Requests ------------------------------------------------------------------------------------
 
-static void start_request(struct conn *conn, const struct wire_request *wire)
+static void start_request(struct conn *conn, struct wire_request *wire)
 {
     struct event event = {
         .kind = EVENT_REQUEST, .request = &wire->request, .who = login_identity(&conn->base.user)};
@@ -102,9 +102,11 @@ static void start_request(struct conn *conn, const struct wire_request *wire)
     // For --replace. A node certificate would also obtain the topology on the peer port.
     if (wire->request.method == METHOD_TOPOLOGY)
         event.who.is_node = tls_is_server(conn->base.stream.tls);
-    if (conn->base.stream.is_stale && method_writes(wire->request.method)) {
-        if (!wire->notification)
-            refuse(conn, wire->id, ERR_UNAVAILABLE, STALE_REQUEST_TEXT);
+    // No client waits for a notification, so backpressure alone must not drop it.
+    if (wire->notification && conn->base.stream.is_stale && method_writes(wire->request.method))
+        return;
+    if (!wire->notification && !port_conn_deduct_wait(&conn->base, &wire->request)) {
+        refuse(conn, wire->id, ERR_UNAVAILABLE, STALE_REQUEST_TEXT);
         return;
     }
     if (port_conn_ask(&conn->base, &event, wire->id, wire->notification))

@@ -61,6 +61,7 @@ static void on_login(void *holder, const struct login_user *user)
     struct port_conn *conn = holder;
 
     conn->login = NULL;
+    conn->has_awaited_login = true;
     conn->port->protocol->logged_in(conn, user);
 }
 
@@ -75,6 +76,18 @@ enum login_state port_conn_login(struct port_conn *conn, struct slice name, stru
                                       .holder = conn};
 
     return logins_ask(conn->port->logins, &question, out, &conn->login);
+}
+
+bool port_conn_deduct_wait(const struct port_conn *conn, struct request *request)
+{
+    uint32_t timeout_ms = request->timeout_ms ? request->timeout_ms : TIMEOUT_MS_DEFAULT;
+
+    if (!method_writes(request->method))
+        return true;
+    if (port_conn_is_late(conn, timeout_ms))
+        return false;
+    request->timeout_ms = timeout_ms - (uint32_t)conn->stream.wait.ms;
+    return true;
 }
 
 bool port_conn_ask(struct port_conn *conn, struct event *event, uint32_t id, bool is_silent)
@@ -229,11 +242,36 @@ static size_t take_in_turn(struct port_conn *conn, struct slice bytes)
     return taken;
 }
 
+// Drops the delayed input of a client that has closed its connection. If the client may only have
+// half-closed it, the input waits once more, so that the earlier replies can provoke a reset.
+static bool holds_back(struct port_conn *conn)
+{
+    struct stream *stream = &conn->stream;
+    enum stream_remote remote = stream_remote(stream);
+
+    conn->has_awaited_login = false;
+    if (remote == REMOTE_GONE) {
+        stream_close(stream, UV_ECONNRESET);
+        return true;
+    }
+    if (remote == REMOTE_OPEN || (stream->tls && stream->tls->is_over))
+        return false;
+    if (!conn->has_ended)
+        port_conn_cool(conn);
+    conn->has_ended = true;
+    if (conn->cool_until_ms)
+        stream_pause(stream);
+    return conn->cool_until_ms;
+}
+
 static size_t on_input(struct stream *stream, struct slice bytes)
 {
     struct port_conn *conn = (struct port_conn *)stream;
     const struct node *node = conn->port->loop->turn.node;
 
+    if ((stream->wait.ms >= PORT_CLOSE_GRACE_MS || conn->has_awaited_login || conn->has_ended) &&
+        holds_back(conn))
+        return 0;
     if (bytes.size > PIECE_BYTES && node && node_is_contended(node))
         return take_in_turn(conn, bytes);
     return conn->port->protocol->take(stream, bytes);
@@ -304,7 +342,7 @@ static void on_accept(struct listener *listener)
     conn->stream.pressure = &port->loop->memory.of_clients;
     conn->stream.unread_max = UNREAD_MAX;
     conn->stream.stall_ms = port->loop->settings->stall_ms;
-    conn->stream.takes_tls = true;
+    conn->stream.takes_tls = conn->stream.wait.is_measured = true;
     port->connections++;
     TAILQ_INSERT_TAIL(&port->all, conn, entry);
     protocol->init(conn);

@@ -11,8 +11,10 @@
 #include "node/io/loop/loop.h"
 #include "node/io/loop/ticket.h"
 
-// Why a write is refused if stream.is_stale.
-#define STALE_REQUEST_TEXT "the request waited while this node was paused: nothing was done; retry"
+// Why a write is refused if port_conn_is_late.
+#define STALE_REQUEST_TEXT                                                                         \
+    "the request waited too long while this node was paused, busy or checking a password: "        \
+    "nothing was done; retry"
 
 struct port_conn {
     struct stream stream;
@@ -25,9 +27,11 @@ struct port_conn {
     struct loop_due turn;          // a heavy connection waits for it before its input is taken
     uint64_t period, period_bytes; // of input that was taken while the node was contended
     bool has_turn;
-    bool is_taking;   // the protocol's `take` is running
-    bool is_admitted; // see port_conn_admit
-    bool is_refused;  // accepted beyond connections_max
+    bool has_awaited_login; // since its input was last offered
+    bool has_ended;         // the client has closed or half-closed while its input waited
+    bool is_taking;         // the protocol's `take` is running
+    bool is_admitted;       // see port_conn_admit
+    bool is_refused;        // accepted beyond connections_max
     TAILQ_ENTRY(port_conn) entry;
     TAILQ_ENTRY(port_conn) cooling;
 };
@@ -110,6 +114,17 @@ struct requester port_conn_requester(const struct port_conn *conn, const char *a
 enum login_state port_conn_login(struct port_conn *conn, struct slice name, struct slice password,
                                  struct login_user *out);
 
+// During `take`: whether a write with this timeout has waited too long to begin. Its client may
+// have given up and written again. With a small rest of its time, it would only time out.
+static inline bool port_conn_is_late(const struct port_conn *conn, uint32_t timeout_ms)
+{
+    return conn->stream.is_stale || conn->stream.wait.ms >= timeout_ms - timeout_ms / 4;
+}
+
+// During `take`: makes the timeout of a write count from its arrival. False: the write is late.
+// A late read does no harm, and keeps its whole timeout.
+bool port_conn_deduct_wait(const struct port_conn *conn, struct request *request);
+
 // Passes an EVENT_REQUEST to the state machine, which may answer before this returns. `id` and
 // `is_silent` are stored in the ticket. False: the node has too many requests in flight.
 bool port_conn_ask(struct port_conn *conn, struct event *event, uint32_t id, bool is_silent);
@@ -131,6 +146,9 @@ void port_conn_free(struct port_conn *conn);
 
 // The connection and its user, for the audit trail.
 struct audit_source port_conn_source(const struct port_conn *conn);
+
+// A command that is sent just before a close gets some time to begin, because Redis would run it.
+enum { PORT_CLOSE_GRACE_MS = 250 };
 
 enum { PORT_UNSENT_MAX = 256 << 10 }; // bytes above which no further request is read
 

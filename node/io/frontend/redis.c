@@ -14,8 +14,7 @@
 
 enum { KEEP = 4 << 10 }; // bytes of an empty buffer that are kept
 
-// A block that is sent just before a close gets some time to begin, because Redis would run it.
-enum { PROBE_AFTER_MS = 250, PROBE_EVERY_MS = 50 };
+enum { PROBE_AFTER_MS = PORT_CLOSE_GRACE_MS, PROBE_EVERY_MS = 50 };
 
 enum { CPU_CLOCK_ERROR_US = 200 }; // a tenth of the shortest time limit of a script
 
@@ -27,6 +26,7 @@ struct redis_conn {
     bool is_closed;          // the stream is; the writes that have begun still run
     uint64_t block_since_ms; // when the running block was sent; 0: there is none
     uint32_t login_id;       // of the request that waits for a password check
+    uint64_t login_since_ms;
 };
 
 static bool may_read(const struct port_conn *base)
@@ -63,6 +63,8 @@ static void on_login(struct port_conn *base, const struct login_user *user)
 
     if (conn->base.stream.closing)
         session_abandon(&conn->session);
+    if (loop_now_us() / 1000 - conn->login_since_ms >= TIMEOUT_MS_DEFAULT)
+        stream_mark_stale(&base->stream);
     answer_login(conn, user);
     go_on(conn);
 }
@@ -94,6 +96,7 @@ static void ask_login(struct redis_conn *conn, uint32_t id, const struct request
     const struct node *node = conn->base.port->loop->turn.node;
 
     conn->login_id = id;
+    conn->login_since_ms = loop_now_us() / 1000;
     if (node_asks_who(node) || node_secret_of(node, request->login.user).size)
         start_login(conn, request);
     else
@@ -436,7 +439,11 @@ static size_t take(struct stream *stream, struct slice bytes)
         return bytes.size;
     time_update(conn);
     conn->base.is_taking = true;
-    conn->session.is_stale = stream->is_stale;
+    // A pipeline may take any time. An upload that waited for memory has no earlier reply that
+    // could tell a close from a half-close.
+    conn->session.is_stale =
+        stream->is_stale || (stream->uploaded && conn->base.has_ended &&
+                             port_conn_is_late(&conn->base, TIMEOUT_MS_DEFAULT));
     size = session_take(&conn->session, bytes);
     conn->base.is_taking = false;
     if (!may_read(&conn->base))

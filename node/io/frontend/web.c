@@ -104,6 +104,9 @@ static void on_login(struct port_conn *base, const struct login_user *user)
 
     conn->base.user = *user;
     conn->is_asked = true;
+    // HTTP has no reply to a login that could tell a close from a half-close.
+    if (stream_remote(&base->stream) != REMOTE_OPEN)
+        stream_mark_stale(&base->stream);
     if (!conn->base.stream.closing && may_read(&conn->base))
         stream_resume(&conn->base.stream);
 }

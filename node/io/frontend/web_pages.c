@@ -54,7 +54,7 @@ static void kv_open(struct web_conn *conn, const struct http_request *http)
         method_refuse(conn, kv_methods(&request), ERR_INVALID, why);
     else if (status)
         web_refuse(conn, status, err_code(ERR_INVALID), why);
-    else if (conn->base.stream.is_stale && method_writes(request.method))
+    else if (!port_conn_deduct_wait(&conn->base, &request))
         web_refuse(conn, HTTP_STATUS_SERVICE_UNAVAILABLE, err_code(ERR_UNAVAILABLE),
                    STALE_REQUEST_TEXT);
     else if (request.method == METHOD_KEYS)

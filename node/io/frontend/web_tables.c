@@ -354,8 +354,8 @@ void web_tables_serve(struct web_conn *conn, const struct http_request *http)
                                      .warn = warn,
                                      .asker = conn,
                                      .weight = conn->call_bytes,
-                                     .waited_ms =
-                                         conn->web->port.loop->hub.now_ms - conn->call_since_ms};
+                                     .waited_ms = conn->base.stream.wait.ms};
+    bool is_late = port_conn_is_late(&conn->base, DYNAMO_TIMEOUT_MS);
     struct account *account = tables->records.store.account;
     struct requester requester = port_conn_requester(&conn->base, "dynamodb");
     struct kept_requester client;
@@ -369,11 +369,10 @@ void web_tables_serve(struct web_conn *conn, const struct http_request *http)
                "fewer items at a time");
         return;
     }
-    if (!call_fits(conn) || conn->base.stream.is_stale) {
+    if (!call_fits(conn) || is_late) {
         refuse(conn, "com.amazonaws.dynamodb.v20120810#ProvisionedThroughputExceededException",
-               conn->base.stream.is_stale
-                   ? "UNAVAILABLE " STALE_REQUEST_TEXT
-                   : "OVERLOADED no memory for a request of this size now: try again later");
+               is_late ? "UNAVAILABLE " STALE_REQUEST_TEXT
+                       : "OVERLOADED no memory for a request of this size now: try again later");
         return;
     }
     call = memory_new(sizeof *call);

@@ -251,8 +251,12 @@ static void run_yielded(struct loop *loop)
 // The replies to light clients have left in on_check.
 static void on_prepare(uv_prepare_t *handle)
 {
-    run_yielded(handle->data);
-    end_turn(handle->data);
+    struct loop *loop = handle->data;
+
+    run_yielded(loop);
+    end_turn(loop);
+    loop->hub.polled_ms = loop->hub.polling_ms;
+    loop->hub.polling_ms = loop->hub.now_ms;
 }
 
 static void on_check(uv_check_t *handle)

@@ -1,0 +1,201 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The clients of waits_test.sh. Arguments: the port file of n1, and the pids of n1 and n2."""
+import base64
+import contextlib
+import os
+import re
+import signal
+import socket
+import struct
+import subprocess
+import sys
+import threading
+import time
+import unittest
+from pathlib import Path
+
+PORTS = dict(re.findall(r"(\w+)=.*:(\d+)", Path(sys.argv[1]).read_text()))
+NODE, PEER = map(int, sys.argv[2:])
+LATE = b"waited too long"
+MIB = 1 << 20
+
+
+def cli(*words):
+    subprocess.run([os.environ["QUORATE_BIN"] + "/quorate", *words, "--timeout", "30s"],
+                   input=b"open-sesame\n", stdout=subprocess.DEVNULL, check=True)
+
+
+def send(port, data=b""):
+    link = socket.create_connection(("127.0.0.1", int(PORTS[port])), 60)
+    link.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+    link.sendall(data)
+    return link
+
+
+def replies(link):
+    link.shutdown(socket.SHUT_WR)
+    return link.makefile("rb").read()
+
+
+def http(line, body=b"", user=None, header=""):
+    if user:
+        login = base64.b64encode(f"{user}:open-sesame".encode()).decode()
+        header += f"Authorization: Basic {login}\r\n"
+    return (f"{line} HTTP/1.1\r\nHost: 127.0.0.1\r\n{header}"
+            f"Content-Length: {len(body)}\r\n\r\n").encode() + body
+
+
+def native(method, *args, timeout_ms=0):
+    texts = [b"%c%b" % (0xa0 + len(text), text.encode()) for text in (method, *args)]
+    if timeout_ms:
+        texts.append(b"\x81\xaatimeout_ms\xcd" + struct.pack(">H", timeout_ms))
+    return b"\x94\0\1%b%c%b" % (texts[0], 0x8f + len(texts), b"".join(texts[1:]))
+
+
+LATE_HTTP = http("PUT /kv/b/late?timeout=200ms", b"v")
+LATE_NATIVE = native("put", "b", "late", "v", timeout_ms=200)
+
+
+@contextlib.contextmanager
+def paused(pid, seconds):
+    os.kill(pid, signal.SIGSTOP)
+    try:
+        while Path(f"/proc/{pid}/stat").read_text().split()[2] != "T":
+            time.sleep(0.001)
+        yield
+        time.sleep(seconds)
+    finally:
+        os.kill(pid, signal.SIGCONT)
+
+
+class Waits(unittest.TestCase):
+    def assert_late(self, *links):
+        for link in links:
+            self.assertIn(LATE, replies(link)[-8192:])
+
+    def tearDown(self):
+        link = send("http", http("GET /kv/b/late?timeout=30s", user="payments"))
+        self.assertIn(b" 404 ", link.recv(4096))
+
+
+class Backpressure(Waits):
+    def test_a_slow_sender_has_not_waited(self):
+        request = http("PUT /kv/b/slow?timeout=1s", b"v")
+        link = send("http", request[:-1])
+        time.sleep(1.2)
+        link.sendall(request[-1:])
+        self.assertNotIn(LATE, link.recv(4096))
+
+    def test_in_the_socket_and_the_backlog(self):
+        old = send("client", native("ping"))
+        old.recv(4096)
+        with paused(NODE, 0.4):
+            old.sendall(LATE_NATIVE)
+            new = send("http", LATE_HTTP)
+        self.assert_late(old, new)
+
+    def test_behind_earlier_requests(self):
+        with paused(PEER, 0):
+            web = send("http", http("PUT /kv/b/first", b"v") + LATE_HTTP)
+            rpc = send("client", native("put", "b", "first", "v") * 2)
+            send("redis", b"SET gone first\r\nSET gone second\r\n").close()
+            time.sleep(0.05)
+            rpc.sendall(LATE_NATIVE)
+            for _ in range(16):  # the kernel remembers only when the last of these arrived
+                time.sleep(0.05)
+                rpc.sendall(native("ping"))
+        self.assert_late(web, rpc)
+        time.sleep(0.5)
+        self.assertNotIn(b"second", replies(send("redis", b"GET gone\r\n")))
+
+    def test_behind_unread_replies(self):
+        replies(send("http", http("PUT /kv/b/large?timeout=30s", bytes(MIB))))
+        link = send("http", http("GET /kv/b/large") * 20 + LATE_HTTP)
+        time.sleep(0.4)
+        self.assert_late(link)
+
+    def test_after_an_overload(self):
+        for _ in range(200):  # a slow client can miss the node's short pause
+            link = send("client", native("put", "limited", "k", "v"))
+            if b"OVERLOADED" in link.recv(4096):
+                link.sendall(native("put", "b", "cooled", "v", timeout_ms=20))
+                if LATE in link.recv(4096):
+                    return
+        self.fail("no write was refused")
+
+    def test_for_memory(self):
+        def upload(data):
+            def run():
+                with contextlib.suppress(OSError):
+                    link.sendall(data)
+            link = send("http")
+            threading.Thread(target=run, daemon=True).start()
+            return link
+
+        hog = send("http", http("PUT /kv/b/hog", bytes(7 * MIB))[:-1])
+        while not re.search(rb'purpose="http"} [5-9]\d{6}|purpose="http"} \d{8}',
+                            replies(send("http", http("GET /metrics")))):
+            time.sleep(0.05)
+        link = upload(http("PUT /kv/b/late?timeout=200ms", bytes(6 * MIB)))
+        time.sleep(0.6)
+        hog.close()
+        self.assertIn(LATE, link.recv(4096))
+
+
+class Logins(Waits):
+    @classmethod
+    def setUpClass(cls):
+        for user in "payments", "gateway", "orders":
+            cli("user", "add", user)
+            cli("user", "grant", user, "admin", "--all")
+        os.environ.update(QUORATE_USER="payments", QUORATE_PASSWORD="open-sesame")
+        cli("access", "on")
+
+    def test_a_first_login(self):
+        auth = b"AUTH gateway open-sesame\r\n"
+        with paused(NODE, 0):
+            closed = send("redis", auth + b"SET closed v\r\n")
+            ended = send("redis", auth + b"SET ended v\r\n")
+            web = send("http", http("PUT /kv/b/late?timeout=20ms", b"v", "gateway"))
+            large = send("http", http("PUT /kv/b/late?timeout=20ms", bytes(50000), "gateway"))
+            rpc = send("client", native("login", "gateway", "open-sesame")
+                       + native("put", "b", "late", "v", timeout_ms=20))
+            patient = send("http", http("PUT /kv/b/patient?timeout=60s", b"v", "gateway"))
+            send("http", http("PUT /kv/b/late?timeout=60s", b"v", "gateway")).close()
+            closed.close()
+            began = time.monotonic()
+        heard = replies(ended)
+        if time.monotonic() - began < 1.5:  # a slower login rightly refuses the command
+            self.assertEqual(heard, b"+OK\r\n+OK\r\n")
+        self.assertIn(b" 204 ", patient.recv(4096))
+        for link in web, large:
+            self.assertIn(LATE, link.recv(4096))
+        self.assert_late(rpc)
+        self.assertEqual(replies(send("redis", auth + b"GET closed\r\n")), b"+OK\r\n$-1\r\n")
+
+    def test_known_passwords_do_not_wait_for_a_hash(self):
+        users = "payments", "gateway"  # their names have the same hash modulo 256
+        for user in users:
+            replies(send("client", native("login", user, "open-sesame")))
+        # An HTTP write that waits for a hash is refused if its client has ended its output.
+        for user in users:
+            link = send("http", http("PUT /kv/b/known?timeout=60s", b"v", user))
+            self.assertIn(b" 204 ", replies(link))
+
+    def test_slow_logins(self):
+        ahead = [send("redis", b"AUTH orders wrong\r\n") for _ in range(4)]
+        redis = send("redis", b"AUTH orders open-sesame\r\nSET slow v\r\n")
+        item = send("http", http("POST /", b"{}", "orders",
+                                 "X-Amz-Target: DynamoDB_20120810.PutItem\r\n"))
+        replies(send("client", native("ping")))
+        for _ in range(5):  # each pause is too short to make the input stale
+            with paused(NODE, 1.4):
+                pass
+            replies(send("client", native("ping")))
+        self.assertIn(LATE, item.recv(4096))
+        self.assert_late(redis)
+        for link in ahead:
+            link.close()
+
+
+unittest.main(argv=sys.argv[:1], warnings="ignore")

@@ -1,0 +1,24 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+#
+# A write that waits in a front end does not run after its timeout or after its client has gone.
+# node/io/frontend/README.md lists the places where it can wait.
+set -u
+cd "$(dirname "$0")/../../.." || exit 1
+# shellcheck source=tests/lib/says.sh
+. tests/lib/says.sh
+need python3
+# shellcheck source=tests/lib/nodes.sh
+. tests/lib/nodes.sh
+
+node_start 1 "$QUORATE_BIN/quorate-node" --http 127.0.0.1:0 --redis 127.0.0.1:0 \
+    --in-flight-max 2 --buffers-max 8M --stall-timeout 10m
+node_start 2 "$QUORATE_BIN/quorate-node"
+node_ready 1 2 || exit 1
+export QUORATE_ENDPOINTS=127.0.0.1:${node_clients[1]}
+soon 0 cluster init --nodes 2 --replicas 2 --shards 4 --if-absent
+soon 0 cluster status
+says 0 bucket set limited --max-rate 1
+python3 -B tests/system/frontend/waits_clients.py "$TMPDIR/ports1" "${node_pids[@]}" ||
+    fail 'waits_clients.py'
+[ "$failures" = 0 ]
