@@ -234,8 +234,9 @@ static const struct command commands[] = {
      "  quorate secrets secrets n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3\n"
      "Copy DIR/NODE to its node, for quorate-node --secrets. DIR/admin is for the --secrets of "
      "quorate and quorate-members. Keep DIR/ca off the nodes.\n"
-     "Repeat the command to add a node or to renew its certificate. The argument admin renews the "
-     "admin's certificate. The CA, the keys and the password stay the same.",
+     "Repeat the command to add a node or to renew its certificate. NODE alone keeps its hosts. "
+     "The argument admin renews the admin's certificate. The CA, the keys and the password stay "
+     "the same.",
      OPTIONS_CERT, 1, INT_MAX, command_secrets, &secrets_table},
     {"cert", "WHAT",
      "Create TLS certificates\v"

@@ -441,11 +441,13 @@ context, which tables label _token_ and options call TOKEN. Colour and progress 
 	certificate names the HOSTs. DIR/admin is for *--secrets*. DIR/ca has the CA and the originals of the
 	keys and of the admin's first password; keep it off the nodes. A later run issues a new certificate
 	for each argument, and copies the originals to all directories again. *--days* is the validity
-	(default 365). The CA is valid for ten years.
+	(default 365). The CA is valid for ten years, and no certificate outlasts it. NODE alone renews a
+	certificate with the same hosts. A renewal that drops a host warns.
 
 *secrets* *--shared*=CA-DIR DIR HOST...
 	Creates one directory for all nodes and the admin, with one certificate for all HOSTs. Existing files
-	are kept. The container image also has this command as *quorate-secrets* DIR CA-DIR HOST...
+	are kept, with a warning if they are expired or outdated; delete such a file to have it written again.
+	The container image also has this command as *quorate-secrets* DIR CA-DIR HOST...
 
 *cert init*, *cert node* NAME HOST..., *cert client* NAME
 	Creates TLS certificates. *init* creates a CA, once. Distribute _ca.crt_ to all nodes and clients,
@@ -457,7 +459,7 @@ context, which tables label _token_ and options call TOKEN. Colour and progress 
 
 *cert revoke* FILE
 	Adds the certificate in FILE to the revocation list _ca.crl_. Copy the list to the *tls-crl* file
-	of every node and send SIGHUP.
+	of every node and send SIGHUP. The lists of other CAs in _ca.crl_ are kept.
 
 *user list*, *user add* NAME, *user password* NAME, *user remove* NAME
 	Lists and changes users. A new password is read from a prompt or from the first line of standard

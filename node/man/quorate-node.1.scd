@@ -595,14 +595,16 @@ If you use your own CA, it must therefore serve only this cluster:
 
 To replace a CA, add the new CA's certificate to every _ca.crt_, issue new certificates to all
 nodes and clients, and then remove the old CA. Send SIGHUP after each step. If a reloaded certificate
-fails a check that the old one passes, the node keeps the old one.
+fails a check that the old one passes, the node keeps the old one. *quorate cert* and *quorate secrets*
+sign with the CA whose key is in _ca.key_. Keep the old revocation list in _ca.crl_ while the old CA is trusted.
 
 ## Logins
 
 A wrong name or password is refused after one second, even while access is off. Beyond 64 waiting
 logins from one address, or 1,024 in total, a node answers OVERLOADED. Passwords are stored as salted
 scrypt hashes (N = 2^14, r = 8, p = 5, one of OWASP's minimum settings). A node computes one at a time,
-in 16 MiB and a few tenths of a second. Logging in does not upgrade a weaker hash.
+in 16 MiB and a few tenths of a second. Each process hashes a correct password once. Logging in does not
+upgrade a weaker hash.
 
 Without a login, a node serves only ping and the pages of *http-open*. It also shows the topology
 to a node certificate. Wipe the disk of a node that leaves, because it keeps the list of users.

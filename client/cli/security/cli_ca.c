@@ -115,9 +115,48 @@ int ca_check_wish(const struct certificate_wish *wish)
     return err_exit(ERR_INVALID);
 }
 
-int ca_issue(const char *directory, const struct certificate_wish *wish, const char *path)
+struct certificate_wish ca_inspect(const char *path, struct arena *arena)
 {
-    return sign(directory, wish, NULL, path);
+    struct buffer pem = {0}, why = {0};
+    struct certificate_wish found = {0};
+
+    if (text_file_read(path, FILE_MAX, &pem, &why) == 0)
+        found = certificate_read(buffer_slice(&pem), arena);
+    secret_forget(&pem);
+    buffer_done(&why);
+    return found;
+}
+
+void ca_warn_of_hosts(const char *path, const struct certificate_wish *has,
+                      const struct certificate_wish *wanted)
+{
+    for (size_t i = 0; i < wanted->host_count; i++) {
+        size_t at = 0;
+
+        while (at < has->host_count && strcasecmp(has->hosts[at], wanted->hosts[i]) != 0)
+            at++;
+        if (at == has->host_count)
+            complain("warning: %s lacks the host %s, so clients cannot connect to that name", path,
+                     wanted->hosts[i]);
+    }
+}
+
+int ca_issue(const char *directory, const struct certificate_wish *wish, const char *path,
+             uint32_t *out_days)
+{
+    struct arena arena = {0};
+    struct certificate_wish old = ca_inspect(path, &arena);
+    int code = sign(directory, wish, NULL, path);
+    struct certificate_wish issued = ca_inspect(path, &arena);
+
+    ca_warn_of_hosts(path, &issued, &old);
+    if (!code && issued.days < wish->days)
+        complain("warning: the CA expires within %u days, and %s with it; man quorate-node "
+                 "explains how to replace a CA",
+                 issued.days, path);
+    *out_days = issued.days;
+    arena_done(&arena);
+    return code;
 }
 
 int ca_revoke(const char *directory, const char *path)

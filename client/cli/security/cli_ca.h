@@ -28,9 +28,17 @@ int ca_create(const char *directory, uint32_t days);
 // Checks the hosts, and that the name can also be that of a file.
 int ca_check_wish(const struct certificate_wish *wish);
 
+// certificate_read for a file, which may be missing.
+struct certificate_wish ca_inspect(const char *path, struct arena *arena);
+
+// Names each wanted host that the certificate in `path` lacks.
+void ca_warn_of_hosts(const char *path, const struct certificate_wish *has,
+                      const struct certificate_wish *wanted);
+
 // Writes a new private key and its certificate to `path`, which only its owner may read. The wish
-// has passed ca_check_wish.
-int ca_issue(const char *directory, const struct certificate_wish *wish, const char *path);
+// has passed ca_check_wish. Warns if a renewal drops a host, or if the CA shortens the validity.
+int ca_issue(const char *directory, const struct certificate_wish *wish, const char *path,
+             uint32_t *out_days);
 
 // Adds the certificate in the file `path` to ca.crl.
 int ca_revoke(const char *directory, const char *path);

@@ -60,15 +60,16 @@ static int certificate_write(struct cli *cli, const struct certificate_wish *wis
 {
     char name[CERTIFICATE_NAME_MAX + sizeof ".pem"];
     int code = ca_check_wish(wish);
+    uint32_t days;
 
     (void)snprintf(name, sizeof name, "%s.pem", wish->name);
     if (!code)
         code = ca_require();
     if (!code)
-        code = ca_issue(options.folder, wish, ca_path(options.folder, name).text);
+        code = ca_issue(options.folder, wish, ca_path(options.folder, name).text, &days);
     if (!code)
         output_format(&cli->output, "%s  certificate and private key, valid for %u days\n",
-                      ca_path(options.folder, name).text, wish->days);
+                      ca_path(options.folder, name).text, days);
     return code;
 }
 

@@ -5,6 +5,7 @@
 #include "base/err.h"
 #include "base/text.h"
 
+#include <arpa/inet.h>
 #include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>
@@ -64,6 +65,11 @@ static void sign(X509 *certificate, X509 *issuer, EVP_PKEY *key)
     check(X509_sign(certificate, key, EVP_sha256()) > 0);
 }
 
+static bool outlives(const X509 *certificate, const X509 *other)
+{
+    return ASN1_TIME_compare(X509_get0_notAfter(certificate), X509_get0_notAfter(other)) > 0;
+}
+
 // ---- hosts --------------------------------------------------------------------------------------
 
 static bool is_host_name(const char *host)
@@ -71,12 +77,14 @@ static bool is_host_name(const char *host)
     static const char letters[] =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._*";
 
-    return *host && strlen(host) <= 253 && !host[strspn(host, letters)];
+    // Digits and dots alone are a mistyped address.
+    return strlen(host) <= 253 && !host[strspn(host, letters)] &&
+           host[strspn(host, strchr(host, '.') ? "0123456789." : "")];
 }
 
 static int add_host(GENERAL_NAMES *names, const char *host, struct buffer *why)
 {
-    ASN1_OCTET_STRING *address = a2i_IPADDRESS(host);
+    ASN1_OCTET_STRING *address = strpbrk(host, " \t\n\v\f\r") ? NULL : a2i_IPADDRESS(host);
     GENERAL_NAME *name;
 
     if (!address && !is_host_name(host)) {
@@ -159,18 +167,73 @@ static int no_passphrase(char *out, int size, int writing, void *data)
     return 0;
 }
 
-static int read_ca(struct slice certificate, struct slice key, X509 **out, EVP_PKEY **out_key)
+static BIO *bio_of(struct slice bytes)
 {
-    BIO *of_certificate = BIO_new_mem_buf(certificate.data, (int)certificate.size);
-    BIO *of_key = BIO_new_mem_buf(key.data, (int)key.size);
+    BIO *bio = BIO_new_mem_buf(bytes.size ? (const void *)bytes.data : "", (int)bytes.size);
 
-    check(of_certificate && of_key);
-    *out = PEM_read_bio_X509(of_certificate, NULL, no_passphrase, NULL);
+    check(bio);
+    return bio;
+}
+
+// While a CA is being replaced or renewed, the file has several certificates. This takes the one
+// for the key that expires last.
+static int read_ca(struct slice certificates, struct slice key, X509 **out, EVP_PKEY **out_key)
+{
+    BIO *of_certificates = bio_of(certificates), *of_key = bio_of(key);
+    X509 *next;
+
+    *out = NULL;
     *out_key = PEM_read_bio_PrivateKey(of_key, NULL, no_passphrase, NULL);
-    BIO_free(of_certificate);
+    while (*out_key && (next = PEM_read_bio_X509(of_certificates, NULL, no_passphrase, NULL))) {
+        bool is_better =
+            X509_check_private_key(next, *out_key) == 1 && (!*out || outlives(next, *out));
+
+        X509_free(is_better ? *out : next);
+        if (is_better)
+            *out = next;
+    }
+    BIO_free(of_certificates);
     BIO_free(of_key);
     ERR_clear_error();
-    return *out && *out_key && X509_check_private_key(*out, *out_key) == 1 ? 0 : ERR_INVALID;
+    return *out ? 0 : ERR_INVALID;
+}
+
+// NULL for other kinds of names.
+static const char *host_text(const GENERAL_NAME *name, struct arena *arena)
+{
+    char text[INET6_ADDRSTRLEN];
+
+    if (name->type == GEN_DNS)
+        return arena_text(arena, "%.*s", name->d.dNSName->length, name->d.dNSName->data);
+    if (name->type != GEN_IPADD || (name->d.ip->length != 4 && name->d.ip->length != 16))
+        return NULL;
+    check(inet_ntop(name->d.ip->length == 4 ? AF_INET : AF_INET6, name->d.ip->data, text,
+                    sizeof text));
+    return arena_text(arena, "%s", text);
+}
+
+struct certificate_wish certificate_read(struct slice pem, struct arena *arena)
+{
+    BIO *bio = bio_of(pem);
+    X509 *certificate = PEM_read_bio_X509(bio, NULL, no_passphrase, NULL);
+    GENERAL_NAMES *names =
+        certificate ? X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL) : NULL;
+    int count = names ? sk_GENERAL_NAME_num(names) : 0, days, seconds;
+    const char **hosts = arena_new(arena, ((size_t)count + 1) * sizeof *hosts);
+    struct certificate_wish found = {.hosts = hosts};
+
+    for (int i = 0; i < count; i++) {
+        hosts[found.host_count] = host_text(sk_GENERAL_NAME_value(names, i), arena);
+        found.host_count += hosts[found.host_count] != NULL;
+    }
+    if (certificate && ASN1_TIME_diff(&days, &seconds, NULL, X509_get0_notAfter(certificate)) &&
+        days >= 0)
+        found.days = (uint32_t)days + (seconds > 0);
+    GENERAL_NAMES_free(names);
+    X509_free(certificate);
+    BIO_free(bio);
+    ERR_clear_error();
+    return found;
 }
 
 // ---- both kinds ---------------------------------------------------------------------------------
@@ -205,11 +268,18 @@ int certificate_make(const struct certificate_wish *wish, struct slice ca, struc
     X509 *certificate = begin(wish, key), *issuer;
     int err = read_ca(ca, ca_key, &issuer, &issuer_key);
 
-    if (err)
+    if (err) {
         buffer_add_format(why, "the CA files do not contain a CA certificate and its private key");
-    else
+    } else if (X509_cmp_current_time(X509_get0_notAfter(issuer)) < 0) {
+        buffer_add_format(why, "the CA has expired, so no certificate was issued; man quorate-node "
+                               "explains how to replace it");
+        err = ERR_INVALID;
+    } else {
         err = add_hosts(certificate, wish, why);
+    }
     if (!err) {
+        if (outlives(certificate, issuer))
+            check(X509_set1_notAfter(certificate, X509_get0_notAfter(issuer)));
         add_extension(certificate, issuer, NID_basic_constraints, "critical,CA:FALSE");
         add_extension(certificate, issuer, NID_key_usage, "critical,digitalSignature");
         add_extension(certificate, issuer, NID_ext_key_usage,
@@ -227,25 +297,29 @@ int certificate_make(const struct certificate_wish *wish, struct slice ca, struc
 
 // ---- revocation lists ---------------------------------------------------------------------------
 
-static BIO *bio_of(struct slice bytes)
+// Returns the CA's own list, and appends those of other CAs to `others`. NULL: `old` is malformed.
+static X509_CRL *crl_begin(struct slice old, X509 *issuer, struct buffer *others)
 {
-    BIO *bio = BIO_new_mem_buf(bytes.data, (int)bytes.size);
+    BIO *bio = bio_of(old), *rest = BIO_new(BIO_s_mem());
+    X509_CRL *own = NULL, *crl;
 
-    check(bio);
-    return bio;
-}
-
-// NULL: `old` is not a list that the CA has signed.
-static X509_CRL *crl_begin(struct slice old, X509 *issuer)
-{
-    BIO *bio = old.size ? bio_of(old) : NULL;
-    X509_CRL *crl = bio ? PEM_read_bio_X509_CRL(bio, NULL, no_passphrase, NULL) : X509_CRL_new();
-
+    while ((crl = PEM_read_bio_X509_CRL(bio, NULL, no_passphrase, NULL))) {
+        if (!own && X509_CRL_verify(crl, X509_get0_pubkey(issuer)) == 1) {
+            own = crl;
+            continue;
+        }
+        check(rest && PEM_write_bio_X509_CRL(rest, crl));
+        X509_CRL_free(crl);
+    }
     BIO_free(bio);
-    if (!old.size || (crl && X509_CRL_verify(crl, X509_get0_pubkey(issuer)) == 1))
-        return crl;
-    X509_CRL_free(crl);
-    return NULL;
+    if (ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE) {
+        X509_CRL_free(own);
+        own = NULL;
+    } else if (!own && (BIO_pending(rest) || !old.size)) {
+        own = X509_CRL_new();
+    }
+    take_pem(rest, others);
+    return own;
 }
 
 // False: the CA has not signed the certificate.
@@ -266,6 +340,25 @@ static bool crl_add(X509_CRL *crl, struct slice revoked, X509 *issuer, ASN1_TIME
     return is_ours;
 }
 
+// RFC 5280, section 5.2, requires a number that grows, and the identifier of the CA's key.
+static void crl_set_extensions(X509_CRL *crl, X509 *issuer)
+{
+    ASN1_INTEGER *number = X509_CRL_get_ext_d2i(crl, NID_crl_number, NULL, NULL);
+    BIGNUM *next = number ? ASN1_INTEGER_to_BN(number, NULL) : BN_new();
+    AUTHORITY_KEYID id = {.keyid =
+                              X509_get_ext_d2i(issuer, NID_subject_key_identifier, NULL, NULL)};
+
+    check(next && BN_add_word(next, 1));
+    number = BN_to_ASN1_INTEGER(next, number);
+    check(number && X509_CRL_add1_ext_i2d(crl, NID_crl_number, number, 0, X509V3_ADD_REPLACE) == 1);
+    if (id.keyid)
+        check(X509_CRL_add1_ext_i2d(crl, NID_authority_key_identifier, &id, 0,
+                                    X509V3_ADD_REPLACE) == 1);
+    ASN1_OCTET_STRING_free(id.keyid);
+    ASN1_INTEGER_free(number);
+    BN_free(next);
+}
+
 static void crl_write(X509_CRL *crl, X509 *issuer, EVP_PKEY *key, struct buffer *out)
 {
     BIO *bio = BIO_new(BIO_s_mem());
@@ -281,6 +374,7 @@ int certificate_revoke(const struct certificate_revocation *wish, struct slice c
                        struct slice ca_key, struct buffer *out, struct buffer *why)
 {
     ASN1_TIME *now = X509_gmtime_adj(NULL, 0);
+    struct buffer others = {0};
     const char *fault = NULL;
     X509_CRL *crl = NULL;
     EVP_PKEY *key;
@@ -289,16 +383,19 @@ int certificate_revoke(const struct certificate_revocation *wish, struct slice c
     check(now);
     if (read_ca(ca, ca_key, &issuer, &key))
         fault = "the CA files do not contain a CA certificate and its private key";
-    else if (!(crl = crl_begin(wish->old, issuer)))
-        fault = "ca.crl is not a revocation list of this CA";
+    else if (!(crl = crl_begin(wish->old, issuer, &others)))
+        fault = "ca.crl is not a revocation list in PEM format";
     else if (wish->revoked.size && !crl_add(crl, wish->revoked, issuer, now))
         fault = "the file contains no certificate that this CA has issued";
     if (fault) {
         buffer_add_format(why, "%s", fault);
     } else {
         check(X509_CRL_set1_lastUpdate(crl, now));
+        crl_set_extensions(crl, issuer);
         crl_write(crl, issuer, key, out);
+        buffer_add_slice(out, buffer_slice(&others));
     }
+    buffer_done(&others);
     X509_CRL_free(crl);
     X509_free(issuer);
     EVP_PKEY_free(key);

@@ -124,16 +124,54 @@ static int issue(struct cli *cli, const char *ca, const char *directory,
     struct ca_path path = ca_path(directory, certificate_file(wish));
     bool renews = ca_file_exists(directory, certificate_file(wish));
     int code = directory_make(directory);
+    uint32_t days;
 
     if (!code)
-        code = ca_issue(ca, wish, path.text);
+        code = ca_issue(ca, wish, path.text, &days);
     if (!code)
         output_format(&cli->output, "%s %s, valid for %u days\n", renews ? "renewed" : "created",
-                      path.text, wish->days);
+                      path.text, days);
     return code;
 }
 
 // ---- one directory for all ----------------------------------------------------------------------
+
+// The copy may contain further CAs or lists that the operator has added, so it is not overwritten.
+static int shared_compare(const char *top, const char *name)
+{
+    struct ca_path from = ca_path(options.shared, name), to = ca_path(top, name);
+    struct buffer original = {0}, copy = {0};
+    int code;
+
+    if (!ca_file_exists(options.shared, name))
+        return 0;
+    code = ca_file_read(from.text, &original);
+    if (!code)
+        code = ca_file_read(to.text, &copy);
+    if (!code && !strstr((const char *)copy.data, (const char *)original.data))
+        complain("warning: kept %s, which differs from %s; to update it, delete it and repeat this "
+                 "command",
+                 to.text, from.text);
+    buffer_done(&original);
+    buffer_done(&copy);
+    return code;
+}
+
+static void shared_keep(struct cli *cli, const char *top, const struct certificate_wish *wish)
+{
+    struct ca_path path = ca_path(top, certificate_file(wish));
+    struct arena arena = {0};
+    struct certificate_wish kept = ca_inspect(path.text, &arena);
+
+    if (kept.days)
+        output_format(&cli->output, "kept %s, valid for %u days\n", path.text, kept.days);
+    else
+        complain("warning: kept %s, which is expired or unreadable; to renew it, delete it and "
+                 "repeat this command",
+                 path.text);
+    ca_warn_of_hosts(path.text, &kept, wish);
+    arena_done(&arena);
+}
 
 static int shared_run(struct cli *cli, const char *top)
 {
@@ -150,8 +188,12 @@ static int shared_run(struct cli *cli, const char *top)
     for (size_t i = 0; !code && i < sizeof wishes / sizeof *wishes; i++) {
         if (!ca_file_exists(top, certificate_file(&wishes[i])))
             code = issue(cli, options.shared, top, &wishes[i]);
+        else
+            shared_keep(cli, top, &wishes[i]);
     }
-    return code;
+    if (!code)
+        code = shared_compare(top, SECRETS_CA);
+    return code ? code : shared_compare(top, SECRETS_CRL);
 }
 
 // ---- a directory for each -----------------------------------------------------------------------
@@ -202,8 +244,10 @@ static int originals_copy(const char *ca, const char *holder)
     return code;
 }
 
-// Reads `admin` or NODE=HOST,HOST, and cuts the argument into these parts.
-static int wish_read(char *argument, struct arena *arena, struct certificate_wish *out)
+// Reads `admin` or NODE=HOST,HOST, and cuts the argument into these parts. NODE alone keeps the
+// hosts of its certificate.
+static int wish_read(const char *top, char *argument, struct arena *arena,
+                     struct certificate_wish *out)
 {
     const char **hosts = arena_new(arena, (strlen(argument) + 1) * sizeof *hosts);
 
@@ -212,6 +256,13 @@ static int wish_read(char *argument, struct arena *arena, struct certificate_wis
         hosts[out->host_count++] = strsep(&argument, ",");
     if (strcmp(out->name, ADMIN) == 0)
         return out->host_count ? refuse(ERR_INVALID, ADMIN, "a node needs another name") : 0;
+    if (!out->host_count) {
+        struct certificate_wish old =
+            ca_inspect(ca_path(ca_path(top, out->name).text, SECRETS_NODE_CERT).text, arena);
+
+        out->hosts = old.hosts;
+        out->host_count = old.host_count;
+    }
     if (!out->host_count)
         return refuse(ERR_INVALID, out->name, "give NODE=HOST, such as n1=10.0.0.1");
     return ca_check_wish(out);
@@ -224,7 +275,7 @@ static int wishes_read(struct cli *cli, struct arena *arena, struct certificate_
     int count = cli->argument_count - 1, code = 0;
 
     for (int i = 0; !code && i < count; i++) {
-        code = wish_read(cli->arguments[i + 1], arena, &out[i]);
+        code = wish_read(cli->arguments[0], cli->arguments[i + 1], arena, &out[i]);
         has_admin |= !out[i].host_count;
         for (int k = 0; !code && k < i; k++) {
             if (strcmp(out[k].name, out[i].name) == 0)
