@@ -344,6 +344,9 @@ static int take_message(struct swim *swim, const struct stream *stream, struct s
         return take_user_message(swim, stream, bytes);
     if (bytes.data[0] == MESSAGE_ACK && stream->purpose == STREAM_PING)
         return take_ack(swim, stream, bytes);
+    // During a key rotation, we can read the refusal of a member that cannot decrypt our message.
+    if (bytes.data[0] == MESSAGE_ERROR && asked && memmem(bytes.data, bytes.size, "crypt", 5))
+        return ERR_PRECONDITION;
     return ERR_PROTOCOL;
 }
 

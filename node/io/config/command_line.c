@@ -91,6 +91,22 @@ static char *comment_of(char *value)
     return value + strlen(value);
 }
 
+// Text that was pasted from a web page can have Unicode spaces. Earlier releases took them for a
+// part of the value, so reading them as blanks could rename a node or its data directory.
+static int spaces_check(struct file *file, const char *text)
+{
+    static const char *const spaces[] = {"\u00a0", "\u2002", "\u2003", "\u2007", "\u2009",
+                                         "\u200b", "\u202f", "\u2060", "\u3000", "\ufeff"};
+
+    for (size_t i = 0; i < sizeof spaces / sizeof *spaces; i++) {
+        if (strstr(text, spaces[i]) && access(text, F_OK) != 0)
+            return option_refuse(file->why,
+                                 "the line has a no-break space or another Unicode space: use an "
+                                 "ordinary one, or quote the value if it belongs there");
+    }
+    return 0;
+}
+
 // The value alone, without quotes and without a comment behind it. The first release took both for
 // parts of the value: what it has made under such a name is not passed over in silence.
 static int read_value(struct file *file, char **value)
@@ -108,7 +124,7 @@ static int read_value(struct file *file, char **value)
                              *value);
     *end = 0;
     *value = quote ? *value + 1 : trimmed(*value);
-    return 0;
+    return quote ? 0 : spaces_check(file, *value);
 }
 
 // An indented line may be a further value of a setting that can have several: "host:7401" is one.
@@ -138,6 +154,8 @@ static int take_line(struct file *file, char *line)
     normalize(name);
     if (goes_on(file, line, trimmed(name)))
         return read_value(file, &text) ? ERR_INVALID : set_from_file(file, file->last->name, text);
+    if (spaces_check(file, name))
+        return ERR_INVALID;
     if (!*value)
         return option_refuse(file->why, "expected name = value");
     value = trimmed(value + 1);

@@ -22,7 +22,8 @@ changes() {
     [ "$changed" = "$1" ] || fail "${*:3} changes '$changed' instead of '$1'"
 }
 
-for wrong in n2 n2= =127.0.0.1 n2=127.0.0.1:7400 'n2=127.0.0.1,' {ca,admin,n1,../n2}=127.0.0.1; do
+for wrong in n2 n2= =127.0.0.1 n2=127.0.0.1:7400 'n2=127.0.0.1,' 'n2=127.0.0.1 127.0.0.2' \
+    n2=127.0.0.256 {ca,admin,n1,../n2}=127.0.0.1; do
     says 2 secrets s n1=127.0.0.1 "$wrong"
 done
 says 2 secrets s
@@ -44,6 +45,12 @@ changes '' 7 secrets s n3=127.0.0.1
 [ "$(cd shared && echo *)" = 'admin.login admin.pem ca.crl ca.crt cluster.key gossip.key node.pem' ] ||
     fail "quorate-secrets creates $(echo shared/*)"
 
+says 0 cert revoke shared/admin.pem --dir shared-ca
+says 0 secrets --shared shared-ca shared 127.0.0.1 127.0.0.2
+has 'kept shared/node.pem, valid for 365 days'
+has 'lacks the host 127.0.0.2'
+has 'kept shared/ca.crl, which differs'
+
 node_check() { out=$(quorate-node --data data --listen :0 --gossip :0 --check "$@" 2>&1); }
 QUORATE_NODE_TLS=offered node_check --peer-proof no --tls-cert s/n2/node.pem --secrets s/n1
 has 'tls = offered'
@@ -56,6 +63,14 @@ for file in s/n1/*; do
     has "$file"
     mv absent "$file"
 done
+
+for line in $'name =\xc2\xa0n1' $'bootstrap = n1\xc2\xa0# first' $'zone\xe2\x80\xaf= a'; do
+    echo "$line" >pasted.conf
+    node_check --config pasted.conf && fail "'$line' is accepted"
+    has 'pasted.conf:1: the line has a no-break space'
+done
+echo $'name = n1 # a\xc2\xa0comment' >pasted.conf
+node_check --config pasted.conf || fail "a comment is refused: $out"
 
 founder=(--bootstrap 'n1,n2' --bootstrap-replicas 2 --bootstrap-shards 4)
 login=(--secrets s/n1 --user admin --password-file password --timeout 30s)
@@ -88,5 +103,11 @@ rtt_is() {
 await 'a live member has a round-trip time' rtt_is 'alive .*ms'
 stop 2
 await 'a stopped member has none' rtt_is 'stopped .* -'
+
+# A node that has missed the last two steps of a key rotation can still read the refusal.
+{ head -c 32 /dev/urandom | base64 && cat s/n1/gossip.key; } >s/n2/gossip.key
+start 2 --secrets s/n2
+await 'n2 names the cause' logged 2 'gossip keys differ'
+stop 2
 stop 1
 [ "$failures" = 0 ]
