@@ -231,13 +231,14 @@ static bool begins(const char *word, const char *name)
     return name && strncmp(word + 2, name, name_size(word)) == 0;
 }
 
-// The one option of the first release whose name the word begins; NULL when there are several, or
+// The oldest option whose name the word begins; NULL when there are several, or
 // when the word is a whole name.
 static const struct option_row *row_begun(const struct option_line *line, const char *word)
 {
     static const char *const of_argp[] = {"help", "usage", "version", "program-name", "HANG"};
     const struct option_table *table;
     const struct option_row *row, *found = NULL;
+    bool is_tied = false;
 
     for (size_t i = 0; i < sizeof of_argp / sizeof of_argp[0]; i++) {
         if (begins(word, of_argp[i]))
@@ -246,13 +247,16 @@ static const struct option_row *row_begun(const struct option_line *line, const 
     for (int i = 0; (row = row_at(line, i, &table)) != NULL; i++) {
         const char *name = begins(word, row->name) ? row->name : row->alias;
 
-        if (!begins(word, name) || (row->later && name[name_size(word)]))
+        if (!begins(word, name))
             continue;
-        if (found || !name[name_size(word)])
+        if (!name[name_size(word)])
             return NULL;
+        if (found && found->later < row->later)
+            continue;
+        is_tied = found && found->later == row->later;
         found = row;
     }
-    return found;
+    return is_tied ? NULL : found;
 }
 
 // What of the command line stands for the row without being its name becomes one.

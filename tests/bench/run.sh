@@ -15,6 +15,7 @@ for part in "$@"; do
     case $part in
     --write) write=yes ;;
     disk | rates | calls | space) queue+=("nodes:$part") ;; # as released
+    failures) queue+=(operations) ;;                        # its successor
     peers) queue=(peers "${queue[@]}") ;;                   # the README's table needs its results
     *)
         [[ " $known " == *" ${part%%:*} "* ]] || bench_fail "there is no part ${part%%:*}; the parts are: $known"

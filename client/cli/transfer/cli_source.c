@@ -51,7 +51,7 @@ static const struct option_row rows[] = {
     {"table", "NAME", "FILE is an Amazon DynamoDB export; put its items into this table",
      option_text, AT(table), .later = true, .repeat = OPTION_WARN},
     {"partial", NULL, "Accept a dump, export or copy that is incomplete", option_on, AT(partial),
-     .later = true},
+     .later = 3},
     {0},
 };
 

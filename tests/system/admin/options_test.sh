@@ -38,18 +38,25 @@ for file in tests/released/*/options.txt; do
         [[ $command != '#'* ]] || continue
         read -ra words <<<"$command"
         read -ra options <<<"$names"
+        # The empty abbreviation makes a program list all its options.
+        mapfile -t current < <("$QUORATE_BIN/${words[0]}" "${words[@]:1}" --= 2>&1 </dev/null |
+            grep -oP "'--\K[\w-]+")
         for option in "${options[@]}"; do
             case $option in help | usage | version | program-name) continue ;; esac
             for ((size = 1; size < ${#option}; size++)); do
                 count_begun "${option:0:size}" "${options[@]}"
                 [ "$count" = 1 ] || continue
-                begun "$option" "${option:0:size}" "${words[@]}"
-                break
+                count_begun "${option:0:size}" "${current[@]}"
+                [[ $count != 1 || " ${current[*]} " != *" $option "* ]] || break
+                # --memory has itself been released as an option since.
+                [ "${option:0:size}" = memory ] || begun "$option" "${option:0:size}" "${words[@]}"
             done
         done
     done <"$file"
 done
 
+begun separator se quorate load # as in 0.5
+begun password-file pa quorate cluster init
 says 0 get --tim 5s --help
 has '--tim is read as --timeout: write it in full'
 says 0 get --timeout 5s --help
