@@ -1,0 +1,123 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The clients of proxies_test.sh. Arguments: the nodes' pids, and each proxy's two ports."""
+import contextlib
+import http.client
+import os
+import signal
+import socket
+import sys
+import threading
+import time
+from collections import Counter
+
+PIDS = [int(pid) for pid in sys.argv[1].split()]
+HTTP, REDIS = ([int(port) for port in sys.argv[first::2]] for first in (2, 3))
+stop = threading.Event()
+
+
+def until(test):
+    end = time.monotonic() + 60
+    while not test():
+        assert time.monotonic() < end, "no progress"
+        time.sleep(0.05)
+
+
+@contextlib.contextmanager
+def paused(pids):
+    for pid in pids:
+        os.kill(pid, signal.SIGSTOP)
+    yield
+    for pid in pids:
+        os.kill(pid, signal.SIGCONT)
+
+
+def web(port, *request):
+    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=60)) as link:
+        try:
+            link.request(*request)
+            reply = link.getresponse()
+            return reply.status, reply.read()
+        except ConnectionError:
+            return 502, b""
+
+
+def block_send(port, key, amount=1):
+    link = socket.create_connection(("127.0.0.1", port), 60)
+    link.sendall(f"MULTI\r\nINCRBY {key} {amount}\r\nEXEC\r\n".encode())
+    link.shutdown(socket.SHUT_WR)
+    return link
+
+
+def block_result(link):
+    """Returns the reply to EXEC, or nothing."""
+    with link, contextlib.suppress(ConnectionError):
+        return link.makefile("rb").read().partition(b"+QUEUED\r\n")[2].removeprefix(b"*1\r\n")
+    return b""
+
+
+class Client(threading.Thread):
+    def __init__(self, port):
+        super().__init__(daemon=True)
+        self.port, self.outcomes = port, []
+        self.start()
+
+    def path(self, number):
+        return f"/kv/b/{self.name}-{number}"
+
+    def write(self):
+        if self.port in HTTP:
+            path = self.path(len(self.outcomes))
+            status = web(self.port, "PUT", path, "v", {"If-None-Match": "*"})[0]
+            return {204: "done", 503: "refused", 502: "unknown", 504: "unknown"}.get(status, status)
+        reply = block_result(block_send(self.port, self.name))
+        if reply.startswith((b"-TRYAGAIN", b"-CLUSTERDOWN")):
+            return "refused"
+        return "done" if reply[:1] == b":" else "unknown"
+
+    def run(self):
+        while not stop.wait(0.1):
+            self.outcomes.append(self.write())
+
+    def check(self):
+        counts = Counter(self.outcomes)
+        assert set(counts) <= {"done", "refused", "unknown"}, counts
+        if self.port in REDIS:
+            total = int(block_result(block_send(self.port, self.name, 0))[1:])
+            assert 0 <= total - counts["done"] <= counts["unknown"], (total, counts)
+            return
+        for number, outcome in enumerate(self.outcomes):
+            status = web(self.port, "GET", self.path(number) + "?latest=true&timeout=30s")[0]
+            assert status == {"done": 200, "refused": 404}.get(outcome, status), (outcome, status)
+
+
+def progress():
+    before = {client: client.outcomes.count("done") for client in clients}
+    until(lambda: all(one.outcomes.count("done") > count + 2 for one, count in before.items()))
+
+
+for front in HTTP:
+    until(lambda port=front: web(port, "PUT", "/kv/b/a//b?timeout=30s", bytes(2 << 20))[0] == 204)
+    assert web(front, "GET", "/kv/b/a/b?timeout=30s")[0] == 404
+
+# n1 probes the half-closed connections of these blocks, because they wait for the other nodes.
+with paused(PIDS[1:]):
+    links = [block_send(port, "slow") for port in REDIS * 3]
+    time.sleep(0.6)
+assert all(block_result(link) for link in links), "a reply to EXEC was lost"
+
+clients = [Client(port) for port in HTTP * 9 + REDIS * 3]
+progress()
+while (step := input()) != "end":
+    if step == "kill":  # n1 has sent writes to the others, and can never acknowledge them
+        with paused(PIDS[1:]):
+            time.sleep(0.3)
+            os.kill(PIDS[0], signal.SIGKILL)
+    progress()
+    print(flush=True)
+stop.set()
+for client in clients:
+    client.join()
+    client.check()
+for name, front in zip(["nginx HTTP", "HAProxy HTTP", "nginx Redis", "HAProxy Redis"], HTTP + REDIS):
+    seen = Counter(outcome for one in clients if one.port == front for outcome in one.outcomes)
+    print(f"note: {name}: {dict(seen)}", file=sys.stderr)
