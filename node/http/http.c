@@ -355,6 +355,21 @@ bool http_next_header(struct slice *lines, struct slice *out_name, struct slice 
     return true;
 }
 
+bool http_next_tag(struct slice *list, struct http_tag *out)
+{
+    size_t at;
+
+    while (list->size && (is_blank(list->data[0]) || list->data[0] == ','))
+        *list = slice_of(list->data + 1, list->size - 1);
+    out->is_weak = list->size >= 2 && memcmp(list->data, "W/", 2) == 0;
+    at = out->is_weak ? 3 : 1;
+    if (list->size <= at || list->data[at - 1] != '"' ||
+        !memchr(list->data + at, '"', list->size - at))
+        return false;
+    *list = slice_of(list->data + at, list->size - at);
+    return http_part(list, '"', &out->text);
+}
+
 // ---- responses ----------------------------------------------------------------------------------
 
 static const char *reason_of(int status)
@@ -378,7 +393,8 @@ void http_respond(const struct http_response *response, struct buffer *out)
     buffer_add_format(out, "HTTP/1.1 %d %s\r\n", response->status, reason_of(response->status));
     if (response->is_stream)
         buffer_add_format(out, "Content-Type: %s\r\n", type);
-    else if (response->status != HTTP_STATUS_NO_CONTENT)
+    else if (response->status != HTTP_STATUS_NO_CONTENT &&
+             response->status != HTTP_STATUS_NOT_MODIFIED)
         buffer_add_format(out, "Content-Type: %s\r\nContent-Length: %zu\r\n", type,
                           response->body.size);
     if (response->date)

@@ -99,6 +99,14 @@ int http_scan_head(struct http_scan *scan, struct slice bytes, size_t size_min,
 // the client waits for "100 Continue".
 bool http_scan_continues(struct http_scan *scan);
 
+struct http_tag {
+    struct slice text; // without its quotes
+    bool is_weak;
+};
+
+// Takes the next entity tag from a list. After false, a well-formed list is empty.
+bool http_next_tag(struct slice *list, struct http_tag *out);
+
 // ---- responses ----------------------------------------------------------------------------------
 
 // X(name as llhttp has it, what people read): the statuses in use
@@ -106,6 +114,7 @@ bool http_scan_continues(struct http_scan *scan);
     X(OK, "OK")                                                                                    \
     X(NO_CONTENT, "No Content")                                                                    \
     X(MULTIPLE_CHOICES, "Multiple Choices")                                                        \
+    X(NOT_MODIFIED, "Not Modified")                                                                \
     X(BAD_REQUEST, "Bad Request")                                                                  \
     X(UNAUTHORIZED, "Unauthorized")                                                                \
     X(FORBIDDEN, "Forbidden")                                                                      \

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "base/json.h"
+#include "base/json_tree.h"
 #include "base/text.h"
 #include "node/data/feed/feed_text.h"
 #include "node/data/group.h"
@@ -11,6 +12,8 @@
 #include "node/data/typed_text.h"
 
 #include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
 
 // ---- parameters ---------------------------------------------------------------------------------
 
@@ -20,7 +23,7 @@ enum { WRITES = PUTS | DELETES, KEYED = GETS | WRITES | ADDS };
 // What the parameters are read into.
 struct reading {
     struct request request;
-    bool collapse;
+    bool collapse, has_tags, has_amount;
     int method;
     struct arena *arena;
     const char **why;
@@ -100,9 +103,24 @@ static int read_blind(const char *text, void *out)
     return *blind == BLIND_SIBLINGS || strcmp(text, "overwrite") == 0 ? 0 : ERR_INVALID;
 }
 
+// The amount may be given several times, if it is the same.
+static int amount_read(struct reading *reading, struct slice text, bool negates)
+{
+    int64_t amount;
+
+    if (text.size && text.data[0] == '+')
+        text = slice_of(text.data + 1, text.size - 1);
+    if (!typed_integer(text, &amount) || (negates && __builtin_sub_overflow(0, amount, &amount)) ||
+        (reading->has_amount && amount != reading->request.write.amount))
+        return ERR_INVALID;
+    reading->has_amount = true;
+    reading->request.write.amount = amount;
+    return 0;
+}
+
 static int read_add(const char *text, void *out)
 {
-    return typed_integer(slice_of_text(text), out) ? 0 : ERR_INVALID;
+    return amount_read(out, slice_of_text(text), false);
 }
 
 // post_method has already chosen the method, so this only rejects a contradiction.
@@ -122,7 +140,7 @@ static const char key_wants[] = "at most 2048 bytes, percent-encoded";
 static const struct param params[] = {
     {"r", GETS | LISTS, read_level, level_wants, AT(request.r)},
     {"pr", GETS, read_level, level_wants, AT(request.pr)},
-    {"add", ADDS, read_add, "an integer, such as 5 or -5", AT(request.write.amount)},
+    {"add", ADDS, read_add, "an integer, such as 5 or -5, and only one amount", 0},
     {"w", WRITES | ADDS, read_level, level_wants, AT(request.w)},
     {"pw", WRITES | ADDS, read_level, level_wants, AT(request.pw)},
     {"latest", GETS, read_flag, "true or false", AT(request.latest)},
@@ -223,6 +241,53 @@ static int query_read(struct reading *reading, struct slice query)
         return HTTP_STATUS_BAD_REQUEST;
     }
     return status;
+}
+
+// ---- the body of an increment -------------------------------------------------------------------
+
+// `increment` and `decrement` are Riak's names.
+static int field_read(struct reading *reading, struct slice name, struct slice value)
+{
+    bool negates = slice_is(name, "decrement");
+
+    if (negates || slice_is(name, "add") || slice_is(name, "amount") || slice_is(name, "increment"))
+        return amount_read(reading, text_trim(value), negates);
+    return 0;
+}
+
+static bool looks_numeric(struct slice text)
+{
+    char *end, copy[64];
+
+    (void)snprintf(copy, sizeof copy, "%.*s", (int)text.size, (const char *)text.data);
+    (void)strtod(copy, &end);
+    return end != copy && !*end;
+}
+
+// A number, a form or a JSON object can state the amount. Any other body is ignored.
+static int body_read(struct reading *reading, struct slice body)
+{
+    enum { JSON_SIZE_MAX = 64 << 10 }; // a tree takes up to 30 times the memory of its text
+    struct slice name, value;
+    struct json *json;
+    int err = 0;
+
+    if (!body.size)
+        return 0;
+    if (looks_numeric(body)) {
+        err = amount_read(reading, body, false);
+    } else if (body.size <= JSON_SIZE_MAX && json_read(reading->arena, body, &json) == 0) {
+        for (const struct json *field = json->first; field && !err; field = field->next)
+            err = field_read(reading, field->name, field->text);
+    } else {
+        while (!err && http_part(&body, '&', &value))
+            err =
+                http_part(&value, '=', &name) && value.size ? field_read(reading, name, value) : 0;
+    }
+    if (err)
+        *reading->why = "the amount in the body must be a 64-bit integer, and equal to ?add if "
+                        "both are given: nothing was added";
+    return err ? HTTP_STATUS_BAD_REQUEST : 0;
 }
 
 // ---- requests -----------------------------------------------------------------------------------
@@ -369,28 +434,29 @@ static int context_read(struct slice text, struct arena *arena, struct request *
     return HTTP_STATUS_BAD_REQUEST;
 }
 
-// Of what we know as much as RFC 9110 has words for. An entity tag is a context between quotes.
-static int condition_read(const struct http_request *http, struct arena *arena, struct request *out,
-                          const char **out_why)
+static int condition_read(struct reading *reading, const struct http_request *http)
 {
     struct slice match = http->headers[HEADER_IF_MATCH];
     struct slice none = http->headers[HEADER_IF_NONE_MATCH];
-    bool quoted = match.size > 2 && match.data[0] == '"' && match.data[match.size - 1] == '"';
+    struct slice rest = match.size ? match : none;
+    struct write_params *write = &reading->request.write;
+    struct http_tag tag;
 
-    if (!match.size && !none.size)
+    reading->has_tags = reading->method == GETS && rest.size;
+    if (!rest.size || !(reading->method & (WRITES | ADDS)))
         return 0;
-    out->write.condition = none.size              ? CONDITION_ABSENT
-                           : slice_is(match, "*") ? CONDITION_PRESENT
-                                                  : CONDITION_UNCHANGED;
-    if (out->write.has_token || (match.size && none.size) || (none.size && !slice_is(none, "*")))
-        *out_why = "give only one of If-None-Match: *, If-Match: *, If-Match: \"CONTEXT\" and "
-                   "Quorate-Context";
-    else if (out->write.condition != CONDITION_UNCHANGED)
-        return 0;
-    else if (!quoted)
-        *out_why = "If-Match: expected *, or the Quorate-Context of a response in double quotes";
+    while (http_next_tag(&rest, &tag))
+        reading->has_tags = true;
+    if (reading->has_tags)
+        write->condition = match.size ? CONDITION_UNCHANGED : CONDITION_ANY;
     else
-        return context_read(slice_of(match.data + 1, match.size - 2), arena, out, out_why);
+        write->condition = match.size ? CONDITION_PRESENT : CONDITION_ABSENT;
+    if (write->has_token || (match.size && none.size))
+        *reading->why = "give only one of If-Match, If-None-Match and Quorate-Context";
+    else if (!slice_is(rest, reading->has_tags ? "" : "*"))
+        *reading->why = "If-Match and If-None-Match take *, or ETags with their double quotes";
+    else
+        return 0;
     return HTTP_STATUS_BAD_REQUEST;
 }
 
@@ -404,7 +470,7 @@ static int restrictions_check(const struct http_request *http, const char **out_
 {
     const uint32_t conditions = 1u << HEADER_IF_MATCH | 1u << HEADER_IF_NONE_MATCH;
 
-    if (http->headers[HEADER_IF_UNMODIFIED_SINCE].size) {
+    if (http->headers[HEADER_IF_UNMODIFIED_SINCE].size && !http->headers[HEADER_IF_MATCH].size) {
         *out_why = "If-Unmodified-Since is not supported: use If-Match";
         return HTTP_STATUS_NOT_IMPLEMENTED;
     }
@@ -443,8 +509,10 @@ static int request_read(struct reading *reading, const struct http_request *http
         status = query_read(reading, http->query);
     if (status == 0 && writes)
         status = context_read(http->headers[HEADER_CONTEXT], reading->arena, out, reading->why);
-    if (status == 0 && writes)
-        status = condition_read(http, reading->arena, out, reading->why);
+    if (status == 0)
+        status = condition_read(reading, http);
+    if (status == 0 && reading->method == ADDS && bucket_is_redis(out->bucket))
+        status = body_read(reading, text_trim(http->body));
     if (reading->method == PUTS)
         out->write.value = http->body;
     return status ? status : typed_read(reading->arena, out, reading->why);
@@ -465,7 +533,7 @@ int kv_request(const struct http_request *http, struct arena *arena, struct requ
     status = request_read(&reading, http, route);
     *out = reading.request;
     *out_form = (wants_json ? KV_JSON : 0) | (bucket_is_redis(out->bucket) ? KV_TYPED : 0) |
-                (reading.collapse ? KV_COLLAPSE : 0);
+                (reading.collapse ? KV_COLLAPSE : 0) | (reading.has_tags ? KV_TAGS : 0);
     return status;
 }
 
@@ -631,7 +699,15 @@ void kv_response(const struct reply *reply, unsigned form, struct buffer *header
     if (form & KV_COLLAPSE)
         siblings_collapse(&shown.kv);
     reply_response(&shown, form & KV_JSON, headers, body, out);
+    if (form & KV_NO_MATCH && out->status == HTTP_STATUS_OK)
+        *out = (struct http_response){
+            .status = HTTP_STATUS_PRECONDITION_FAILED,
+            .headers = out->headers,
+            .body = slice_of_text("PRECONDITION If-Match: the key has none of these tags\n")};
+    if (form & KV_NOT_MODIFIED && out->status == HTTP_STATUS_OK)
+        *out = (struct http_response){.status = HTTP_STATUS_NOT_MODIFIED, .headers = out->headers};
     if (form & KV_TYPED && out->body.data != body->data) { // what is shown may end with the arena
+        body->size = 0;
         buffer_add_slice(body, out->body);
         out->body = buffer_slice(body);
     }

@@ -18,9 +18,12 @@
 
 // What the response depends on, beside the reply.
 enum {
-    KV_JSON = 1,    // a GET is to be answered in JSON whatever there is
-    KV_TYPED = 2,   // the bucket is one of types
-    KV_COLLAPSE = 4 // siblings count as one value if they are all equal
+    KV_JSON = 1,         // a GET is to be answered in JSON whatever there is
+    KV_TYPED = 2,        // the bucket is one of types
+    KV_COLLAPSE = 4,     // siblings count as one value if they are all equal
+    KV_TAGS = 8,         // the caller must compare the entity tags of If-Match and If-None-Match
+    KV_NO_MATCH = 16,    // it has found that the If-Match of a GET is false
+    KV_NOT_MODIFIED = 32 // the same for If-None-Match
 };
 
 // Whether the path is one of the above.

@@ -314,6 +314,7 @@ static void conn_done(struct port_conn *base)
     web_tables_forget(conn);
     web_watch_forget(conn);
     web_keys_forget(conn);
+    web_conditions_forget(conn);
     survey_forget(&conn->reader);
     set_busy(conn, true); // takes it out of `resting`
     http_scan_done(&conn->scan);

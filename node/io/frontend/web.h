@@ -66,16 +66,17 @@ struct web_conn {
     struct web *web;
     struct http_scan scan;
     web_finish *finish;
-    bool is_asked;           // it has waited: `user` is who he is
-    bool is_unchecked;       // its password was not looked at: see LOGIN_UNCHECKED
-    bool may_be_large;       // its head has shown credentials
-    bool is_page;            // it is no request for keys, and may be answered
-    bool sees_buckets;       // in /metrics
-    struct web_call *call;   // of the DynamoDB API; NULL: none
-    struct web_watch *watch; // the stream of events; NULL: none
-    struct web_keys *keys;   // the listing in progress; NULL: none
-    size_t call_bytes;       // that its next call needs; 0: not estimated yet
-    uint64_t call_since_ms;  // when that call began to wait for memory
+    bool is_asked;                     // it has waited: `user` is who he is
+    bool is_unchecked;                 // its password was not looked at: see LOGIN_UNCHECKED
+    bool may_be_large;                 // its head has shown credentials
+    bool is_page;                      // it is no request for keys, and may be answered
+    bool sees_buckets;                 // in /metrics
+    struct web_call *call;             // of the DynamoDB API; NULL: none
+    struct web_watch *watch;           // the stream of events; NULL: none
+    struct web_keys *keys;             // the listing in progress; NULL: none
+    struct web_conditions *conditions; // that wait for a read; NULL: none
+    size_t call_bytes;                 // that its next call needs; 0: not estimated yet
+    uint64_t call_since_ms;            // when that call began to wait for memory
     struct survey_reader reader;
     uint64_t known; // the reader's: the digest of the record that it has
     bool is_busy;   // a request is under way
@@ -119,6 +120,15 @@ void web_tables_serve(struct web_conn *conn, const struct http_request *request)
 
 // Its connection closes: the call goes on, and nobody hears of it.
 void web_tables_forget(struct web_conn *conn);
+
+// ---- keys ---------------------------------------------------------------------------------------
+
+web_finish web_kv_finish;
+
+// Serves a request from kv_request that has KV_TAGS.
+void web_conditions_serve(struct web_conn *conn, const struct http_request *http,
+                          const struct request *request);
+void web_conditions_forget(struct web_conn *conn);
 
 // ---- key listings -------------------------------------------------------------------------------
 

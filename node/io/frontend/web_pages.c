@@ -29,7 +29,7 @@ static void method_refuse(struct web_conn *conn, const char *allowed, int err, c
 
 // ---- keys ---------------------------------------------------------------------------------------
 
-static void kv_finish(struct web_conn *conn, const struct reply *reply)
+void web_kv_finish(struct web_conn *conn, const struct reply *reply)
 {
     struct buffer headers = {0}, body = {0};
     struct http_response response = {0};
@@ -59,8 +59,10 @@ static void kv_open(struct web_conn *conn, const struct http_request *http)
                    STALE_REQUEST_TEXT);
     else if (request.method == METHOD_KEYS)
         web_keys_serve(conn, &request);
+    else if (conn->kv_form & KV_TAGS)
+        web_conditions_serve(conn, http, &request);
     else
-        web_ask(conn, &request, kv_finish);
+        web_ask(conn, &request, web_kv_finish);
 }
 
 // ---- is it well? --------------------------------------------------------------------------------

@@ -117,6 +117,18 @@ static struct slice token_open(struct seals *seals, struct slice token)
     return buffer_slice(&seals->token);
 }
 
+struct slice seals_strip(struct slice token, struct arena *arena)
+{
+    uint8_t *plain;
+
+    if (token.size <= HEAD_SIZE || token.data[0] != SEALED)
+        return token;
+    plain = arena_alloc(arena, token.size - SEAL_SIZE);
+    plain[0] = PLAIN;
+    memcpy(plain + 1, token.data + HEAD_SIZE, token.size - HEAD_SIZE);
+    return slice_of(plain, token.size - SEAL_SIZE);
+}
+
 // Only a front end makes a plain commit, with contexts that it has read itself. Their seals
 // therefore need no verification.
 static struct slice others_open(struct seals *seals, const struct request *commit)

@@ -38,6 +38,9 @@ uint32_t seals_features(const struct seals *seals);
 // Takes the seal off the context of a client's request: event->seal tells what it was worth.
 void seals_open(struct seals *seals, struct event *event);
 
+// The context without its seal, which is not verified.
+struct slice seals_strip(struct slice token, struct arena *arena);
+
 // The same reply with sealed contexts.
 const struct reply *seals_close(struct seals *seals, const struct reply *reply);
 
