@@ -12,8 +12,6 @@
 #include "node/data/typed_text.h"
 
 #include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
 
 // ---- parameters ---------------------------------------------------------------------------------
 
@@ -255,13 +253,18 @@ static int field_read(struct reading *reading, struct slice name, struct slice v
     return 0;
 }
 
+// Also true for numbers that are no integers. A sign comes first, or begins an exponent.
 static bool looks_numeric(struct slice text)
 {
-    char *end, copy[64];
+    bool has_digit = false;
 
-    (void)snprintf(copy, sizeof copy, "%.*s", (int)text.size, (const char *)text.data);
-    (void)strtod(copy, &end);
-    return end != copy && !*end;
+    for (size_t i = 0; i < text.size; i++) {
+        if (text.data[i] >= '0' && text.data[i] <= '9')
+            has_digit = true;
+        else if (!memchr(i && (text.data[i - 1] | 32) != 'e' ? ".,eE" : ".,+-", text.data[i], 4))
+            return false;
+    }
+    return has_digit;
 }
 
 // A number, a form or a JSON object can state the amount. Any other body is ignored.

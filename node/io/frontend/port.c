@@ -81,11 +81,14 @@ enum login_state port_conn_login(struct port_conn *conn, struct slice name, stru
 bool port_conn_deduct_wait(const struct port_conn *conn, struct request *request)
 {
     uint32_t timeout_ms = request->timeout_ms ? request->timeout_ms : TIMEOUT_MS_DEFAULT;
+    struct identity who = login_identity(&conn->user);
+    const char *why;
 
     if (!method_writes(request->method))
         return true;
+    // A wrong password always takes a second, and its client must hear DENIED instead of "retry".
     if (port_conn_is_late(conn, timeout_ms))
-        return false;
+        return node_refusal(conn->port->loop->turn.node, &who, request, &why) == ERR_DENIED;
     request->timeout_ms = timeout_ms - (uint32_t)conn->stream.wait.ms;
     return true;
 }

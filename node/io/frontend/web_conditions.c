@@ -2,7 +2,7 @@
 // Evaluates If-Match and If-None-Match (RFC 9110, section 13.1) where the state machine cannot.
 //
 // An entity tag is a causal context, and matches if it covers all versions of the key. The state
-// machine compares one such tag. For a list, a linearizable read chooses the tag that it gets. A tag
+// machine compares one such tag. For a list, a linearizable read chooses that tag. A tag
 // that has stopped matching never matches again, so that read also decides If-None-Match.
 #include "node/io/frontend/web.h"
 
@@ -54,7 +54,7 @@ static uint32_t tags_count(struct web_conditions *self, const struct kv_result *
     return count;
 }
 
-// Status 304 needs the very same tag: a context also covers what is left after a sibling's deletion.
+// Status 304 needs the same tag: a context also covers what is left after a sibling's deletion.
 static bool tags_contain(struct slice list, struct slice token)
 {
     struct buffer text = {0};

@@ -31,7 +31,7 @@ put() { answers "$1" -X PUT -d 7 -H "${@:2}"; }
 
 conditions() {
     local old
-    path=$1?timeout=30s
+    path="$1?timeout=30s"
     answers 404 -H 'If-Match: "abc"'
     put 204 'If-None-Match: "abc"'
     old=$tag

@@ -173,14 +173,24 @@ class Logins(Waits):
         self.assert_late(rpc)
         self.assertEqual(replies(send("redis", auth + b"GET closed\r\n")), b"+OK\r\n$-1\r\n")
 
-    def test_known_passwords_do_not_wait_for_a_hash(self):
+    def test_each_password_is_hashed_once(self):
+        def ticks():
+            return sum(map(int, Path(f"/proc/{NODE}/stat").read_text().split()[13:15]))
+
+        def cost(users, status):
+            before = ticks()
+            for user in users:
+                link = send("http", http("DELETE /kv/b/k?timeout=30s", user=user))
+                self.assertIn(status, link.recv(4096))
+            return ticks() - before
+
         users = "payments", "gateway"  # their names have the same hash modulo 256
-        for user in users:
-            replies(send("client", native("login", user, "open-sesame")))
-        # An HTTP write that waits for a hash is refused if its client has ended its output.
-        for user in users:
-            link = send("http", http("PUT /kv/b/known?timeout=60s", b"v", user))
-            self.assertIn(b" 204 ", replies(link))
+        cost(users, b" 204 ")
+        self.assertLess(cost(users * 3, b" 204 "), 2 * cost(["stranger"], b" 401 "))
+
+    def test_refusals_are_not_hidden(self):
+        link = send("http", http("PUT /kv/b/late?timeout=20ms", b"v", "stranger"))
+        self.assertIn(b" 401 ", link.recv(4096))
 
     def test_slow_logins(self):
         ahead = [send("redis", b"AUTH orders wrong\r\n") for _ in range(4)]

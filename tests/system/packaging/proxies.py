@@ -118,6 +118,7 @@ stop.set()
 for client in clients:
     client.join()
     client.check()
-for name, front in zip(["nginx HTTP", "HAProxy HTTP", "nginx Redis", "HAProxy Redis"], HTTP + REDIS):
+NAMES = "nginx HTTP", "HAProxy HTTP", "nginx Redis", "HAProxy Redis"
+for name, front in zip(NAMES, HTTP + REDIS):
     seen = Counter(outcome for one in clients if one.port == front for outcome in one.outcomes)
     print(f"note: {name}: {dict(seen)}", file=sys.stderr)
