@@ -137,8 +137,11 @@ class Backpressure(Waits):
                             replies(send("http", http("GET /metrics")))):
             time.sleep(0.05)
         link = upload(http("PUT /kv/b/late?timeout=200ms", bytes(6 * MIB)))
-        time.sleep(0.6)
+        redis = send("redis", b"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$150000\r\n%b\r\n" % bytes(150000))
+        redis.shutdown(socket.SHUT_WR)
+        time.sleep(2.5)
         hog.close()
+        self.assertIn(LATE, redis.recv(4096))
         self.assertIn(LATE, link.recv(4096))
 
 

@@ -158,10 +158,10 @@ static void test_conditions(void **state)
         {"*", "", "", 0, CONDITION_PRESENT},
         {"\"YWJj\"", "", "", 0, CONDITION_UNCHANGED},
         {"YWJj", "", "", 400, 0},
-        {"\"\"", "", "", 400, 0},
-        {"\"!\"", "", "", 400, 0},
-        {"W/\"YWJj\"", "", "", 400, 0},
-        {"", "\"YWJj\"", "", 400, 0},
+        {"\"", "", "", 400, 0},
+        {"\"YWJj\", W/", "", "", 400, 0},
+        {"\"\", \"!\",W/\"YWJj\"", "", "", 0, CONDITION_UNCHANGED},
+        {"", "\"YWJj\"", "", 0, CONDITION_ANY},
         {"*", "*", "", 400, 0},
         {"*", "", "YWJj", 400, 0},
     };
@@ -181,8 +181,8 @@ static void test_conditions(void **state)
         if (rows[i].status)
             continue;
         assert_int_equal(request.write.condition, rows[i].condition);
-        assert_int_equal(request.write.has_token,
-                         request.write.condition == CONDITION_UNCHANGED || i == 0);
+        assert_int_equal(request.write.has_token, i == 0);
+        assert_int_equal(last_form, rows[i].condition >= CONDITION_UNCHANGED ? KV_TAGS : 0);
         if (request.write.has_token)
             assert_slice(request.write.token, "abc");
     }
