@@ -25,8 +25,8 @@ for guide in docs/guide/*.md; do
     *) budget 1000 "$guide" "$guide" ;;
     esac
 done
-budget 22000 docs/guide docs/guide/*.md
-budget 55000 docs docs/*.md docs/*/*.md
+budget 18000 docs/guide docs/guide/*.md
+budget 59000 docs docs/*.md docs/*/*.md
 
 pages=$(all_files | grep '\.md$')
 all_files | awk -f tests/check/docs.awk - $pages && exit $status
