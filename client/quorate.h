@@ -34,6 +34,9 @@
  * read-only, its replica is corrupt, it is shutting down, or it is at its connection limit), each
  * other node is tried once, immediately and outside the budget.
  *
+ * Partitions. After QUORATE_UNAVAILABLE or an answer from fallback nodes alone, the library asks
+ * the key's owners and a few other endpoints, each once.
+ *
  * Unknown outcomes. Any other failure of a write sets `unknown` in the result: the write may still
  * take effect. It is safe to repeat the write with the same causal context. Repeating it without a
  * context may create a second sibling.

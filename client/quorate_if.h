@@ -79,7 +79,11 @@ struct quorate_update_options {
    time; a new key gets the bucket's time to live. Concurrent writes survive as siblings, unless
    compare_and_set is given: then the call backs off and starts again when another write comes
    first, and fails with QUORATE_PRECONDITION after 100 attempts. The result is that of the write,
-   or that of the read if the read failed or `change` returned false. It blocks. */
+   or that of the read if the read failed or `change` returned false. It blocks.
+
+   If no owner of the key answers, the call fails with QUORATE_UNAVAILABLE, unless the bucket keeps
+   siblings. There, the new value becomes a sibling of the stored ones, and both `read` and the
+   result have `fallback_only` set. */
 int quorate_update(struct quorate_client *client, struct quorate_key key,
                    struct quorate_change change, const struct quorate_update_options *options,
                    struct quorate_result **out);

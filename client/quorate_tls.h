@@ -31,6 +31,10 @@ extern "C" {
 int quorate_use_tls(struct quorate_client *client, const char *ca, const char *certificate,
                     const char *key, const char **why);
 
+/* Like quorate_use_tls, with a directory from `quorate secrets`, such as "secrets/admin". The
+   client trusts its ca.crt, and presents its admin.pem if there is one. */
+int quorate_use_secrets(struct quorate_client *client, const char *directory, const char **why);
+
 #ifdef __cplusplus
 }
 #endif

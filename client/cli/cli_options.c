@@ -510,9 +510,20 @@ static uint32_t timeout_of(const struct cli *cli)
     return cli->user && !cli->timeout_ms ? WITH_LOGIN_MS : cli->timeout_ms;
 }
 
+// After a conditional write has timed out, only the same node's latest read is final.
+static bool stays_with_endpoints(const struct cli *cli)
+{
+    const char *discover = getenv("QUORATE_DISCOVER");
+
+    if (cli->region || getenv("QUORATE_REGION"))
+        return false; // the nodes of a region are known only from the topology
+    return cli->latest || (discover && strcmp(discover, "no") == 0);
+}
+
 struct quorate_client *cli_open(struct cli *cli)
 {
-    struct quorate_client_options options = {.timeout_ms = timeout_of(cli)};
+    struct quorate_client_options options = {.timeout_ms = timeout_of(cli),
+                                             .no_routing = stays_with_endpoints(cli)};
     struct quorate_client *client;
     int err = quorate_open((const char *)cli->endpoints.data, &options, &client);
 
@@ -529,7 +540,8 @@ struct quorate_client *cli_open(struct cli *cli)
 struct quorate_client *cli_attach(struct cli *cli, struct uv_loop_s *loop)
 {
     struct quorate_client_options options = {.timeout_ms = timeout_of(cli),
-                                             .in_flight_max = 2 * WINDOW_MAX};
+                                             .in_flight_max = 2 * WINDOW_MAX,
+                                             .no_routing = stays_with_endpoints(cli)};
     struct quorate_client *client;
     int err = quorate_attach(loop, (const char *)cli->endpoints.data, &options, &client);
 

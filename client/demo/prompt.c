@@ -61,6 +61,7 @@ int prompt_command(struct prompt *prompt, const char *const *arguments, bool qui
 
     endpoints_add(prompt, prompt->on, &endpoints);
     (void)setenv("QUORATE_ENDPOINTS", (const char *)endpoints.data, 1);
+    (void)setenv("QUORATE_DISCOVER", prompt->on == PROMPT_ANY ? "yes" : "no", 1);
     buffer_done(&endpoints);
     (void)fflush(stdout);
     running.pid = process_start(&start);

@@ -10,18 +10,12 @@
 #include "client/quorate_plan.h"
 #include "client/quorate_tls.h"
 #include "node/data/planner/step.h"
+#include "node/data/security/secrets.h"
 
 #include <stdlib.h>
+#include <unistd.h>
 
 // ---- starting -----------------------------------------------------------------------------------
-
-static void refresh_start(struct quorate_client *client)
-{
-    struct ask ask = ask_of(METHOD_TOPOLOGY, 0);
-
-    client->refreshed_ms = turn_now_ms();
-    client->refresh = operation_start(client, &ask.request, NULL, (struct quorate_done){0});
-}
 
 // A client that asks once does not need to know the cluster; one that asks again does.
 static bool refresh_is_due(const struct quorate_client *client)
@@ -33,7 +27,9 @@ static bool refresh_is_due(const struct quorate_client *client)
         return false;
     if (client->refreshed_ms == 0 || (region_is_set(client) && !client->topology))
         return true;
-    return age_ms >= (client->outdated ? CLIENT_REFRESH_MS_MIN : CLIENT_REFRESH_MS);
+    if (client->outdated)
+        return age_ms >= CLIENT_REFRESH_MS_MIN;
+    return age_ms >= (client->has_member_down ? CLIENT_REFRESH_MS_DOWN : CLIENT_REFRESH_MS);
 }
 
 struct operation *ask_start(struct quorate_client *client, struct ask ask, struct quorate_done done)
@@ -49,14 +45,14 @@ struct operation *ask_start(struct quorate_client *client, struct ask ask, struc
     if (ask_has_type(&ask))
         types_encode(&ask, &record);
     if (region_is_set(client) && refresh_is_due(client)) // the request may have to wait for it
-        refresh_start(client);
+        operation_refresh(client);
     operation = operation_start(client, &ask.request, ask.address, done);
     operation->is_record = ask.is_record;
     buffer_done(&record);
     if (ask.refused)
         operation_refuse(operation, ask.refused, ask.why);
     if (refresh_is_due(client))
-        refresh_start(client);
+        operation_refresh(client);
     return operation;
 }
 
@@ -222,6 +218,18 @@ int quorate_use_tls(struct quorate_client *client, const char *ca, const char *c
     buffer_add_u8(&client->complaint, 0);
     if (why)
         *why = (const char *)client->complaint.data;
+    return err;
+}
+
+int quorate_use_secrets(struct quorate_client *client, const char *directory, const char **why)
+{
+    struct arena arena = {0};
+    const char *ca = arena_text(&arena, "%s/" SECRETS_CA, directory);
+    const char *certificate = arena_text(&arena, "%s/" SECRETS_ADMIN_CERT, directory);
+    int err =
+        quorate_use_tls(client, ca, access(certificate, F_OK) ? NULL : certificate, NULL, why);
+
+    arena_done(&arena);
     return err;
 }
 

@@ -260,11 +260,15 @@ static struct site *choose_owner(struct quorate_client *client, const struct wis
         choice.alive = view->state == MEMBER_ALIVE;
         choice.linked = view->linked;
         choice.foreign = client->zone[0] && strcmp(view->member.zone, client->zone) != 0;
-        if (choice.tried || choice.failed || choice.silent || !choice.alive)
+        // An owner that is reported as down may only be on the other side of a partition.
+        if (site->unconfirmed && !choice.failed)
+            site_probe(client, site);
+        if (choice.tried || choice.failed || choice.silent ||
+            (!choice.alive && (site->unconfirmed || !site_is_connected(site))))
             continue;
         sites[count] = site;
         choices[count++] = choice;
-        if (wish->first)
+        if (wish->first && choice.alive)
             break;
     }
     return count > 0 ? choose_fast(client, sites, choices, count) : NULL;
@@ -343,6 +347,34 @@ struct site *client_choose(struct quorate_client *client, const struct wish *wis
     return site ? site : choose_any(client, wish);
 }
 
+struct site *client_choose_untried(struct quorate_client *client, const struct wish *wish)
+{
+    const uint16_t *owners = owners_of(client, wish);
+    struct choice choices[2];
+    struct site *best = NULL;
+    struct site *site;
+
+    TAILQ_FOREACH(site, &client->sites, entry) {
+        bool is_owner = false;
+
+        for (uint32_t rank = 0; owners && rank < client->topology->replicas; rank++)
+            is_owner |= client->view_sites[owners[rank]] == site;
+        if ((!is_owner && (!site->endpoint || wish->tried_count >= RETRY_ATTEMPTS_MAX)) ||
+            site->failures > 1 || times_tried(wish, site->id) ||
+            region_excludes(client, wish, site))
+            continue;
+        choices[1] = (struct choice){.owner = is_owner,
+                                     .failed = site->failures > 0,
+                                     .silent = site_silent(site),
+                                     .linked = site_is_connected(site)};
+        if (best && route_choose(choices, 2, &client->rng) == 0)
+            continue;
+        choices[0] = choices[1];
+        best = site;
+    }
+    return best;
+}
+
 uint32_t client_choices(const struct quorate_client *client, const struct wish *wish)
 {
     const struct site *site;
@@ -371,8 +403,9 @@ static struct site *view_site(struct quorate_client *client, const struct member
     if (site->advertised && !site->away)
         return site;
     site->advertised = true;
-    site->away = view->state != MEMBER_ALIVE;
     site_expect(site, view->member.id, client->topology ? client->topology->cluster : 0);
+    site->unconfirmed = view->state != MEMBER_ALIVE && (site->unconfirmed || !site->away);
+    site->away = view->state != MEMBER_ALIVE;
     return site;
 }
 
@@ -382,6 +415,7 @@ static void views_take(struct quorate_client *client, const struct reply *reply)
 
     TAILQ_FOREACH(site, &client->sites, entry)
         site->advertised = false;
+    client->has_member_down = false;
     for (uint32_t i = 0; i < reply->cluster.member_count; i++) {
         const struct member_view *view = &reply->cluster.members[i];
         int at = client->topology ? topology_member(client->topology, view->member.id) : -1;
@@ -390,6 +424,7 @@ static void views_take(struct quorate_client *client, const struct reply *reply)
         if (at < 0)
             continue;
         client->views[at] = *view;
+        client->has_member_down |= view->state != MEMBER_ALIVE;
         client->view_sites[at] = site;
         if (site)
             site->member = true;

@@ -13,13 +13,14 @@ enum {
     CLIENT_CONNECT_MS = 1000,
     CLIENT_CONNECTIONS = 2,
     CLIENT_IN_FLIGHT = 4096,
-    CLIENT_GRACE_MS = 100,       // a node's TIMEOUT, which can tell more, comes before ours
-    CLIENT_SILENCE_MS_MIN = 50,  // a node has at least so long before another is asked
-    CLIENT_GREETING_SHARE = 8,   // of the time left, what a new connection has for its first word
-    CLIENT_DOUBT_MS = 500,       // silent so long, its connection is given up too
-    CLIENT_REFRESH_MS = 30000,   // the topology is asked for again after this
-    CLIENT_REFRESH_MS_MIN = 500, // and not more often than this
-    CLIENT_CLUSTER_MS = 15000    // default time of a change of the cluster
+    CLIENT_GRACE_MS = 100,         // a node's TIMEOUT, which can tell more, comes before ours
+    CLIENT_SILENCE_MS_MIN = 50,    // a node has at least so long before another is asked
+    CLIENT_GREETING_SHARE = 8,     // of the time left, what a new connection has for its first word
+    CLIENT_DOUBT_MS = 500,         // silent so long, its connection is given up too
+    CLIENT_REFRESH_MS = 30000,     // the topology is asked for again after this
+    CLIENT_REFRESH_MS_DOWN = 2000, // or after this while a member is down,
+    CLIENT_REFRESH_MS_MIN = 500,   // and not more often than this
+    CLIENT_CLUSTER_MS = 15000      // default time of a change of the cluster
 };
 
 struct operation;
@@ -52,6 +53,7 @@ struct quorate_client {
     uint64_t requests;         // ever started
     uint64_t refreshed_ms;     // when the topology was asked for last; 0: never
     bool outdated;             // something suggests that it has changed
+    bool has_member_down;
     // Not NULL: the one cluster that may be served, set by the first endpoint that has one. The
     // clients of a command share it, so that a dump cannot continue in another cluster.
     uint64_t *pinned;
@@ -82,6 +84,10 @@ struct wish {
 
 // Never NULL.
 struct site *client_choose(struct quorate_client *client, const struct wish *wish);
+
+// The next node that may reach the key's owners: an owner, even one that is reported as down, or
+// else one of a few endpoints. NULL if all of them were tried or have failed repeatedly.
+struct site *client_choose_untried(struct quorate_client *client, const struct wish *wish);
 
 // How many different sites the wish allows.
 uint32_t client_choices(const struct quorate_client *client, const struct wish *wish);

@@ -274,7 +274,7 @@ static struct ask doubt_make(const void *data, size_t index)
 static int doubts_read(struct keys *keys, struct found *found, size_t count, size_t *at)
 {
     struct doubts some = {
-        .options = {.r = keys->options->r, .timeout_ms = keys->options->timeout_ms}};
+        .options = {.r = keys->options->r, .pr = 1, .timeout_ms = keys->options->timeout_ms}};
     struct quorate_result *results[DOUBTS];
     struct found *asked[DOUBTS];
     size_t doubts = 0;

@@ -156,6 +156,7 @@ struct site {
     bool advertised;         // by a node that the cluster knows, in the topology or not: stays
     bool member;             // in the topology
     bool away;               // a member, and not alive by gossip as last heard
+    bool unconfirmed;        // away, and it has not answered since gossip said so
 };
 
 TAILQ_HEAD(site_list, site);

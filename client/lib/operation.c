@@ -14,6 +14,10 @@
 // A request for one particular member (request.about) tries the member's own address and each
 // endpoint once. A node that cannot relay it counts as one more way that failed.
 //
+// A node that answers from fallback nodes alone, or with UNAVAILABLE, may be cut off from the key's
+// owners. The operation then searches: it asks the owners and a few endpoints, each once. If none
+// of them does better, it continues with the first reply.
+//
 // The node is told how much time is left and answers by then, if only with TIMEOUT and its counts;
 // we wait a little longer before we speak for it.
 #include "client/lib/operation.h"
@@ -30,7 +34,30 @@
 
 static void operation_try(struct operation *operation);
 
+static bool is_searching(const struct operation *operation)
+{
+    return operation->first_reply.size > 0;
+}
+
+static void search_continue_at(struct operation *operation, uint64_t due_ms)
+{
+    operation->state = OPERATION_SEARCHING;
+    alarm_set(&operation->client->turn, &operation->alarm, due_ms);
+}
+
 // ---- the end ------------------------------------------------------------------------------------
+
+static void refresh_ended(struct quorate_client *client)
+{
+    struct operation *operation;
+
+    client->refresh = NULL;
+    region_resume(client);
+    TAILQ_FOREACH(operation, &client->operations, entry) {
+        if (operation->state == OPERATION_SEARCHING)
+            search_continue_at(operation, 0);
+    }
+}
 
 static void operation_free(struct operation *operation)
 {
@@ -39,13 +66,12 @@ static void operation_free(struct operation *operation)
     link_forget(&operation->question);
     alarm_clear(&client->turn, &operation->alarm);
     TAILQ_REMOVE(&client->operations, operation, entry);
-    if (client->refresh == operation) {
-        client->refresh = NULL;
-        region_resume(client);
-    }
+    if (client->refresh == operation)
+        refresh_ended(client);
     client->in_flight--;
     buffer_done(&operation->why);
     buffer_done(&operation->handle);
+    buffer_done(&operation->first_reply);
     free(operation);
 }
 
@@ -135,6 +161,10 @@ static bool operation_again(struct operation *operation, const struct outcome *w
         is_of_site && operation->attempts - operation->passed < client_choices(client, &wish);
     uint64_t due_ms = turn_now_ms();
 
+    if (is_searching(operation) && failure_continues_search(&operation->failure)) {
+        search_continue_at(operation, 0);
+        return true;
+    }
     operation_waited(operation);
     operation->unreached += way && !way->sent && elsewhere;
     if (!failure_is_retryable(&operation->failure) || client->options.no_retry)
@@ -159,6 +189,37 @@ static bool suggests_change(const struct failure *failure)
            failure->err == ERR_STALE || failure->err == ERR_NO_CLUSTER;
 }
 
+// Each step of a search may take a third of the time that is left.
+static uint64_t search_step_ends_ms(const struct operation *operation)
+{
+    return (2 * turn_now_ms() + operation->deadline_ms) / 3 + 1;
+}
+
+// Starts or continues a search if the reply calls for one. False: the caller handles the reply.
+static bool search_takes(struct operation *operation, const struct reply *reply, struct slice frame)
+{
+    struct quorate_client *client = operation->client;
+    bool lacks_owners =
+        reply->fallback_only || (reply->err == ERR_UNAVAILABLE && reply_kv(reply)->acks == 0);
+
+    if (!lacks_owners || operation->has_searched || operation->at_address ||
+        client->options.no_retry || !method_has_key(operation->request.method))
+        return false;
+    search_continue_at(operation, 0);
+    if (is_searching(operation))
+        return true;
+    buffer_add_slice(&operation->first_reply, frame);
+    (void)memcpy(operation->first_address, operation->address, SITE_ADDRESS_MAX);
+    for (uint32_t i = 0; i + 1 < operation->attempts; i++)
+        operation->tried[i] = 0; // owners that were only slow get another chance
+    client->outdated = true;
+    if (!client->refreshed_ms && !client->options.no_routing)
+        operation_refresh(client);
+    if (!client->topology && client->refresh)
+        search_continue_at(operation, search_step_ends_ms(operation));
+    return true;
+}
+
 // ---- answers ------------------------------------------------------------------------------------
 
 // What a node said earlier tells more than that another could not be reached: it stays the reason.
@@ -175,6 +236,11 @@ static void way_failed(struct operation *operation, const struct outcome *outcom
             why_said(operation, slice_of_text(outcome->why));
         else
             why_way_failed(operation, outcome);
+    }
+    // The node requires TLS or a certificate, which must not look like a failed condition.
+    if (outcome->refused && outcome->err == ERR_PRECONDITION) {
+        operation->failure.err = ERR_DENIED;
+        why_add_tls_advice(operation);
     }
     if (!operation_again(operation, outcome))
         operation_fail(operation);
@@ -250,9 +316,15 @@ static bool handle_missed(struct operation *operation, const struct reply *reply
 static int answer_decode(struct operation *operation, struct result_box *box, struct slice frame,
                          struct reply *out)
 {
+    int err;
+
     if (operation->box)
         frame = arena_copy(&box->arena, frame);
-    return reply_decode(frame, operation->request.method, &box->decoder, out);
+    err = reply_decode(frame, operation->request.method, &box->decoder, out);
+    if (!err && bucket_is_redis(operation->request.bucket) && !operation->is_record &&
+        out->method != METHOD_CHANGES)
+        types_show_reply(&operation->request, &box->arena, out);
+    return err;
 }
 
 // Only requests that cost every node about the same are timed.
@@ -280,6 +352,26 @@ static void site_learn(struct operation *operation, const struct reply *reply)
         site_pinged(operation->site, reply->status);
 }
 
+// Ends the operation with this reply, unless it is a refusal that is worth a retry.
+static void reply_take(struct operation *operation, struct result_box *box,
+                       const struct reply *reply)
+{
+    if (reply->err) {
+        node_refused(operation, reply);
+        if (operation_again(operation, NULL))
+            return;
+    }
+    result_fill(box, reply);
+    if (operation->is_record)
+        box->keys = *reply;
+    if (reply->err)
+        box->result.message = result_text(box, buffer_slice(&operation->why));
+    box->result.unknown = reply->err && failure_is_unknown(&operation->failure);
+    if (!reply->err && reply->method == METHOD_TOPOLOGY && !operation->at_address)
+        client_learn(operation->client, reply);
+    operation_end(operation, box);
+}
+
 static void node_answered(struct operation *operation, const struct outcome *outcome)
 {
     static const struct outcome nonsense = {
@@ -293,29 +385,13 @@ static void node_answered(struct operation *operation, const struct outcome *out
         way_failed(operation, &nonsense);
         return;
     }
-    if (bucket_is_redis(operation->request.bucket) && !operation->is_record &&
-        reply.method != METHOD_CHANGES)
-        types_show_reply(&operation->request, &box->arena, &reply);
     site_learn(operation, &reply);
     if (operation->client->topology && reply.epoch > operation->client->topology->epoch)
         operation->client->outdated = true;
     if (relay_failed(operation, &reply) || login_lost(operation, &reply, outcome->left) ||
-        handle_missed(operation, &reply))
+        handle_missed(operation, &reply) || search_takes(operation, &reply, outcome->frame))
         return;
-    if (reply.err) {
-        node_refused(operation, &reply);
-        if (operation_again(operation, NULL))
-            return;
-    }
-    result_fill(box, &reply);
-    if (operation->is_record)
-        box->keys = reply;
-    if (reply.err)
-        box->result.message = result_text(box, buffer_slice(&operation->why));
-    box->result.unknown = reply.err && failure_is_unknown(&operation->failure);
-    if (!reply.err && reply.method == METHOD_TOPOLOGY && !operation->at_address)
-        client_learn(operation->client, &reply);
-    operation_end(operation, box);
+    reply_take(operation, box, &reply);
 }
 
 static void question_answered(struct question *question, const struct outcome *outcome)
@@ -384,12 +460,21 @@ static bool may_ask_another(const struct operation *operation)
             operation->attempts < client_choices(client, &wish));
 }
 
+// A search can give up on any request but a write that may have been sent.
+static bool search_may_leave(const struct operation *operation)
+{
+    return is_searching(operation) &&
+           (link_holds(&operation->question) || !method_writes(operation->request.method));
+}
+
 // When to look again for an answer.
 static uint64_t patience_ends_ms(const struct operation *operation)
 {
     uint64_t now_ms = turn_now_ms();
     uint64_t left_ms = operation->deadline_ms - now_ms;
 
+    if (search_may_leave(operation))
+        return search_step_ends_ms(operation);
     if (!may_ask_another(operation))
         return operation->deadline_ms + request_wait_ms(&operation->request) + CLIENT_GRACE_MS;
     if (!link_holds(&operation->question))
@@ -446,11 +531,25 @@ static bool operation_is_lost(const struct operation *operation)
            turn_now_ms() * 2 >= operation->started_us / 1000 + operation->deadline_ms;
 }
 
+static void search_silent(struct operation *operation)
+{
+    if (link_logs_in(&operation->question) && turn_now_ms() < operation->deadline_ms) {
+        operation_wait(operation);
+        return;
+    }
+    if (link_deaf(&operation->question))
+        site_failed(operation->site);
+    link_forget(&operation->question);
+    search_continue_at(operation, 0);
+}
+
 static void operation_silent(struct operation *operation)
 {
     struct quorate_client *client = operation->client;
 
-    if (turn_now_ms() >= operation->deadline_ms) {
+    if (search_may_leave(operation)) {
+        search_silent(operation);
+    } else if (turn_now_ms() >= operation->deadline_ms) {
         operation_late(operation);
     } else if (!may_ask_another(operation) ||
                operation->was_held != link_holds(&operation->question)) {
@@ -483,10 +582,34 @@ static void alarm_rings(struct alarm *alarm)
     operation = (struct operation *)((char *)alarm - offsetof(struct operation, alarm));
     if (operation->state == OPERATION_REFUSED)
         operation_fail(operation);
-    else if (operation->state == OPERATION_PAUSING)
+    else if (operation->state != OPERATION_ASKING)
         operation_try(operation);
     else
         operation_silent(operation);
+}
+
+// Returns the next node of a search. If there is none, it ends the search and returns NULL, and
+// the operation may have been freed.
+static struct site *search_next(struct operation *operation, const struct wish *wish)
+{
+    struct site *site = client_choose_untried(operation->client, wish);
+    struct result_box *box;
+    struct reply reply;
+    struct slice frame;
+
+    if (site && operation->attempts < OPERATION_TRIES_MAX &&
+        turn_now_ms() + CLIENT_SILENCE_MS_MIN < operation->deadline_ms) {
+        operation->unreached++; // a search uses up no retries
+        return site;
+    }
+    box = operation_box(operation);
+    frame = arena_copy(&box->arena, buffer_slice(&operation->first_reply));
+    check(answer_decode(operation, box, frame, &reply) == 0);
+    (void)memcpy(operation->address, operation->first_address, SITE_ADDRESS_MAX);
+    operation->first_reply.size = 0;
+    operation->has_searched = true;
+    reply_take(operation, box, &reply);
+    return NULL;
 }
 
 static void operation_try(struct operation *operation)
@@ -494,10 +617,14 @@ static void operation_try(struct operation *operation)
     struct quorate_client *client = operation->client;
     struct wish wish = wish_of(operation);
     uint64_t now_ms = turn_now_ms();
+    struct site *site;
 
     if (operation_is_torn(operation) || (region_is_set(client) && region_holds(operation, wish)))
         return;
-    operation->site = client_choose(client, &wish);
+    site = is_searching(operation) ? search_next(operation, &wish) : client_choose(client, &wish);
+    if (!site)
+        return;
+    operation->site = site;
     operation->tried[operation->attempts++] = operation->site->id;
     if (!operation->at_address)
         (void)memcpy(operation->address, operation->site->address, SITE_ADDRESS_MAX);
@@ -556,6 +683,15 @@ struct operation *operation_start(struct quorate_client *client, const struct re
     retry_budget_earn(&client->budget);
     operation_try(operation);
     return operation;
+}
+
+void operation_refresh(struct quorate_client *client)
+{
+    struct request request;
+
+    request_init(&request, METHOD_TOPOLOGY);
+    client->refreshed_ms = turn_now_ms();
+    client->refresh = operation_start(client, &request, NULL, (struct quorate_done){0});
 }
 
 void operation_refuse(struct operation *operation, int err, const char *why)

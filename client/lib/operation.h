@@ -9,9 +9,10 @@
 enum { OPERATION_TRIES_MAX = 64 }; // also of nodes that cannot be reached
 
 enum operation_state {
-    OPERATION_ASKING,  // waits for an answer
-    OPERATION_PAUSING, // waits to try again
-    OPERATION_REFUSED  // wrong from the start: waits to say so
+    OPERATION_ASKING,    // waits for an answer
+    OPERATION_PAUSING,   // waits to try again
+    OPERATION_SEARCHING, // waits to ask the next node of a search
+    OPERATION_REFUSED    // wrong from the start: waits to say so
 };
 
 struct operation {
@@ -39,6 +40,10 @@ struct operation {
     // while the request has a handle in place of its cursor (handle.h)
     struct slice cursor;
     struct buffer handle;
+    // the search for a node that reaches the key's owners
+    struct buffer first_reply; // the frame that started it; empty: no search is in progress
+    char first_address[SITE_ADDRESS_MAX];
+    bool has_searched;
     // the last failure
     struct failure failure;
     struct buffer why; // the sentence
@@ -49,6 +54,9 @@ struct operation {
 // The result goes to `done` later, never before this returns.
 struct operation *operation_start(struct quorate_client *client, const struct request *request,
                                   const char *address, struct quorate_done done);
+
+// Fetches the topology in the background.
+void operation_refresh(struct quorate_client *client);
 
 // Makes it end with this error, shortly.
 void operation_refuse(struct operation *operation, int err, const char *why);

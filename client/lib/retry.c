@@ -72,6 +72,12 @@ bool failure_is_retryable(const struct failure *failure)
     return was_refused(failure);
 }
 
+bool failure_continues_search(const struct failure *failure)
+{
+    return failure_is_retryable(failure) ||
+           (failure->err == ERR_TIMEOUT && !method_writes(failure->method));
+}
+
 bool failure_is_lasting(const struct failure *failure)
 {
     return is_among(failure->err, lasting | BIT(ERR_CONNECT));

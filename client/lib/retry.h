@@ -35,6 +35,9 @@ bool failure_is_retryable(const struct failure *failure);
 // do it now.
 bool failure_is_of_node(const struct failure *failure);
 
+// True when a search for the key's owners may go on to the next node.
+bool failure_continues_search(const struct failure *failure);
+
 // True when the same site would fail in the same way after a pause.
 bool failure_is_lasting(const struct failure *failure);
 

@@ -88,6 +88,7 @@ void site_answered(struct site *site)
 {
     site->failures = 0;
     site->denied = false;
+    site->unconfirmed = false;
     site->probing = false;
     site->avoid_until_ms = 0;
     speed_heard(&site->speed);

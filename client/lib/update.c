@@ -63,6 +63,24 @@ static struct quorate_result *update_write(const struct update *update,
     return result;
 }
 
+// After a read that no owner answered, a write is safe only if it becomes a sibling of the values
+// that the owners hold. Otherwise this turns the read into a failure.
+static int update_check_fallback(const struct update *update, struct quorate_result *read)
+{
+    struct ask ask = ask_bucket_show(update->key.bucket);
+    struct quorate_result *shown = NULL;
+
+    ask.request.timeout_ms = update->options.timeout_ms;
+    if (bucket_is_redis(ask.request.bucket) || ask_wait(update->client, ask, &shown) ||
+        shown->bucket->lww) {
+        read->err = ERR_UNAVAILABLE;
+        read->message = "update: no owner of the key answered, and a write could replace the "
+                        "stored value; nothing was written";
+    }
+    quorate_result_free(shown);
+    return read->err;
+}
+
 // Returns whether another writer came first, so that the attempt is worth repeating.
 static bool update_attempt(const struct update *update, struct quorate_result **out)
 {
@@ -75,11 +93,13 @@ static bool update_attempt(const struct update *update, struct quorate_result **
     get.request.latest = update->options.compare_and_set;
     get.ignores_levels = update->ignores_levels;
     if (ask_wait(update->client, get, &read) ||
+        (read->fallback_only && update_check_fallback(update, read)) ||
         !update->change.call(update->change.data, read, &value)) {
         *out = read;
         return false;
     }
     *out = update_write(update, read, value);
+    (*out)->fallback_only = read->fallback_only;
     quorate_result_free(read);
     // A failed condition comes with a read. Other causes of PRECONDITION do not.
     return (*out)->err == ERR_SIBLINGS || ((*out)->err == ERR_PRECONDITION && (*out)->replies > 0);

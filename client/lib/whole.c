@@ -27,7 +27,7 @@ static void page_end(struct quorate_result **results, size_t count, struct resul
     for (size_t i = 0; i < count; i++) {
         const struct quorate_result *result = results[i];
 
-        if (result->err && !out->result.err) {
+        if (result->err && (!out->result.err || (result->unknown && !out->result.unknown))) {
             out->result.err = result->err;
             out->result.unknown = result->unknown;
             out->result.message = result_text(out, slice_of_text(result->message));
@@ -41,7 +41,12 @@ static void page_end(struct quorate_result **results, size_t count, struct resul
 static bool page_read(struct quorate_client *client, struct ask ask, struct result_box *out,
                       struct quorate_result **page)
 {
-    if (ask_wait(client, ask, page) == 0)
+    if (ask_wait(client, ask, page) == 0 && (*page)->fallback_only) {
+        (*page)->err = ERR_UNAVAILABLE;
+        (*page)->message = "no owner of the key answered, so its members or fields are unknown";
+        (*page)->field_count = 0;
+    }
+    if (!(*page)->err)
         return true;
     out->result.err = (*page)->err;
     out->result.message = result_text(out, slice_of_text((*page)->message));

@@ -54,6 +54,13 @@ void why_old(struct operation *operation)
                       operation->address);
 }
 
+// The node's text names the options of the command line, whose clients are pinned.
+void why_add_tls_advice(struct operation *operation)
+{
+    if (!operation->client->pinned)
+        buffer_add_format(&operation->why, "; in C, call quorate_use_secrets or quorate_use_tls");
+}
+
 // What to do about a write that may have been done. One with a condition would meet itself.
 static const char *advice_unknown(const struct operation *operation)
 {

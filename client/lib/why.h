@@ -19,4 +19,7 @@ void why_old(struct operation *operation);
 void why_way_failed(struct operation *operation, const struct outcome *outcome);
 void why_too_late(struct operation *operation);
 
+// Appends the calls that enable TLS to a node's refusal.
+void why_add_tls_advice(struct operation *operation);
+
 #endif

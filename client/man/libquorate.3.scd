@@ -41,7 +41,7 @@ sends each request to an owner of the key. There are two kinds of client:
 	similar calls. They return at once and pass the result to a callback, during
 	which it is valid.
 
-*quorate_close*() closes either kind of client. *quorate_use_tls*(), in
+*quorate_close*() closes either kind of client. *quorate_use_tls*() or *quorate_use_secrets*(), in
 *quorate_tls.h*, enables TLS, and *quorate_use_login*(), in *quorate_access.h*,
 enables authentication. *quorate_use_levels*() sets the client's default
 consistency levels for a bucket.

@@ -931,14 +931,20 @@ sets the exit code. *!* before a command means that it is expected to fail, and 
 |  7
 :< precondition failed, authentication failed or permission denied. *access check*: a finding
 |  8
-:< any other error. *bench --check*: a wrong answer
+:< any other error, including a conditional write that is denied. *bench --check*: a wrong answer
 |  130
 :< *bench* was interrupted
+
+A command with several keys or members may have written some of them. It exits with 4 if any outcome is unknown.
 
 # ENVIRONMENT
 
 *QUORATE_ENDPOINTS*
 	Endpoints, separated by commas, used if there is no *-e*. The default is 127.0.0.1:7400.
+
+*QUORATE_DISCOVER*
+	If the endpoints cannot reach a key's owners, a command asks the owners directly. With _no_, and for
+	*get --latest*, it sends requests for keys only to the endpoints, unless a region is set.
 
 *QUORATE_SECRETS*, *QUORATE_TLS_CA*, *QUORATE_TLS_CERT*, *QUORATE_TLS_KEY*, *QUORATE_TLS*=yes
 	The same as *--secrets*, *--tls-ca*, *--tls-cert*, *--tls-key* and *--tls*.

@@ -187,6 +187,12 @@ static int value_take(const struct cli *cli, const char *argument, struct buffer
 
 // ---- writes -------------------------------------------------------------------------------------
 
+// An unknown outcome takes precedence, because the other codes mean that nothing was written.
+static int write_code_add(int code, int next)
+{
+    return next == err_exit(ERR_TIMEOUT) ? next : code_add(code, next);
+}
+
 static struct shown written(const struct cli *cli, const char *verb)
 {
     struct shown shown = shown_write;
@@ -254,7 +260,7 @@ int command_del(struct cli *cli)
     int code = 0;
 
     for (int i = 0; i < cli->argument_count; i++)
-        code = code_add(code, del(cli, client, (size_t)i));
+        code = write_code_add(code, del(cli, client, (size_t)i));
     quorate_close(client);
     return code;
 }
@@ -295,7 +301,7 @@ int command_expire(struct cli *cli)
     }
     client = cli_open(cli);
     for (int i = 0; i < cli->argument_count; i++)
-        code = code_add(code, expire(cli, client, (size_t)i, &options));
+        code = write_code_add(code, expire(cli, client, (size_t)i, &options));
     quorate_close(client);
     return code;
 }

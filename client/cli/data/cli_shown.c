@@ -475,6 +475,10 @@ int shown_end(struct cli *cli, const struct shown *shown, struct quorate_result 
         if (!present)
             explain_aside(cli, shown, result->explain);
         code = complain_result(result);
+        // DENIED shares its exit code with a false condition, which a script takes for a lost race.
+        if (result->err == ERR_DENIED &&
+            cli->set & (CLI_IF_ABSENT | CLI_IF_PRESENT | CLI_IF_UNCHANGED))
+            code = err_exit(ERR_INTERNAL);
         if (present)
             present_show(cli, shown, result);
     } else {
