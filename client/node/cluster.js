@@ -117,6 +117,8 @@ class Operation {
         this.attempts = 0; // that a node heard of
         this.wasSlow = false; // a node that was left for another one
         this.failure = null; // the last
+        this.firstReply = null; // during a search, the arguments of take() that started it
+        this.hasSearched = false;
         this.link = null; // it waits for an answer there; null: for its turn, or in a pause
         this.isOver = false; // it has failed
         this.promise = new Promise((resolve, reject) => {
@@ -181,7 +183,10 @@ class Operation {
         if (this.cluster.directory.allows(this, this.link.site))
             return true;
         this.link.forget(this);
-        this.try(performance.now());
+        if (this.firstReply)
+            this.search(performance.now());
+        else
+            this.try(performance.now());
         return false;
     }
 
@@ -200,12 +205,16 @@ class Operation {
         const left = this.deadline - now;
         const patience = this.link.isUp ? Math.min(left / 2, this.cluster.patience()) : left / 8;
         this.alarm = this.deadline + GRACE_MS;
-        if (this.mayMove(now))
+        if (this.mayLeaveInSearch())
+            this.alarm = now + left / 3;
+        else if (this.mayMove(now))
             this.alarm = now + Math.max(patience, PATIENCE_MS);
     }
 
     ring(now) {
-        if (this.link === null)
+        if (this.mayLeaveInSearch())
+            this.searchSilent(now);
+        else if (this.link === null)
             this.try(now);
         else if (now >= this.deadline)
             this.late(now);
@@ -241,6 +250,45 @@ class Operation {
         this.fail(new Failure('TIMEOUT', text, { sent: this.isSent }));
     }
 
+    // ---- searching
+    //
+    // A node that answers from fallback nodes alone, or with UNAVAILABLE, may be cut off from the
+    // key's owners. The operation then asks the owners and a few endpoints, each once. If none of
+    // them does better, it continues with the first reply.
+
+    search(now) {
+        const { cluster: { directory, discovery }, firstReply, tried } = this;
+        const site = directory.chooseUntried(this, tried.length < ATTEMPTS_MAX, now);
+        const isEarly = now * 2 < this.startedAt + this.deadline;
+        discovery.isOutdated = true;
+        this.link = null;
+        if (site && now + PATIENCE_MS < this.deadline) {
+            this.try(now, site);
+        } else if (isEarly && !directory.topology && discovery.pending) {
+            this.alarm = now; // The owners may be known by the next sweep.
+        } else {
+            this.firstReply = null;
+            this.hasSearched = true;
+            this.take(...firstReply);
+        }
+    }
+
+    // A search can give up on any request but a write that may have been sent.
+    mayLeaveInSearch() {
+        return this.firstReply !== null && (!this.link || this.isRead || !this.isSent);
+    }
+
+    searchSilent(now) {
+        const { link } = this;
+        if (link?.isLoggingIn(now) && now < this.deadline)
+            return;
+        if (link && !link.isUp)
+            link.site.failed();
+        if (link)
+            link.forget(this, link.isUp);
+        this.search(now);
+    }
+
     // ---- answers
 
     answered(error, result) {
@@ -249,6 +297,18 @@ class Operation {
         this.cluster.heardAt = performance.now();
         if (this.route)
             this.cluster.discovery.notice(result);
+        const lacksOwners = error ? error.startsWith('UNAVAILABLE ') && !result.acks
+            : result.fallback_only;
+        if (lacksOwners && this.route && !this.hasSearched) {
+            if (!this.firstReply) // Owners that were only slow get another chance.
+                [this.firstReply, this.tried] = [[link, error, result], [link.site]];
+            this.search(performance.now());
+        } else {
+            this.take(link, error, result);
+        }
+    }
+
+    take(link, error, result) {
         if (error) {
             this.refused(link, ...codeAndText(error), result);
             return;
@@ -300,6 +360,11 @@ class Operation {
     again(isOfSite) {
         const { cluster, failure, tried } = this;
         const now = performance.now();
+        const isReadLate = this.isRead && failure.code === 'TIMEOUT';
+        if (this.firstReply && (isReadLate || failure.isRetryable(this.isRead))) {
+            this.search(now);
+            return;
+        }
         const isFree = isOfSite && !this.only &&
             cluster.directory.choices(this, now).some((site) => !tried.includes(site));
         if (!isFree || failure.answered || failure.sent)

@@ -81,6 +81,10 @@ class Directory {
             }
         }
         this.sites = [...new Set([...this.members.values(), ...this.endpoints])];
+        for (const [id, { link }] of this.members) {
+            if (link && topology.down.has(id))
+                link.probe();
+        }
         for (const [name, { link }] of gone) {
             this.others.delete(name);
             if (link)
@@ -114,14 +118,29 @@ class Directory {
         return choices.length > 0 ? choices : allowed;
     }
 
+    // An owner that is reported as down comes last. It may only be beyond a partition.
+    ownerIds(route) {
+        const { topology, members } = this;
+        const ids = route && topology ? topology.owners(...route) : [];
+        return ids.filter((id) => members.has(id))
+            .sort((a, b) => topology.down.has(a) - topology.down.has(b));
+    }
+
+    // The next node that may reach the key's owners, unless all were tried or keep failing.
+    chooseUntried(operation, withEndpoints, now) {
+        const owners = this.ownerIds(operation.route).map((id) => this.members.get(id));
+        const sites = [...owners, ...withEndpoints ? this.endpoints : []].filter(
+            (site) => !operation.tried.includes(site) && this.allows(operation, site));
+        sites.forEach((site) => site.probe(now));
+        return sites.find((site) => site.isPrompt(now)) || sites.find((site) => site.failures < 2);
+    }
+
     // The first healthy owner. It leads the key's conditional writes, and always choosing it lets a
     // write without a context see the client's previous write.
     owner({ route, tried }, now) {
         let best;
-        for (const id of route && this.topology ? this.topology.owners(...route) : []) {
+        for (const id of this.ownerIds(route)) {
             const site = this.members.get(id);
-            if (!site || this.topology.down.has(id))
-                continue;
             if (now >= site.avoidUntil)
                 site.open();
             if (!best && site.nodeId === id && site.isPrompt(now) && !tried.includes(site))

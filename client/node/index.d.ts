@@ -60,6 +60,12 @@ export interface UpdateOptions extends Omit<ReadOptions & PutOptions, 'explain'>
     ttl?: number;
     /** 'unchanged' makes the update a compare-and-set loop. No other condition is accepted. */
     if?: WriteOptions['if'];
+    /**
+     * If no owner of the key answers, an update fails with UNAVAILABLE, unless the bucket keeps
+     * siblings. There, it calls this function before `change`, which does not see the owners'
+     * values, and the result becomes their sibling.
+     */
+    onFallback?: () => unknown;
 }
 
 export interface ExpireOptions {
@@ -466,6 +472,11 @@ export interface ClientOptions extends BucketOptions {
      * Default: the files named by QUORATE_TLS_CA, QUORATE_TLS_CERT and QUORATE_TLS_KEY, if any.
      */
     tls?: { ca?: Bytes; cert?: Bytes; key?: Bytes; [option: string]: unknown };
+    /**
+     * In place of `tls`, a directory from `quorate secrets`, such as 'secrets/admin'.
+     * Default: QUORATE_SECRETS.
+     */
+    secrets?: string;
     /**
      * Default: QUORATE_USER with QUORATE_PASSWORD or the first line of QUORATE_PASSWORD_FILE. A
      * connection that loses its login logs in again. After a rejected login, requests fail with

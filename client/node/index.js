@@ -11,6 +11,7 @@ const { listKeys } = require('./keys');
 const {
     Counter, Members, Hash, Whole, askRecord, isTyped, listTyped, shownResult,
 } = require('./types');
+const { tlsOfSecrets } = require('./link');
 const { Lease } = require('./lock');
 const { Update } = require('./update');
 const { watch } = require('./watch');
@@ -25,7 +26,7 @@ const OPTIONS = {
     delete: ['w', 'pw', 'strict', 'context', 'blind', 'if', 'explain', 'timeout'],
     deleteMany: ['w', 'pw', 'strict', 'explain', 'timeout'],
     expire: ['r', 'w', 'pw', 'strict', 'ttl', 'explain', 'timeout'],
-    update: ['r', 'pr', 'w', 'pw', 'strict', 'ttl', 'if', 'timeout'],
+    update: ['r', 'pr', 'w', 'pw', 'strict', 'ttl', 'if', 'onFallback', 'timeout'],
     lock: ['wait', 'renew', 'onLost', 'timeout'],
     deleteWhole: ['r', 'pr', 'w', 'pw', 'strict', 'timeout'],
     expireWhole: ['r', 'pr', 'w', 'pw', 'strict', 'ttl', 'timeout'],
@@ -308,9 +309,12 @@ class Bucket {
 }
 
 class Client extends Bucket {
-    constructor(endpoints, { valueMax, tls, login, discover, region, ...options } = {}) {
+    constructor(endpoints, { valueMax, tls, secrets, login, discover, region, ...options } = {}) {
         const named = endpoints || process.env.QUORATE_ENDPOINTS || '127.0.0.1:7400';
-        super(new Cluster(named, { valueMax, tls, login, discover, region }), 'default', options);
+        if (tls && secrets)
+            throw new QuorateError('INVALID', 'give either tls or secrets');
+        const way = { tls: secrets ? tlsOfSecrets(secrets) : tls, login };
+        super(new Cluster(named, { ...way, valueMax, discover, region }), 'default', options);
     }
 
     bucket(name, options) {

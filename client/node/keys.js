@@ -43,7 +43,8 @@ async function askMember(bucket, member, { epoch, cluster }, { prefix, after, li
 
 async function tryMember(bucket, member, topology, options) {
     try {
-        return member.state === 'dead' ? null : await askMember(bucket, member, topology, options);
+        const isSkipped = member.state === 'dead' && !options.asksDead;
+        return isSkipped ? null : await askMember(bucket, member, topology, options);
     } catch (error) {
         if (['INVALID', 'TOO_LARGE', 'DENIED', 'WRONG_CLUSTER'].includes(error.code))
             throw error;
@@ -94,14 +95,15 @@ async function readPage(bucket, options) {
     let heard = await askAll(bucket, options);
     while (heard.isShort && Date.now() < until) {
         await new Promise((resolve) => { setTimeout(resolve, PAUSE_MS); });
-        heard = await askAll(bucket, options);
+        // A dead member may only be on the other side of a partition.
+        heard = await askAll(bucket, { ...options, asksDead: true });
     }
     if (heard.isShort)
         throw new QuorateError('UNAVAILABLE',
             `keys: too few nodes answered; no answer from ${heard.silent.join(', ')}`);
     const { keys, more } = combine(heard, limit);
     const doubted = keys.filter(({ isSure }) => !isSure);
-    const entries = await bucket.getMany(doubted.map(({ key }) => key), { r, timeout });
+    const entries = await bucket.getMany(doubted.map(({ key }) => key), { r, pr: 1, timeout });
     const gone = new Set(doubted.filter((one, i) => !entries[i].found));
     return { keys: keys.filter((one) => !gone.has(one)), last: keys[keys.length - 1], more };
 }

@@ -12,7 +12,7 @@ const fs = require('fs');
 const net = require('net');
 const tls = require('tls');
 const { performance } = require('perf_hooks');
-const { QuorateError, pack, readMessage } = require('./wire');
+const { QuorateError, pack, readMessage, stamp } = require('./wire');
 
 const REPLY_MAX = 256 << 20;
 const CONNECT_MS = 1000;
@@ -35,6 +35,7 @@ class Link {
         this.isEnded = false;
         this.questions = new Map(); // operations by id, oldest first
         this.lastId = 0;
+        this.isOwing = false; // the node has been silent since a request that nothing waits for
         this.leaving = []; // operations, at the end of the turn
         this.heard = 0; // how often bytes came
         this.since = performance.now(); // it has been silent, if it owes anything
@@ -57,13 +58,30 @@ class Link {
 
     // ---- questions
 
-    ask(operation) {
+    nextId() {
         do
             this.lastId = this.lastId % 0xffffffff + 1;
         while (this.questions.has(this.lastId));
-        if (this.isUp && this.questions.size === 0)
+        return this.lastId;
+    }
+
+    get isIdle() {
+        return this.questions.size === 0 && !this.isOwing;
+    }
+
+    // Sends a ping, so that the node counts as silent unless it answers.
+    probe() {
+        if (!this.isUp || !this.isIdle)
+            return;
+        this.since = performance.now();
+        this.isOwing = true;
+        this.socket.write(stamp(Buffer.from(PING), this.nextId()));
+    }
+
+    ask(operation) {
+        if (this.isUp && this.isIdle)
             this.since = operation.askedAt;
-        operation.id = this.lastId;
+        operation.id = this.nextId();
         this.questions.set(operation.id, operation);
         if (this.isUp)
             this.send(operation);
@@ -91,6 +109,7 @@ class Link {
     // nothing more, and closes with its last question.
     forget(operation, isDoubted = false) {
         this.questions.delete(operation.id);
+        this.isOwing = this.isOwing || operation.isSent && operation.heard === this.heard;
         if (isDoubted && operation.heard === this.heard && this.site.link === this) {
             this.site.link = null;
             this.site.failed();
@@ -111,6 +130,7 @@ class Link {
 
     take(bytes) {
         this.heard++;
+        this.isOwing = false;
         this.since = performance.now();
         this.chunks.push(bytes);
         this.size += bytes.length;
@@ -172,7 +192,9 @@ class Link {
             return;
         }
         if (error && !isOld) { // it takes no more connections, or not this user
-            const [code, text] = codeAndText(error);
+            let [code, text] = codeAndText(error);
+            if (code === 'PRECONDITION') // The node requires TLS or a certificate.
+                [code, text] = ['DENIED', `${text.split(':')[0]}: pass { secrets } or { tls }`];
             this.site.denial = code === 'DENIED' ? text : null;
             this.end(code, text, true);
             return;
@@ -208,6 +230,8 @@ class Link {
         const isWaited = !this.socket.connecting && this.questions.size > 0;
         if (!this.isUp && !isWaited && (now >= this.until || isIdle && this.socket.connecting))
             this.broke('no answer in time');
+        else if (this.isOwing && this.questions.size === 0 && now - this.since > CONNECT_MS)
+            this.broke('the node stopped responding');
     }
 
     broke(why) {
@@ -228,7 +252,7 @@ class Link {
         this.site.way.losses += this.isUp;
         if (this.site.link === this)
             this.site.link = null;
-        if (asked.length > 0 || !this.isUp)
+        if (!this.isIdle || !this.isUp)
             this.site.failed();
         this.questions.clear();
         this.socket.destroy();
@@ -248,12 +272,26 @@ function codeAndText(error) {
     return [code, error.slice(code.length + 1)];
 }
 
+// A node's directory has no client certificate, but still serves a user with a password.
+function tlsOfSecrets(directory) {
+    try {
+        const path = `${directory}/admin.pem`;
+        const cert = fs.existsSync(path) ? fs.readFileSync(path) : undefined;
+        const ca = fs.readFileSync(`${directory}/ca.crt`);
+        return { secureContext: tls.createSecureContext({ ca, cert, key: cert }) };
+    } catch (error) {
+        throw new QuorateError('INVALID', `secrets: cannot use ${directory}: ${error.message}`);
+    }
+}
+
 // What the environment says, as to the command line; undefined: no TLS.
 function secureNamed({ env } = process) {
     const [ca, cert, key] = ['CA', 'CERT', 'KEY'].map((name) => {
         const path = env[`QUORATE_TLS_${name}`];
         return path ? fs.readFileSync(path) : undefined;
     });
+    if (!ca && !cert && env.QUORATE_TLS !== 'no' && env.QUORATE_SECRETS)
+        return tlsOfSecrets(env.QUORATE_SECRETS);
     const isWanted = ca || cert || !['', 'no', undefined].includes(env.QUORATE_TLS);
     return isWanted ? { ca, cert, key: key || cert } : undefined;
 }
@@ -339,8 +377,7 @@ class Site {
 
     isSilent(now) {
         const { link } = this;
-        return link !== null && (link.questions.size > 0 || !link.isUp) &&
-            now - link.since > SILENCE_MS;
+        return link !== null && (!link.isIdle || !link.isUp) && now - link.since > SILENCE_MS;
     }
 
     isPrompt(now) {
@@ -356,4 +393,4 @@ class Site {
     }
 }
 
-module.exports = { Site, codeAndText, wayOf, SILENCE_MS };
+module.exports = { Site, codeAndText, tlsOfSecrets, wayOf, SILENCE_MS };

@@ -74,6 +74,14 @@ async function askRecord(bucket, method, [key, value], options, [kind, field] = 
     return shownResult(await bucket.cluster.ask(method, params, { ...options, title: key }));
 }
 
+// A bare number, set or hash cannot carry the mark that an entry has.
+function fromOwners(result, { pr }) {
+    if (result.fallback_only && pr !== 0)
+        throw new QuorateError('UNAVAILABLE', 'no owner of the key answered; pass { pr: 0 } to ' +
+            'accept the partial value that fallback nodes hold');
+    return result;
+}
+
 class Typed {
     constructor(bucket, key) {
         if (!isTyped(bucket.name))
@@ -85,7 +93,7 @@ class Typed {
 
     async ask(method, part, options, value) {
         const all = this.bucket.optionsOf(method, options);
-        return askRecord(this.bucket, method, [this.key, value], all, part);
+        return fromOwners(await askRecord(this.bucket, method, [this.key, value], all, part), all);
     }
 
     // The records of the key.
@@ -95,7 +103,7 @@ class Typed {
         while (page.more) {
             page = await this.bucket.cluster.ask('group', params,
                 { ...options, place: page.after, title: this.key });
-            yield page.items;
+            yield fromOwners(page, { ...this.bucket.options, ...options }).items;
         }
     }
 

@@ -23,9 +23,12 @@ function expiryOf({ versions }) {
 
 class Update {
     constructor(bucket, key, options) {
-        const { r, pr, w, pw, strict, timeout, ttl } = options;
+        const { r, pr, w, pw, strict, timeout, ttl, onFallback = () => {} } = options;
         if (![undefined, 'unchanged'].includes(options.if))
             throw new QuorateError('INVALID', "update accepts only if: 'unchanged'");
+        if (typeof onFallback !== 'function')
+            throw new QuorateError('INVALID', 'update: onFallback must be a function');
+        this.onFallback = onFallback;
         this.bucket = bucket;
         this.key = key;
         this.isConditional = options.if !== undefined;
@@ -36,6 +39,8 @@ class Update {
     async apply(change) {
         for (let attempt = 1; ; attempt++) {
             const entry = await this.read();
+            if (entry.fallbackOnly)
+                await this.checkFallback();
             if (!entry.merge && hasSiblings(entry))
                 throw new QuorateError('CONFLICT', 'update: the key has siblings, so update ' +
                     'needs a merge function: pass { merge } to new Client() or bucket()');
@@ -55,6 +60,17 @@ class Update {
             const written = Buffer.from(value);
             return entry.merge && !this.isConditional ? this.merge(written) : written;
         }
+    }
+
+    // After a read that no owner answered, a write is safe only if it becomes a sibling of the
+    // values that the owners hold.
+    async checkFallback() {
+        const { timeout } = this.reading;
+        const { conflict } = await this.bucket.properties({ timeout }).catch(() => ({}));
+        if (conflict !== 'siblings' || this.bucket.isTyped)
+            throw new QuorateError('UNAVAILABLE', 'update: no owner of the key answered, and a ' +
+                'write could replace the stored value; nothing was written');
+        await this.onFallback();
     }
 
     async read() {
@@ -89,6 +105,8 @@ class Update {
         try {
             for (let attempt = 0; attempt < MERGES_MAX; attempt++) {
                 const entry = await this.read();
+                if (entry.fallbackOnly && !entry.found)
+                    break;
                 value = entry.value;
                 if (!hasSiblings(entry))
                     break;

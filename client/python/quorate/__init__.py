@@ -27,14 +27,14 @@ from typing import Any, TypeVar
 from quorate._async import AsyncClient
 from quorate._errors import (ConflictError, DeniedError, Error, GapError, InvalidError,
                              NetworkError, PreconditionError, RequestTimeoutError, UnavailableError)
-from quorate._lock import AsyncLease, check_on_lost
+from quorate._lock import AsyncLease
 from quorate._thread import Thread
 from quorate._update import Update, run_here
 from quorate._version import version
 from quorate._watch import Event, feed_options
-from quorate._words import (Bytes, Change, Deletes, Duration, Entry, Expired, JsonChange, Level,
-                            Login, Merge, Puts, Written, json_change, json_dump, json_load, list_of,
-                            puts_of)
+from quorate._words import (Bytes, Change, Deletes, Duration, Entry, Expired, Folder, JsonChange,
+                            Level, Login, Merge, Puts, Written, check_callback, json_change,
+                            json_dump, json_load, list_of, puts_of)
 
 __all__ = ["AsyncClient", "AsyncLease", "Client", "ConflictError", "DeniedError", "Entry", "Error",
            "Event", "Expired", "GapError", "InvalidError", "Lease", "NetworkError",
@@ -92,7 +92,8 @@ class Client:
     False. With `region`, or QUORATE_REGION, requests for keys go only to members of that region.
 
     `tls` is an SSL context, such as `ssl.create_default_context(cafile="ca.crt")`. The default
-    comes from QUORATE_TLS_CA, QUORATE_TLS_CERT and QUORATE_TLS_KEY.
+    comes from QUORATE_TLS_CA, QUORATE_TLS_CERT and QUORATE_TLS_KEY. Alternatively, `secrets` or
+    QUORATE_SECRETS names a directory from `quorate secrets`, such as "secrets/admin".
 
     `login` is a user name and a password. The default is QUORATE_USER with QUORATE_PASSWORD or the
     first line of QUORATE_PASSWORD_FILE. A connection that loses its login logs in again. After a
@@ -124,10 +125,11 @@ class Client:
                  timeout: Duration = 2, tls: ssl.SSLContext | None = None,
                  login: Login | None = None, discover: bool = True, region: str | None = None,
                  r: Level | None = None, w: Level | None = None, pr: Level | None = None,
-                 pw: Level | None = None, strict: bool | None = None) -> None:
+                 pw: Level | None = None, strict: bool | None = None,
+                 secrets: Folder | None = None) -> None:
         self._calls = AsyncClient(endpoints, merge=merge, timeout=timeout, tls=tls, login=login,
                                   discover=discover, region=region, r=r, w=w, pr=pr, pw=pw,
-                                  strict=strict)
+                                  strict=strict, secrets=secrets)
         self._thread = Thread(self._calls.close)
 
     def __repr__(self) -> str:
@@ -223,7 +225,8 @@ class Client:
     def update(self, key: Bytes, change: Change, *, r: Level | None = None, w: Level | None = None,
                pr: Level | None = None, pw: Level | None = None, strict: bool | None = None,
                ttl: Duration | None = None, only_if: str | None = None,
-               timeout: Duration | None = None) -> bytes | None:
+               timeout: Duration | None = None,
+               on_fallback: Callable[[], object] | None = None) -> bytes | None:
         """Reads the key, calls `change` with its value (None if it has none), and replaces what was
         read with the result. If `change` returns None, nothing is written. Returns the key's
         resulting value. `change` may be called more than once.
@@ -239,13 +242,18 @@ class Client:
         it backs off and starts again, and raises PRECONDITION after 100 attempts. This is
         linearizable if all writes to the key are conditional.
 
+        If no owner of the key answers, `update` raises UNAVAILABLE, unless the bucket keeps
+        siblings. There, it calls `on_fallback` before `change`, which does not see the owners'
+        values, and the result becomes their sibling.
+
         An Error without `unknown` means that nothing was written. `timeout` applies to each
         request."""
         async def run(call: Coroutine[Any, Any, T]) -> T:
             return self._wait(call)
 
         bucket = self._calls._at(r=r, w=w, pr=pr, pw=pw, strict=strict)
-        update = Update(bucket, key, run, ttl=ttl, only_if=only_if, timeout=timeout)
+        update = Update(bucket, key, run, ttl=ttl, only_if=only_if, timeout=timeout,
+                        on_fallback=on_fallback)
         return run_here(update.apply(change))
 
     def update_json(self, key: Bytes, change: JsonChange, **options: Any) -> Any:
@@ -266,7 +274,7 @@ class Client:
         Clients judge expiry by their own wall clocks. Clock skew can end a lease early or late, but
         never repeats a fencing number. Do not delete or write the key in any other way. After an
         Error with `unknown`, the lock may stay taken for `ttl`."""
-        check_on_lost(on_lost)
+        check_callback("lock: on_lost", on_lost)
         notify = threading.Thread(target=on_lost, daemon=True).start if on_lost else None
         lease = self._wait(self._calls.lock(key, ttl, wait=wait, renew=renew, on_lost=notify,
                                             timeout=timeout))

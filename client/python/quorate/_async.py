@@ -14,14 +14,15 @@ from quorate._cluster import Cluster, Clusters, Settings
 from quorate._errors import Error
 from quorate._keys import look_up
 from quorate._link import Way
-from quorate._lock import AsyncLease, check_on_lost
+from quorate._lock import AsyncLease
 from quorate._types import (check, is_typed, parts_of, range_options, record_of, shown,
                             shown_reply, text_value)
 from quorate._update import Update
 from quorate._watch import Event, Feed, feed_options
-from quorate._words import (Bytes, Change, Deletes, Duration, Entry, Expired, JsonChange, Level,
-                            Login, Merge, Puts, Written, bytes_of, json_change, json_dump,
-                            json_load, list_of, options_of, puts_of, seconds)
+from quorate._words import (Bytes, Change, Deletes, Duration, Entry, Expired, Folder, JsonChange,
+                            Level, Login, Merge, Puts, Written, bytes_of, check_callback,
+                            json_change, json_dump, json_load, list_of, options_of, puts_of,
+                            seconds)
 
 T = TypeVar("T")
 
@@ -99,13 +100,14 @@ class AsyncClient:
                  timeout: Duration = 2, tls: ssl.SSLContext | None = None,
                  login: Login | None = None, discover: bool = True, region: str | None = None,
                  r: Level | None = None, w: Level | None = None, pr: Level | None = None,
-                 pw: Level | None = None, strict: bool | None = None) -> None:
+                 pw: Level | None = None, strict: bool | None = None,
+                 secrets: Folder | None = None) -> None:
         if region is None:
             region = os.environ.get("QUORATE_REGION", "") if discover else ""
         if not isinstance(region, str) or region and not discover:
             raise Error("INVALID", "region must be a string, and requires discovery")
         self._clusters = Clusters(Settings(addresses_of(endpoints), seconds("timeout", timeout, 60),
-                                           Way(tls, login), discover, region))
+                                           Way(tls, login, secrets), discover, region))
         self._levels = options_of(r=r, w=w, pr=pr, pw=pw, strict=strict)
         self._bucket = b"default"
         self._types_bucket = b"$redis.0"  # for counters, sets and hashes
@@ -241,9 +243,11 @@ class AsyncClient:
     async def update(self, key: Bytes, change: Change, *, r: Level | None = None,
                      w: Level | None = None, pr: Level | None = None, pw: Level | None = None,
                      strict: bool | None = None, ttl: Duration | None = None,
-                     only_if: str | None = None, timeout: Duration | None = None) -> bytes | None:
+                     only_if: str | None = None, timeout: Duration | None = None,
+                     on_fallback: Callable[[], object] | None = None) -> bytes | None:
         bucket = self._at(r=r, w=w, pr=pr, pw=pw, strict=strict)
-        return await Update(bucket, key, ttl=ttl, only_if=only_if, timeout=timeout).apply(change)
+        return await Update(bucket, key, ttl=ttl, only_if=only_if, timeout=timeout,
+                            on_fallback=on_fallback).apply(change)
 
     async def update_json(self, key: Bytes, change: JsonChange, **options: Any) -> Any:
         return json_load(await self.update(key, json_change(change, 5), **options))
@@ -251,7 +255,7 @@ class AsyncClient:
     async def lock(self, key: Bytes, ttl: Duration, *, wait: Duration | None = None,
                    renew: bool = False, on_lost: Callable[[], object] | None = None,
                    timeout: Duration | None = None) -> AsyncLease:
-        check_on_lost(on_lost)
+        check_callback("lock: on_lost", on_lost)
         bucket = copy.copy(self)
         bucket._levels = {}  # a lock always uses a majority
         lease = AsyncLease(bucket, key, ttl, timeout)
@@ -283,7 +287,7 @@ class AsyncClient:
         page = await look_up(self._cluster, [self._bucket, options], options_of(r=r)["r"], timeout)
         records = copy.copy(self)
         records._is_typed = False
-        entries = await records.get_many(page.doubtful, r=r, timeout=timeout)
+        entries = await records.get_many(page.doubtful, r=r, pr=1, timeout=timeout)
         gone = {name for name, entry in zip(page.doubtful, entries) if not entry.found}
         return [name for name in page.names if name not in gone], page.behind
 
@@ -346,6 +350,10 @@ class AsyncClient:
         check(self._types_bucket)
         params = [self._types_bucket, record_of(key, *part), *others]
         reply: dict[str, Any] = await self._send(method, params, timeout)
+        # A bare number, set or hash cannot carry the mark that an Entry has.
+        if reply.get("fallback_only") and (self._levels | others[-1]).get("pr") != 0:
+            raise Error("UNAVAILABLE", "no owner of the key answered; pass pr=0 to accept the "
+                                       "partial value that fallback nodes hold")
         return reply
 
     async def add(self, key: Bytes, amount: int = 1, *, w: Level | None = None,

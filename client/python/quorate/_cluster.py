@@ -55,6 +55,7 @@ class Ask:
         self.is_read = method not in ("put", "delete", "expire", "add", "bucket_set")
         self.tried: list[Node] = []
         self.failure: Error | None = None  # the last one
+        self.searched: list[Node] = []  # the node that caused a search, and those that it asked
         # of the present attempt
         self.link: Link
         self.heard = 0.0  # when the node had last said something
@@ -169,7 +170,7 @@ class Cluster:
             yield
         finally:
             for node in self.directory.all():
-                if node.link and not node.link.waiting:
+                if node.link and all(future.done() for future in node.link.waiting.values()):
                     node.link.end("CLOSED", "the event loop has ended")
 
     # Discovery.
@@ -262,7 +263,10 @@ class Cluster:
         ask.half_time, ask.deadline = now + timeout / 2, now + timeout
         self.budget = min(self.budget + 0.1, 50)
         while True:
-            error, result, sent = await self._attempt(ask, await self._choose(ask))
+            outcome = await self._attempt(ask, await self._choose(ask))
+            if ask.method in KEYED and not ask.searched and lacks_owners(outcome):
+                outcome = await self._search(ask) or outcome
+            error, result, sent = outcome
             topology = self.directory.topology
             if topology and ask.method in KEYED and isinstance(result, dict):
                 self.is_outdated |= result.get("epoch", 0) > topology.epoch
@@ -273,6 +277,42 @@ class Cluster:
             if error != ELSEWHERE and not await self._may_repeat(ask, error, result, sent):
                 assert ask.failure
                 raise ask.failure
+
+    async def _search(self, ask: Ask) -> Outcome | None:
+        """The node that answered may be cut off from the key's owners, so this asks the owners and
+        a few endpoints, each once. Returns None if none of them does better."""
+        clock = asyncio.get_running_loop().time
+        ask.searched, self.is_outdated = ask.tried[-1:], True
+        if self.refresh and not self.directory.topology:
+            await asyncio.wait([self.refresh], timeout=(ask.deadline - clock()) / 3)
+        while node := await self._choose_untried(ask):
+            ask.searched.append(node)
+            until = clock() + (ask.deadline - clock()) / 3 if ask.is_read else None
+            outcome = error, result, sent = await self._attempt(ask, node, until)
+            code = (error or "").partition(" ")[0]
+            _, is_repeatable = judge(ask.is_read, code, acks_of(result), sent)
+            if not (lacks_owners(outcome) or is_repeatable or ask.is_read and code == "TIMEOUT"):
+                return outcome
+        return None
+
+    async def _choose_untried(self, ask: Ask) -> Node | None:
+        """Waits for new connections, but not for nodes that have failed repeatedly."""
+        clock = asyncio.get_running_loop().time
+        until = clock() + (ask.deadline - clock()) / 2
+        nodes = self.directory.owners(*ask.params[:2])
+        nodes += self.directory.endpoints if len(ask.searched) < ATTEMPTS_MAX else []
+        nodes = [node for node in nodes if node not in ask.searched]
+        for node in nodes:
+            if node.failures < 2 or clock() >= node.avoid_until:
+                node.open()
+        while not self.is_closed and (now := clock()) + PATIENCE < ask.deadline:
+            if ready := [node for node in nodes if node.link and self._allows(ask, node)]:
+                return min(ready, key=lambda node: silent(node, now))
+            opening = [node.opening for node in nodes if node.opening and node.failures < 2]
+            if not opening or now >= until:
+                break
+            await asyncio.wait(opening, timeout=until - now, return_when=asyncio.FIRST_COMPLETED)
+        return None
 
     async def _may_repeat(self, ask: Ask, error: str, result: Any, sent: bool | None) -> bool:
         """Each other node is asked once, at once and for free: that multiplies nothing. Else there
@@ -285,8 +325,7 @@ class Cluster:
         if code == "INVALID" and ask.is_relayed() and ": no option " in text:
             code, text = "CLOSED", f"{ask.link.node.address} runs a release that cannot relay"
         cannot_relay = code == "CLOSED" and ask.is_relayed()
-        acks = result.get("acks", 0) if isinstance(result, dict) else 0
-        unknown, is_repeatable = judge(ask.is_read, code, acks, sent)
+        unknown, is_repeatable = judge(ask.is_read, code, acks_of(result), sent)
         ask.failure = Error(code, text, unknown)
         ask.failure.result = result
         self.is_outdated |= sent is not None or code in OF_NODE or code in ("UNAVAILABLE", "STALE")
@@ -370,6 +409,9 @@ class Cluster:
                 raise Error("CLOSED", "the client was closed")
             now = asyncio.get_running_loop().time()
             ready = self._ready(ask)
+            for node in named if not ready and not ask.only else []:
+                if node.why[1].endswith("no answer in time"):  # It may only be busy.
+                    node.open()
         if not ready:
             _, _, why = max(((node.why[0] == "DENIED", not node.member, node.why)
                              for node in ask.nodes if not node.link),
@@ -389,19 +431,23 @@ class Cluster:
 
     # One attempt.
 
-    async def _attempt(self, ask: Ask, node: Node) -> Outcome:
+    async def _attempt(self, ask: Ask, node: Node, until: float | None = None) -> Outcome:
+        """With `until`, the attempt times out at that time, and is not hedged."""
         loop = asyncio.get_running_loop()
         now = loop.time()
         assert node.link
         ask.link = link = node.link
         number, ask.future = link.ask(ask.body(now))
         ask.heard = link.heard
-        ask.timer = loop.call_at(self._look_at(ask, now), self._look, ask)
+        ask.timer = loop.call_at(until or self._look_at(ask, now), self._look, ask, bool(until))
         try:
             outcome = await ask.future
         finally:
             ask.timer.cancel()
-            link.forget(number)
+            if ask.future.cancelled():
+                link.abandon(number, ask.deadline + GRACE)
+            else:
+                link.forget(number)
         if outcome[2] is None and ask.method != "topology":  # Discovery bypasses the queue.
             self.answered_at = loop.time()
         if ask.is_read and outcome[2] is None:
@@ -423,9 +469,9 @@ class Cluster:
         patience = self.mean + 4 * self.deviation if self.mean else left
         return now + min(max(patience, PATIENCE), left / 2)
 
-    def _look(self, ask: Ask) -> None:
+    def _look(self, ask: Ask, is_late: bool = False) -> None:
         now = ask.link.loop.time()
-        is_late = now >= ask.deadline
+        is_late |= now >= ask.deadline
         if not is_late and not self._is_better_elsewhere(ask, now):
             ask.timer = ask.link.loop.call_at(self._look_at(ask, now), self._look, ask)
             return
@@ -450,6 +496,17 @@ def keep_fresh(reference: weakref.ref[Cluster]) -> None:
     if cluster and cluster.settings.discover and not cluster.is_closed:
         cluster.refresh_if_due()
         asyncio.get_running_loop().call_later(REFRESH_UNSETTLED, keep_fresh, reference)
+
+
+def acks_of(result: Any) -> int:
+    return result.get("acks", 0) if isinstance(result, dict) else 0
+
+
+def lacks_owners(outcome: Outcome) -> bool:
+    error, result, _ = outcome
+    if error:
+        return error.startswith("UNAVAILABLE ") and not acks_of(result)
+    return isinstance(result, dict) and bool(result.get("fallback_only"))
 
 
 def silent(node: Node, now: float) -> bool:

@@ -64,6 +64,9 @@ class Directory:
                 with contextlib.suppress(Error):  # it advertises no usable address
                     self.members[member.id] = self.node(member.address, member)
         self.nodes = list(dict.fromkeys([*self.endpoints, *self.members.values()]))
+        for down in topology.down & self.members.keys():
+            if link := self.members[down].link:
+                link.probe()
         for gone in self.others.keys() - topology.members:
             if isinstance(gone, Member):
                 self.others.pop(gone).retire()
@@ -81,9 +84,10 @@ class Directory:
         if not self.topology:
             return None
         best = None
-        for owner in self.topology.owners(bucket, key):
+        # An owner that is reported as down may only be on the other side of a partition.
+        for owner in sorted(self.topology.owners(bucket, key), key=self.topology.down.__contains__):
             node = self.members.get(owner)
-            if not node or owner in self.topology.down:
+            if not node:
                 continue
             if not node.link:
                 if now >= node.avoid_until:
@@ -91,6 +95,10 @@ class Directory:
             elif not best and node.id == owner and node not in tried and node.link.is_prompt(now):
                 best = node
         return best
+
+    def owners(self, bucket: bytes, key: bytes) -> list[Node]:
+        ids = self.topology.owners(bucket, key) if self.topology else []
+        return [self.members[owner] for owner in ids if owner in self.members]
 
     def open_spares(self, now: float, is_urgent: bool) -> None:
         """An urgent call ignores the backoff of members that have been reachable before."""

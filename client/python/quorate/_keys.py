@@ -60,6 +60,7 @@ async def look_up(cluster: Cluster, params: list[Any], r: Level, timeout: Durati
         raise Error("INVALID", f"keys: r cannot be {r}; 'all' includes every local write")
     loop = asyncio.get_running_loop()
     end = loop.time() + cluster.seconds(timeout)
+    skipped = ["dead", "left"]
     while True:
         topology = await cluster.request("topology", [{}], timeout)
         copies = topology["replicas"] if topology["epoch"] else 0
@@ -72,7 +73,7 @@ async def look_up(cluster: Cluster, params: list[Any], r: Level, timeout: Durati
         told = await asyncio.gather(*(
             tell(cluster, Member(member["client_address"], member["id"], topology["cluster"]),
                  topology["epoch"], params, timeout)
-            for member in owners if member["state"] not in ("dead", "left")))
+            for member in owners if member["state"] not in skipped))
         sure = copies - len(owners) + sum(1 for answer in told if answer)
         page = put_together([answer for answer in told if answer], sure, int(wanted))
         if page:
@@ -80,6 +81,7 @@ async def look_up(cluster: Cluster, params: list[Any], r: Level, timeout: Durati
         if loop.time() > end:
             raise Error("UNAVAILABLE", "keys: too few replicas answered: retry when all nodes "
                                        "are back, or pass r='one' to list what is reachable")
+        skipped = ["left"]  # A dead member may only be on the other side of a partition.
         await asyncio.sleep(PAUSE)
 
 

@@ -9,7 +9,7 @@ from typing import Any, NamedTuple, Union
 
 from quorate._errors import Error
 from quorate._msgpack import Short, pack, unpack
-from quorate._words import Login, bytes_of
+from quorate._words import Folder, Login, bytes_of
 
 FRAME_MAX = 256 << 20
 SILENCE = 0.1   # a node that owes answers and says nothing for so long is not preferred
@@ -17,6 +17,7 @@ CONNECT = 1.0   # for a new connection's first answer
 LOGIN = 10.0    # a node may have many to look at, and answers a wrong password late
 AVOID_MAX = 8.0
 WARM_UP = 2.0   # a node that has just restarted delays reads, so it is not preferred for so long
+PING = b"\xa4ping\x90"
 
 # How a request ended: the error's text or None, the result, and `sent` as of judge.
 Outcome = tuple[Union[str, None], Any, Union[bool, None]]
@@ -72,6 +73,20 @@ class Link(asyncio.Protocol):
         self.waiting.pop(number, None)
         if self.is_left and not self.waiting:
             self.transport.close()
+
+    def abandon(self, number: int, deadline: float) -> None:
+        """No caller waits for this answer, but the node counts as silent while it owes it."""
+        def expire() -> None:
+            if number in self.waiting and self.is_silent(self.loop.time()):
+                self.leave()
+            self.forget(number)
+
+        self.loop.call_at(deadline, expire)
+
+    def probe(self) -> None:
+        number, future = self.ask(PING)
+        future.cancel()
+        self.abandon(number, self.loop.time() + CONNECT)
 
     def leave(self) -> None:
         """Its node failed: whether it is back a new connection shall find out."""
@@ -151,10 +166,25 @@ class Link(asyncio.Protocol):
         self.transport.abort()
 
 
+def tls_of_secrets(directory: Folder) -> ssl.SSLContext:
+    """A node's directory has no client certificate, but still serves a user with a password."""
+    path = os.path.join(directory, "ca.crt")
+    try:
+        context = ssl.create_default_context(cafile=path)
+        path = os.path.join(directory, "admin.pem")
+        if os.path.exists(path):
+            context.load_cert_chain(path)
+    except OSError as failure:
+        raise Error("INVALID", f"secrets: cannot use {path}: {words_of(failure)}") from failure
+    return context
+
+
 def tls_named() -> ssl.SSLContext | None:
     """What the environment says, as to the command line."""
     ca, certificate, key, others = (os.environ.get(f"QUORATE_TLS{name}") or None
                                     for name in ("_CA", "_CERT", "_KEY", ""))
+    if not ca and not certificate and others != "no" and os.environ.get("QUORATE_SECRETS"):
+        return tls_of_secrets(os.environ["QUORATE_SECRETS"])
     if not ca and not certificate and others in (None, "no"):
         return None
     context = ssl.create_default_context(cafile=ca)
@@ -178,8 +208,11 @@ def login_named() -> Login | None:
 class Way:
     """How nodes are spoken to."""
 
-    def __init__(self, tls: ssl.SSLContext | None = None, login: Login | None = None) -> None:
-        self.tls = tls or tls_named()
+    def __init__(self, tls: ssl.SSLContext | None = None, login: Login | None = None,
+                 secrets: Folder | None = None) -> None:
+        if tls and secrets:
+            raise Error("INVALID", "give either tls or secrets")
+        self.tls = tls_of_secrets(secrets) if secrets else tls or tls_named()
         self.losses = 0  # connections that have ended; each may signal a topology change
         login = login or login_named()
         self.login = bytearray()  # a request; empty: nobody logs in
@@ -269,7 +302,7 @@ class Node:
         try:
             async with asyncio.timeout(CONNECT):
                 await loop.create_connection(lambda: link, self.host, self.port, ssl=self.way.tls)
-                error, hello, _ = await link.ask(b"\xa4ping\x90")[1]
+                error, hello, _ = await link.ask(PING)[1]
             self._check_identity(error, hello)
             if self.way.login and not error:
                 async with asyncio.timeout(LOGIN):
@@ -277,6 +310,8 @@ class Node:
                 if error and error.startswith("METHOD "):
                     error = None  # it knows no users
             code, _, text = (error or "").partition(" ")
+            if code == "PRECONDITION":  # The node requires TLS or a certificate.
+                code, text = "DENIED", f"{text.partition(':')[0]}: pass secrets= or tls="
             self.why = (code, f"{self.address}: {text}")
             if not error:
                 self.cluster = int(hello["cluster"], 16)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import inspect
 import math
 import random
 import re
@@ -32,11 +31,6 @@ def lease_of(entry: Entry) -> tuple[int, int]:
     if not found:
         raise Error("INVALID", "lock: the key holds a value that is not a lock")
     return int(found[1]), int(found[2])
-
-
-def check_on_lost(on_lost: object) -> None:
-    if on_lost is not None and (not callable(on_lost) or inspect.iscoroutinefunction(on_lost)):
-        raise Error("INVALID", "lock: on_lost must be an ordinary function without arguments")
 
 
 async def pause() -> None:

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import random
 import time
 from collections.abc import Awaitable, Callable, Coroutine
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from quorate._errors import Error
-from quorate._words import Bytes, Change, Duration, Entry, bytes_of, options_of
+from quorate._words import Bytes, Change, Duration, Entry, bytes_of, check_callback, options_of
 
 if TYPE_CHECKING:
     from quorate._async import AsyncClient
@@ -42,9 +43,12 @@ class Update:
 
     def __init__(self, client: AsyncClient, key: Bytes, run: Run = lambda call: call, *,
                  ttl: Duration | None = None, only_if: str | None = None,
-                 timeout: Duration | None = None) -> None:
+                 timeout: Duration | None = None,
+                 on_fallback: Callable[[], object] | None = None) -> None:
         if only_if not in (None, "unchanged"):
             raise Error("INVALID", f"only_if is {only_if!r}: update accepts only 'unchanged'")
+        check_callback("update: on_fallback", on_fallback)
+        self.on_fallback = on_fallback
         self.client = client
         self.key = key
         self.run = run
@@ -56,6 +60,8 @@ class Update:
         attempt = 0
         while True:
             entry = await self.read()
+            if entry.fallback_only:
+                await self._check_fallback()
             if not entry.is_merging and len(set(entry.values)) > 1:
                 raise Error("CONFLICT", "update: the key has siblings, so update needs a merge "
                                         "function: pass merge= to Client() or bucket()")
@@ -74,6 +80,19 @@ class Update:
                     raise
             await self.run(asyncio.sleep(backoff(attempt)))
         return await self._merge(value) if entry.is_merging and not self.is_conditional else value
+
+    async def _check_fallback(self) -> None:
+        """After a read that no owner answered, a write is safe only if it becomes a sibling of the
+        values that the owners hold."""
+        keeps_siblings = False
+        with contextlib.suppress(Error):
+            properties = await self.run(self.client.properties(timeout=self.timeout))
+            keeps_siblings = properties["conflict"] == "siblings" and not self.client._is_typed
+        if not keeps_siblings:
+            raise Error("UNAVAILABLE", "update: no owner of the key answered, and a write could "
+                                       "replace the stored value; nothing was written")
+        if self.on_fallback:
+            self.on_fallback()
 
     async def read(self) -> Entry:
         latest = self.is_conditional or None
@@ -113,6 +132,8 @@ class Update:
         try:
             for attempt in range(MERGES_MAX):
                 entry = await self.read()
+                if entry.fallback_only and not entry.found:
+                    break
                 if len(set(entry.values)) < 2:
                     return entry.value
                 value = entry.value or b""

@@ -2,7 +2,9 @@
 """What is asked for and what comes back, as people write it."""
 from __future__ import annotations
 
+import inspect
 import json
+import os
 import reprlib
 import warnings
 from collections.abc import Callable, Iterable, Mapping
@@ -21,6 +23,7 @@ Duration = Union[float, timedelta]  # a number counts seconds
 Puts = Union[Mapping[Any, Bytes],
              Iterable[Union[tuple[Bytes, Bytes], tuple[Bytes, Bytes, Union[bytes, None]]]]]
 Deletes = Iterable[Union[Bytes, tuple[Bytes, Union[bytes, None]]]]
+Folder = Union[str, os.PathLike[str]]
 Login = tuple[Union[str, bytes], Union[str, bytes]]
 
 VALUE_MAX = 128 << 20  # what nodes take is less, and configured there
@@ -66,6 +69,11 @@ def seconds(what: str, value: Duration, most: float) -> float:
     if isinstance(value, (int, float)) and 0 <= value <= most and (value or what in ZERO_ALLOWED):
         return value
     raise Error("INVALID", f"{what} is {value!r}: expected seconds, at most {most}")
+
+
+def check_callback(what: str, callback: object) -> None:
+    if callback is not None and (not callable(callback) or inspect.iscoroutinefunction(callback)):
+        raise Error("INVALID", f"{what} must be an ordinary function without arguments")
 
 
 def options_of(**given: Any) -> dict[str, Any]:

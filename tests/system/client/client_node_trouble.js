@@ -112,6 +112,17 @@ withNodes('a node that owes answers is asked no more', [
     assert.strictEqual(well.asked.length, 5);
 }, { discover: false }); // an answer about the topology would break the silence
 
+withNodes('a write avoids the node that a read has given up on', [
+    answering(() => found('1')), answering(() => found('1')),
+], async (client, nodes) => {
+    await client.get('a');
+    const used = nodes.find((node) => node.asked.length > 0);
+    used.answer = used.greet = silent;
+    await client.get('a');
+    await new Promise((resolve) => { setTimeout(resolve, 200); });
+    await client.put('a', '1');
+}, { discover: false, timeout: 10000 });
+
 withNodes('a read goes on to another node', [
     answering(silent), answering(silent), answering(silent),
 ], async (client, nodes) => {

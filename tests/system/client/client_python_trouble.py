@@ -205,6 +205,20 @@ class Trouble(unittest.TestCase):
         fakes = self.nodes(say_nothing, serve)
         asyncio.run(puts())
 
+    def test_silent_node_is_not_preferred_after_cancelled_calls(self) -> None:
+        async def puts() -> None:
+            async with quorate.AsyncClient([fake.address for fake in fakes], discover=False,
+                                           timeout=60) as client:
+                while not all(fake.asked for fake in fakes):
+                    await asyncio.gather(asyncio.wait_for(client.put("a", "1"), 0.2),
+                                         return_exceptions=True)
+                await asyncio.sleep(0.2)
+                for _ in range(20):
+                    await client.put("a", "1", timeout=10)
+
+        fakes = self.nodes(say_nothing, serve)
+        asyncio.run(puts())
+
     def test_listed_key_of_which_no_copy_is_sure_is_read(self) -> None:
         def tell(fake: Fake, guest: socket.socket, number: int, method: str) -> None:
             member = {"client_address": fake.address, "id": fake.address, "shards": 1,
