@@ -27,11 +27,18 @@ func (b *Bucket) path(key string) string {
 
 // Get reads a key. A missing key is not an error: its entry has no values.
 func (b *Bucket) Get(ctx context.Context, key string, options *ReadOptions) (*Entry, error) {
+	entry, _, err := b.get(ctx, key, options)
+	return entry, err
+}
+
+// get also returns the node that answered.
+func (b *Bucket) get(ctx context.Context, key string, options *ReadOptions) (*Entry, *node, error) {
 	res, err := b.client.do(ctx, options.request(b.path(key)))
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	return parseEntry(res.body)
+	entry, err := parseEntry(res.body)
+	return entry, res.node, err
 }
 
 // Put writes a value, and returns the context with which a later write can replace it.

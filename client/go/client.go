@@ -2,7 +2,7 @@
 
 // Package quorate is a client for the HTTP API of quorate, a Dynamo-style key-value store.
 //
-// A client sends its requests to one node, and moves on to the next when that node fails. It
+// A client sends its requests to one node, and uses the next for as long as that node fails. It
 // repeats reads, and writes that certainly had no effect. It never repeats a write that may have
 // taken effect: that write's error matches [ErrUnknownOutcome].
 package quorate
@@ -11,23 +11,26 @@ import (
 	"bytes"
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
-	"math/rand"
 	"net"
 	"net/http"
 	"net/http/httptrace"
 	"net/url"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"time"
 )
 
 const (
-	defaultTimeout = 2 * time.Second
-	maxTimeout     = time.Minute
-	replyGrace     = time.Second // lets a node report its own timeout, which says more than ours
+	defaultConnections = 128 // A node accepts 1,024 from all of its clients.
+	defaultTimeout     = 2 * time.Second
+	maxTimeout         = time.Minute
+	replyGrace         = time.Second // lets a node report its own timeout, which says more than ours
 )
 
 // Config describes how to reach a cluster. Only Endpoints is required.
@@ -45,13 +48,20 @@ type Config struct {
 	// A call gives up once it has tried every node and this time has passed. Use the call's
 	// context to limit its total time.
 	Timeout time.Duration
+	// Secrets, in place of TLS, is a directory from "quorate secrets", such as secrets/admin. The
+	// client trusts its ca.crt, and presents its admin.pem if there is one.
+	Secrets string
+	// MaxConnections limits the requests in flight, and so the connections to each node: 128 by
+	// default. Further calls wait, and their Timeout starts when it is their turn.
+	MaxConnections int
 }
 
 // Client is safe for concurrent use.
 type Client struct {
 	config    Config
-	nodes     []string     // base URLs
-	preferred atomic.Int32 // an index of nodes
+	nodes     []*node
+	slots     chan struct{} // one element for each request in flight
+	budget    retryBudget
 	transport *http.Transport
 }
 
@@ -60,6 +70,9 @@ func New(config Config) (*Client, error) {
 	if config.Timeout == 0 {
 		config.Timeout = defaultTimeout
 	}
+	if config.MaxConnections == 0 {
+		config.MaxConnections = defaultConnections
+	}
 	switch {
 	case len(config.Endpoints) == 0:
 		return nil, invalid("give at least one endpoint")
@@ -67,6 +80,15 @@ func New(config Config) (*Client, error) {
 		return nil, invalid("the timeout must be positive and at most a minute")
 	case config.Token != "" && config.User != "":
 		return nil, invalid("give either a user or a token")
+	case config.MaxConnections < 0:
+		return nil, invalid("MaxConnections must not be negative")
+	case config.Secrets != "" && config.TLS != nil:
+		return nil, invalid("give either TLS or Secrets")
+	case config.Secrets != "":
+		var err error
+		if config.TLS, err = loadSecrets(config.Secrets); err != nil {
+			return nil, invalid("cannot use the secrets in %s: %v", config.Secrets, err)
+		}
 	}
 	// With its own dialer, a transport speaks only HTTP/1.1. It then resends only GET requests,
 	// and requests of which it has not written a byte.
@@ -74,18 +96,39 @@ func New(config Config) (*Client, error) {
 		DialContext:         (&net.Dialer{Timeout: config.Timeout}).DialContext,
 		TLSClientConfig:     config.TLS.Clone(),
 		TLSHandshakeTimeout: config.Timeout,
-		MaxIdleConnsPerHost: 64,
+		MaxIdleConnsPerHost: config.MaxConnections,
+		MaxConnsPerHost:     config.MaxConnections + 1, // one for a probe
 		IdleConnTimeout:     30 * time.Second,
 	}}
+	client.slots = make(chan struct{}, config.MaxConnections)
+	client.budget.add(10)
 	for i, endpoint := range config.Endpoints {
 		base, ok := baseURL(endpoint, config.TLS != nil)
 		if !ok { // The endpoint is not quoted, because it may contain a password.
 			return nil, invalid("endpoint %d must be HOST:PORT, https://HOST:PORT or, "+
 				"without TLS, http://HOST:PORT", i+1)
 		}
-		client.nodes = append(client.nodes, base)
+		client.nodes = append(client.nodes, &node{url: base})
 	}
 	return client, nil
+}
+
+func loadSecrets(directory string) (*tls.Config, error) {
+	config := &tls.Config{RootCAs: x509.NewCertPool()}
+	authority, err := os.ReadFile(filepath.Join(directory, "ca.crt"))
+	if err != nil {
+		return nil, err
+	}
+	if !config.RootCAs.AppendCertsFromPEM(authority) {
+		return nil, errors.New("ca.crt holds no certificate")
+	}
+	path := filepath.Join(directory, "admin.pem")
+	certificate, err := tls.LoadX509KeyPair(path, path)
+	if errors.Is(err, os.ErrNotExist) {
+		return config, nil
+	}
+	config.Certificates = []tls.Certificate{certificate}
+	return config, err
 }
 
 func baseURL(endpoint string, secure bool) (base string, ok bool) {
@@ -113,64 +156,75 @@ type request struct {
 	query      url.Values
 	header     http.Header
 	body       []byte
-	extraWaits int // how many more times the node may wait for the whole timeout
+	extraWaits int   // how many more times the node may wait for the whole timeout
+	first      *node // the node to ask first, if any
+	isSearch   bool  // another node has answered that it lacks the key's owners
 }
 
 type response struct {
+	node   *node
 	header http.Header
 	body   []byte
 }
 
-// do sends the request to one node after another, for as long as that is safe and may help.
-func (c *Client) do(ctx context.Context, req request) (*response, error) {
-	var reported *Error
-	giveUp := time.Now().Add(c.config.Timeout)
-	count := int32(len(c.nodes))
-	for round := 0; ; round++ {
-		first := c.preferred.Load()
-		for i := int32(0); i < count; i++ {
-			if err := ctx.Err(); err != nil {
-				return nil, interrupted(err, reported)
-			}
-			node := (first + i) % count
-			res, failure := c.attempt(ctx, c.nodes[node], req)
-			if failure == nil {
-				return res, nil
-			}
-			if !failure.transient() {
-				return nil, failure
-			}
-			c.preferred.CompareAndSwap(node, (node+1)%count)
-			if failure.Unknown || errors.Is(failure, ctx.Err()) {
-				return nil, failure
-			}
-			if reported == nil || failure.Code != "CONNECT" { // A node's reason says more.
-				reported = failure
-			}
-		}
-		if time.Now().After(giveUp) {
-			return nil, reported
-		}
-		backOff(ctx, round)
-	}
+func (r *response) isFallbackOnly() bool {
+	return r.header.Get("Quorate-Fallback-Only") == "true"
 }
 
-// attempt bypasses http.Client, which would send a write again after a redirect.
-func (c *Client) attempt(ctx context.Context, node string, req request) (*response, *Error) {
-	timeout := c.config.Timeout
+// attempt asks one node, and records what that shows about the node.
+//
+// A proxy may repeat a PUT or DELETE and report only the last attempt, so both are sent as POST.
+// Release 0.6 refuses that without writing anything.
+func (c *Client) attempt(ctx context.Context, n *node, req request) (*response, *Error) {
+	start, state := time.Now(), n.load()
+	asPost := (req.method == http.MethodPut || req.method == http.MethodDelete) &&
+		time.Since(state.legacyAt) > legacyInterval
+	res, failure := c.send(ctx, n, req, asPost)
+	if asPost && failure != nil && failure.Code == "INVALID" &&
+		strings.HasPrefix(failure.Message, "unknown parameter method") {
+		n.update(func(state *nodeState) { state.legacyAt = time.Now() })
+		res, failure = c.send(ctx, n, req, false)
+	}
+	switch {
+	case failure != nil && failure.cause != nil:
+		n.observe(silent, start)
+		if failure.Code == "CLOSED" && state.answeredAt.IsZero() && c.isNativePort(ctx, n) {
+			failure = &Error{Code: "CONNECT", Node: n.url, lasting: true, Message: "this is the " +
+				"native port, but the Go client needs its HTTP port: see quorate-node --http"}
+		}
+	case failure != nil && classOf(failure.Code) != badRequest, res != nil && res.isFallbackOnly():
+		n.observe(refusing, start)
+	default:
+		n.observe(serving, start)
+	}
+	return res, failure
+}
+
+// send bypasses http.Client, which would send a write again after a redirect.
+func (c *Client) send(ctx context.Context, n *node, req request, asPost bool) (*response, *Error) {
+	timeout, grace, writes := c.config.Timeout, replyGrace, req.method != http.MethodGet
 	if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) < timeout {
 		timeout = time.Until(deadline)
 	}
+	if req.isSearch && !writes { // A silent node must leave time for the others.
+		timeout, grace = timeout/3, 0
+	}
 	req.query.Set("timeout", milliseconds(timeout))
-	ctx, cancel := context.WithTimeout(ctx, timeout*time.Duration(1+req.extraWaits)+replyGrace)
+	ctx, cancel := context.WithTimeout(ctx, timeout*time.Duration(1+req.extraWaits)+grace)
 	defer cancel()
 
 	var connected atomic.Bool
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
+		// The transport takes a second connection only for a write of which it has sent nothing.
+		GetConn: func(string) { connected.Store(false) },
 		GotConn: func(httptrace.GotConnInfo) { connected.Store(true) },
 	})
-	target := node + req.path + "?" + req.query.Encode()
-	out, err := http.NewRequestWithContext(ctx, req.method, target, bytes.NewReader(req.body))
+	method, query := req.method, req.query.Encode()
+	if asPost {
+		method, query = http.MethodPost, "method="+strings.ToLower(method)+"&"+query
+	}
+	out, err := http.NewRequestWithContext(ctx, method, n.url+req.path+"?"+query,
+		bytes.NewReader(req.body))
 	if err != nil {
 		return nil, invalid("%v", err)
 	}
@@ -182,14 +236,13 @@ func (c *Client) attempt(ctx context.Context, node string, req request) (*respon
 		defer in.Body.Close()
 		body, err = io.ReadAll(in.Body)
 	}
-	writes := req.method != http.MethodGet
 	switch {
 	case err != nil:
-		return nil, transportError(ctx, node, err, connected.Load(), writes)
+		return nil, transportError(ctx, n.url, err, connected.Load(), writes)
 	case !succeeded(req.method, in):
-		return nil, responseError(node, in.Status, body, writes)
+		return nil, responseError(n.url, in, body, writes)
 	}
-	return &response{in.Header, body}, nil
+	return &response{n, in.Header, body}, nil
 }
 
 func (c *Client) setHeaders(out *http.Request, header http.Header) {
@@ -213,19 +266,6 @@ func succeeded(method string, in *http.Response) bool {
 		return status == http.StatusOK
 	default:
 		return status == http.StatusNoContent
-	}
-}
-
-// backOff sleeps for a random time that grows with the attempts, or until the context ends.
-func backOff(ctx context.Context, attempt int) {
-	if attempt > 5 {
-		attempt = 5
-	}
-	timer := time.NewTimer(time.Duration(rand.Int63n(int64(10*time.Millisecond) << attempt)))
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
 	}
 }
 

@@ -35,11 +35,11 @@ func open(t *testing.T, config Config) *Client {
 }
 
 func healthy(w http.ResponseWriter, r *http.Request) {
-	switch r.Method {
-	case http.MethodGet:
+	switch {
+	case r.Method == http.MethodGet:
 		w.Header().Set("Content-Type", "application/json")
 		io.WriteString(w, `{"values":[]}`)
-	case http.MethodPost:
+	case r.URL.Query().Has("add"):
 		io.WriteString(w, "1\n")
 	default:
 		w.WriteHeader(http.StatusNoContent)
@@ -63,7 +63,9 @@ func pair(t *testing.T, faulty http.HandlerFunc) (*Client, *atomic.Int32) {
 				healthy(w, r)
 				return
 			}
-			requests.Add(1)
+			if r.URL.Path != "/readyz" {
+				requests.Add(1)
+			}
 			handler(w, r)
 		}))
 		t.Cleanup(server.Close)
@@ -120,6 +122,19 @@ func TestReadsAndRefusedWritesFailOver(t *testing.T) {
 		client, _ := pair(t, failWith(503, "SHUTDOWN use another node"))
 		expect(t, write(client), nil)
 	}
+}
+
+func TestRelease06GetsPutAndDelete(t *testing.T) {
+	client, requests := pair(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodPost {
+			http.Error(w, "INVALID unknown parameter method: the parameters are add, w", 400)
+		} else {
+			healthy(w, r)
+		}
+	})
+	expect(t, writes["put"](client), nil)
+	expect(t, writes["delete"](client), nil)
+	equal(t, requests.Load(), 3) // Only the first write tries POST.
 }
 
 func TestCancellation(t *testing.T) {

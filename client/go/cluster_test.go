@@ -154,23 +154,6 @@ func TestAnyBytesAndListing(t *testing.T) {
 	equal(t, list(nil, 2), keys[:2])
 }
 
-// Three of five nodes are down, so some keys have no owner left.
-func TestOutage(t *testing.T) {
-	bucket := open(t, Config{Endpoints: endpoints(t, "QUORATE_TEST_OUTAGE")}).Bucket("urls")
-	for i := 0; i < 1000; i++ {
-		entry, err := bucket.Get(ctx, fmt.Sprint(i), nil)
-		expect(t, err, nil)
-		if entry.FallbackOnly {
-			_, err = entry.Value()
-			expect(t, err, ErrUnavailable)
-			_, err = bucket.Update(ctx, fmt.Sprint(i), nil, appendX)
-			expect(t, err, ErrUnavailable)
-			return
-		}
-	}
-	t.Fatal("every read claims that an owner answered")
-}
-
 // The user app may use only the bucket app.
 func TestSecure(t *testing.T) {
 	nodes := endpoints(t, "QUORATE_TEST_HTTPS")

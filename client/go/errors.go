@@ -6,6 +6,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
+	"regexp"
 	"strings"
 )
 
@@ -33,6 +35,7 @@ type Error struct {
 	Node    string // the URL of the node that was asked, if any
 	Unknown bool   // see ErrUnknownOutcome
 	cause   error
+	lasting bool // a fault of configuration, which a pause does not cure
 }
 
 func (e *Error) Error() string {
@@ -80,8 +83,9 @@ func classOf(code string) errorClass {
 	return uncertain
 }
 
-func (e *Error) transient() bool {
-	return classOf(e.Code) != badRequest && !errors.Is(e.cause, context.Canceled)
+// final reports that another attempt would be unsafe or useless.
+func (e *Error) final(ctx context.Context) bool {
+	return e.Unknown || classOf(e.Code) == badRequest || errors.Is(e, ctx.Err())
 }
 
 func invalid(format string, args ...any) *Error {
@@ -102,25 +106,34 @@ func interrupted(cause error, last *Error) *Error {
 		cause: cause}
 }
 
+// With TLS 1.3, a client learns only after sending its request that the handshake has failed.
+// net/http does not preserve the type of that error.
+var certificateAlert = regexp.MustCompile(`remote error: tls: .*certificate`)
+
 // transportError assumes that a request has arrived if it ever had a connection.
 func transportError(ctx context.Context, node string, cause error, connected, writes bool) *Error {
 	code := "CLOSED"
 	if err := ctx.Err(); err != nil {
 		code, cause = "TIMEOUT", err
 	}
-	if !connected {
-		code = "CONNECT"
+	if !connected || certificateAlert.MatchString(cause.Error()) {
+		code, connected = "CONNECT", false
 	}
 	return &Error{Code: code, Message: cause.Error(), Node: node, Unknown: writes && connected,
-		cause: cause}
+		cause: cause, lasting: strings.Contains(cause.Error(), "certificate")}
 }
 
 // responseError relies on the code in the body, because a proxy may answer with status 503 after it
 // has forwarded a write.
-func responseError(node, status string, body []byte, writes bool) *Error {
+func responseError(node string, in *http.Response, body []byte, writes bool) *Error {
 	code, message, _ := strings.Cut(strings.TrimSpace(string(body)), " ")
-	if code == "" || strings.Trim(code, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_") != "" {
-		code, message = "PROTOCOL", fmt.Sprintf("unexpected response %s %.100q", status, body)
+	// A missing key is a successful response, so NOT_FOUND can only mean an unknown path.
+	if code == "" || code == "NOT_FOUND" || strings.Trim(code, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_") != "" {
+		code, message = "PROTOCOL", fmt.Sprintf("unexpected response %s %.100q", in.Status, body)
+	}
+	if code == "PRECONDITION" && in.StatusCode == http.StatusForbidden {
+		requirement, _, _ := strings.Cut(message, ":") // TLS, or a client certificate
+		code, message = "DENIED", requirement+": set Config.Secrets or Config.TLS"
 	}
 	return &Error{Code: code, Message: message, Node: node,
 		Unknown: writes && classOf(code) == uncertain}

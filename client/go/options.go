@@ -102,6 +102,9 @@ func (o *WriteOptions) request(method, path string, value []byte) (request, erro
 	case Present:
 		header.Set("If-Match", "*")
 	case Unchanged:
+		if seen == "" {
+			return request{}, invalid("the condition Unchanged needs a context")
+		}
 		header.Set("If-Match", strconv.Quote(seen))
 	default:
 		return request{}, invalid("%d is not a condition", o.If)

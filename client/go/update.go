@@ -4,9 +4,11 @@ package quorate
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"net/http"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -23,6 +25,10 @@ type UpdateOptions struct {
 	R, W        Level
 	Strict      bool
 	TTL         time.Duration // 0 keeps the expiry of the old value
+	// If no owner of the key answers, an update succeeds only with Merge, and only in a bucket that
+	// keeps siblings. It then calls OnFallback, if that is set, before change, which does not see
+	// the owners' values. The result becomes their sibling.
+	OnFallback func()
 }
 
 // Update reads a key, passes its value to change, and replaces what it has read with the result,
@@ -37,7 +43,10 @@ func (b *Bucket) Update(ctx context.Context, key string, options *UpdateOptions,
 	}
 	read := &ReadOptions{R: options.R, Strict: options.Strict, Latest: options.Conditional}
 	for attempt := 1; ; attempt++ {
-		entry, err := b.Get(ctx, key, read)
+		entry, source, err := b.get(ctx, key, read)
+		if err == nil && entry.FallbackOnly {
+			err = b.checkFallback(ctx, source, options)
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -49,7 +58,12 @@ func (b *Bucket) Update(ctx context.Context, key string, options *UpdateOptions,
 		if err != nil {
 			return nil, err
 		}
-		if err = b.replace(ctx, key, entry, value, options); err == nil {
+		req, err := options.replacement(b.path(key), entry, value)
+		if err != nil {
+			return nil, err
+		}
+		req.first = source // In a partition, the write must go to the side that was read.
+		if _, err = b.client.do(ctx, req); err == nil {
 			return value, nil
 		}
 		overtaken := errors.Is(err, errTooManySiblings) ||
@@ -61,10 +75,27 @@ func (b *Bucket) Update(ctx context.Context, key string, options *UpdateOptions,
 	}
 }
 
+// checkFallback allows a write after a read that no owner answered, but only if the write becomes
+// a sibling of the values that the owners hold.
+func (b *Bucket) checkFallback(ctx context.Context, source *node, options *UpdateOptions) error {
+	if options.Merge == nil || strings.HasPrefix(b.name, "$") {
+		return errNoOwner
+	}
+	req := (&ReadOptions{}).request("/buckets/" + b.name)
+	req.first = source
+	res, err := b.client.do(ctx, req)
+	var properties struct{ Conflict string }
+	if err != nil || json.Unmarshal(res.body, &properties) != nil || properties.Conflict != "siblings" {
+		return errNoOwner
+	}
+	if options.OnFallback != nil {
+		options.OnFallback()
+	}
+	return nil
+}
+
 func (o *UpdateOptions) resolve(entry *Entry) ([]byte, error) {
 	switch {
-	case entry.FallbackOnly && o.Merge == nil: // The write would become a sibling.
-		return nil, errNoOwner
 	case len(entry.Values) == 0:
 		return nil, nil
 	case len(entry.Values) > 1 && o.Merge != nil:
@@ -73,31 +104,29 @@ func (o *UpdateOptions) resolve(entry *Entry) ([]byte, error) {
 	return entry.Value()
 }
 
-// replace writes a value that supersedes exactly the values of the entry.
-func (b *Bucket) replace(ctx context.Context, key string, entry *Entry, value []byte,
-	options *UpdateOptions) error {
+// replacement returns a put that supersedes exactly the values of the entry.
+func (o *UpdateOptions) replacement(path string, entry *Entry, value []byte) (request, error) {
 	found := len(entry.Values) > 0
-	write := WriteOptions{W: options.W, Strict: options.Strict, TTL: options.TTL,
+	write := WriteOptions{W: o.W, Strict: o.Strict, TTL: o.TTL,
 		Context: entry.Context}
-	if options.Conditional && found {
+	if o.Conditional && found {
 		write.If = Unchanged
-	} else if options.Conditional {
+	} else if o.Conditional {
 		write.If, write.Context = Absent, ""
 	}
-	req, err := write.request(http.MethodPut, b.path(key), value)
+	req, err := write.request(http.MethodPut, path, value)
 	if err != nil {
-		return err
+		return req, err
 	}
-	if entry.Context == "" && !options.Conditional {
+	if entry.Context == "" && !o.Conditional {
 		req.query.Set("blind", "siblings")
 	}
-	if found && options.TTL == 0 {
+	if found && o.TTL == 0 {
 		var expires int64
 		if !entry.Expires.IsZero() {
 			expires = entry.Expires.UnixMilli()
 		}
 		req.query.Set("expires_ms", strconv.FormatInt(expires, 10))
 	}
-	_, err = b.client.do(ctx, req)
-	return err
+	return req, nil
 }

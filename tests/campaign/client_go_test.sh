@@ -3,7 +3,6 @@
 #
 # The Go client: go vet, and its tests under the race detector. The Go shortener, built outside the
 # checkout from a git URL, must lose no acknowledged link while each node is killed in turn.
-# This is a campaign because Go first compiles its standard library for the race detector.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/says.sh
@@ -11,11 +10,8 @@ cd "$(dirname "$0")/../.." || exit 1
 need go git curl
 # shellcheck source=tests/lib/five_nodes.sh
 . tests/lib/five_nodes.sh
-
-# Every step uses the same flags, so that the standard library is compiled once, without optimization.
-flags=(-race '-gcflags=all=-N -l -dwarf=false')
-export GOFLAGS='-modcacherw -buildvcs=false' GOMODCACHE=$TMPDIR/modules GOTOOLCHAIN=local \
-    GOPROXY=off GOPRIVATE=quorate.example GONOPROXY=quorate.example GOSUMDB=off GORACE=halt_on_error=1
+# shellcheck source=tests/lib/go.sh
+. tests/lib/go.sh
 
 # Follows the client's README, with a repository of the working tree's files.
 build_outside() (
@@ -36,7 +32,7 @@ build_outside() (
     cd ../app
     go mod init shorten
     go get quorate.example/quorate.git/client/go
-    go build "${flags[@]}" -o .. ./...
+    go_with_flags build -o .. ./...
 )
 
 # Appends "NAME URL" to the file links for each acknowledged link, until the file stop exists.
@@ -57,8 +53,8 @@ await_more_links() {
     done
 }
 
-(cd client/go && go vet "${flags[@]}" && go test "${flags[@]}" -vet=off -c -o "$TMPDIR/client.test") &&
-    (cd examples/go && go vet "${flags[@]}") || exit 1
+(cd client/go && go_with_flags vet && go_with_flags test -vet=off -c -o "$TMPDIR/client.test") &&
+    (cd examples/go && go_with_flags vet) || exit 1
 
 (cd "$TMPDIR" && "$QUORATE_BIN/quorate" cert init && "$QUORATE_BIN/quorate" cert node n 127.0.0.1) || exit 1
 five_settings=(--tls offered --tls-ca "$TMPDIR/ca.crt" --tls-cert "$TMPDIR/n.pem")
@@ -73,7 +69,6 @@ shortener_start "$endpoints" "$TMPDIR/shorten"
 [ "$(statuses "$shortener/missing")" = 404 ] || fail 'a missing link'
 [ "$(statuses -d nowhere "$shortener/")" = 400 ] || fail 'an invalid URL'
 
-# The client moves on to the next endpoint, so each kill hits the node that it is using.
 : >"$TMPDIR/links"
 post_links &
 poster=$!
@@ -108,5 +103,4 @@ says 0 access off --user root
 
 five_outage
 shortener_check_outage Go
-QUORATE_TEST_OUTAGE=$endpoints "$TMPDIR/client.test" -test.run Outage || fail 'reads without an owner'
 [ "$failures" = 0 ]

@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package quorate
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"sort"
+	"strings"
+	"sync"
+	"time"
+)
+
+const (
+	probeInterval  = time.Second // between checks of a node that has lost its preference
+	legacyInterval = time.Minute // between checks whether a node of release 0.6 has been upgraded
+)
+
+// health ranks the nodes. The client prefers the lowest.
+type health int
+
+const (
+	serving  health = iota
+	refusing        // It answered, but could not serve a request.
+	silent          // It did not answer.
+	down            // It did not answer a probe either.
+)
+
+type nodeState struct {
+	health     health
+	failedAt   time.Time // zero while it is serving
+	answeredAt time.Time
+	probeAt    time.Time // no probe starts before this
+	legacyAt   time.Time // when it last refused a put or delete that was sent as POST
+}
+
+type node struct {
+	url   string
+	mutex sync.Mutex
+	state nodeState
+}
+
+func (n *node) load() nodeState {
+	n.mutex.Lock()
+	defer n.mutex.Unlock()
+	return n.state
+}
+
+func (n *node) update(change func(*nodeState)) {
+	n.mutex.Lock()
+	defer n.mutex.Unlock()
+	change(&n.state)
+}
+
+// observe records how a request that began at start has ended. A node is not silent if it has
+// answered another request since then.
+func (n *node) observe(seen health, start time.Time) {
+	n.update(func(state *nodeState) {
+		if seen < silent {
+			state.answeredAt = time.Now()
+		} else if state.answeredAt.After(start) {
+			return
+		} else if state.health == down {
+			seen = down
+		}
+		state.health, state.failedAt = seen, time.Now()
+		if seen == serving {
+			state.failedAt = time.Time{}
+		}
+	})
+}
+
+// ranked returns first, which may be nil, then the serving nodes in their configured order, and
+// then the others.
+func (c *Client) ranked(first *node) []*node {
+	nodes := append([]*node(nil), c.nodes...)
+	states := make(map[*node]nodeState, len(nodes))
+	for _, n := range nodes {
+		n.update(func(state *nodeState) {
+			states[n] = *state
+			if state.health != serving && len(nodes) > 1 && time.Now().After(state.probeAt) {
+				state.probeAt = time.Now().Add(c.config.Timeout + probeInterval)
+				go c.probe(n)
+			}
+		})
+	}
+	sort.SliceStable(nodes, func(i, j int) bool {
+		a, b := states[nodes[i]], states[nodes[j]]
+		if a.health < silent && nodes[i] == first || b.health < silent && nodes[j] == first {
+			return nodes[i] == first
+		}
+		return a.health < b.health || a.health == b.health && a.failedAt.Before(b.failedAt)
+	})
+	return nodes
+}
+
+// probe finds out whether a node has recovered, so that no call has to.
+func (c *Client) probe(n *node) {
+	ctx, cancel := context.WithTimeout(context.Background(), c.config.Timeout)
+	defer cancel()
+	seen, start := down, time.Now()
+	if out, err := http.NewRequestWithContext(ctx, http.MethodGet, n.url+"/readyz", nil); err == nil {
+		c.setHeaders(out, nil)
+		out.Close = true // The client may be closed by the time of the answer.
+		if in, err := c.transport.RoundTrip(out); err == nil {
+			in.Body.Close()
+			if seen = serving; in.StatusCode >= http.StatusInternalServerError {
+				seen = refusing
+			}
+		}
+	}
+	n.observe(seen, start)
+	n.update(func(state *nodeState) { state.probeAt = time.Now().Add(probeInterval) })
+}
+
+// isNativePort sends a ping of the native protocol, which even a node that requires TLS answers.
+func (c *Client) isNativePort(ctx context.Context, n *node) bool {
+	ctx, cancel := context.WithTimeout(ctx, c.config.Timeout)
+	defer cancel()
+	_, address, _ := strings.Cut(n.url, "://")
+	conn, err := c.transport.DialContext(ctx, "tcp", address)
+	if err != nil {
+		return false
+	}
+	go func() {
+		<-ctx.Done()
+		conn.Close()
+	}()
+	var reply [2]byte
+	if _, err = io.WriteString(conn, "\x94\x00\x00\xa4ping\x90"); err == nil {
+		_, err = io.ReadFull(conn, reply[:])
+	}
+	return err == nil && string(reply[:]) == "\x94\x01"
+}
