@@ -1,8 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# The Python client: on nodes that are made up, on three real ones, and while those are killed and
-# stopped.
+# The Python client: on nodes that are made up, and on three real ones.
 set -u
 cd "$(dirname "$0")/../../.." || exit 1
 python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null || {
@@ -24,16 +23,6 @@ runs() {
     timeout 120 python3 "tests/system/client/client_python_$name.py" "$@" || fail "$name ends with $?"
 }
 
-# writes_more: until the writers have come further by a thousand writes.
-writes_more() {
-    local lines
-    lines=$(wc -l <"$TMPDIR/written")
-    until [ "$(wc -l <"$TMPDIR/written")" -ge $((lines + 5)) ]; do
-        kill -0 "$writers" 2>/dev/null || return
-        sleep 0.05
-    done
-}
-
 runs trouble
 
 for n in 1 2 3; do
@@ -46,25 +35,6 @@ says 0 put -b outlived k loser --w all
 says 0 put -b outlived k winner --ttl 1h --w all
 says 0 bucket set outlived --conflict lww
 runs use
-
-runs writers "$TMPDIR/stop" >"$TMPDIR/written" &
-writers=$!
-writes_more
-for round in 1 2; do
-    kill -KILL "${node_pids[2]}"
-    writes_more
-    node_start 2 "$QUORATE_BIN/quorate-node"
-    node_ready 2
-    writes_more
-    kill -STOP "${node_pids[round]}"
-    writes_more
-    kill -CONT "${node_pids[round]}"
-    writes_more
-done
-touch "$TMPDIR/stop"
-wait "$writers"
-grep -v '^[0-9]*$' "$TMPDIR/written"
-grep -q '^note: ' "$TMPDIR/written" && ! grep -q FAIL "$TMPDIR/written" || fail 'the writers'
 
 runs shorten "$("$QUORATE_BIN/../tests/system/free_port_main")" "${node_pids[3]}"
 [ "$failures" = 0 ]

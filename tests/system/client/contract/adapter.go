@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The Go adapter of clients.py.
+package main
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"net/http/httptrace"
+	"os"
+	"strconv"
+	"strings"
+	"time"
+
+	quorate "quorate.example/quorate.git/client/go"
+)
+
+var (
+	client      *quorate.Client
+	cancelAfter time.Duration
+	judge       = map[bool]string{true: "ok", false: "wrong"}
+)
+
+func open(words []string) (err error) {
+	if client != nil {
+		client.Close()
+	}
+	config := quorate.Config{Endpoints: strings.Split(words[0], ",")}
+	config.Timeout, _ = time.ParseDuration(words[1] + "ms")
+	cancelAfter, _ = time.ParseDuration(words[2] + "ms")
+	if words[4] != "-" {
+		config.Secrets = words[4]
+	}
+	if words[5] != "-" {
+		config.User, config.Password = "app", words[5]
+	}
+	client, err = quorate.New(config)
+	return err
+}
+
+func increment(old []byte) ([]byte, error) {
+	number, _ := strconv.Atoi(string(old))
+	return []byte(strconv.Itoa(number + 1)), nil
+}
+
+func call(ctx context.Context, command, name, key string) (outcome string, err error) {
+	bucket, counters := client.Bucket(name), client.Counters(strings.TrimPrefix(name, "$redis."))
+	switch outcome = "ok"; command {
+	case "get", "get_strict", "get_latest":
+		entry, err := bucket.Get(ctx, key,
+			&quorate.ReadOptions{Strict: command == "get_strict", Latest: command == "get_latest"})
+		if err != nil || entry.FallbackOnly {
+			return "fallback", err
+		}
+		return judge[fmt.Sprintf("%s", entry.Values) == "[100]"], nil
+	case "counter_get":
+		total, err := counters.Get(ctx, key, nil)
+		return judge[total == 100], err
+	case "keys":
+		outcome = "wrong"
+		err = bucket.Keys(ctx, &quorate.ListOptions{Prefix: key}, func(found string) bool {
+			outcome = judge[found == key]
+			return true
+		})
+	case "where":
+		trace := &httptrace.ClientTrace{GetConn: func(address string) { outcome = address }}
+		_, err = bucket.Get(httptrace.WithClientTrace(ctx, trace), key, nil)
+	case "put", "put_strict":
+		_, err = bucket.Put(ctx, key, []byte("101"), &quorate.WriteOptions{Strict: command != "put"})
+	case "create":
+		_, err = bucket.Put(ctx, key, []byte("101"), &quorate.WriteOptions{If: quorate.Absent})
+	case "delete":
+		err = bucket.Delete(ctx, key, &quorate.WriteOptions{Strict: true})
+	case "update", "cas":
+		_, err = bucket.Update(ctx, key, &quorate.UpdateOptions{
+			Conditional: command == "cas",
+			Merge:       func(siblings [][]byte) ([]byte, error) { return siblings[0], nil },
+			OnFallback:  func() { outcome = "fallback" },
+		}, increment)
+	case "add":
+		_, err = counters.Add(ctx, key, 1, nil)
+	case "burst":
+		outcome = burst(ctx, name, key)
+	default:
+		outcome = "absent"
+	}
+	return outcome, err
+}
+
+func burst(ctx context.Context, name, key string) string {
+	var all strings.Builder
+	outcomes := make(chan string, 1500)
+	for i := 0; i < cap(outcomes); i++ {
+		go func() { outcomes <- describe(call(ctx, "add", name, key)) }()
+	}
+	for i := 0; i < cap(outcomes); i++ {
+		outcome, _, _ := strings.Cut(<-outcomes, " quorate:")
+		all.WriteString(outcome + " ; ")
+	}
+	return all.String()
+}
+
+func describe(outcome string, err error) string {
+	var failure *quorate.Error
+	if !errors.As(err, &failure) {
+		return outcome
+	}
+	if outcome = "refused"; errors.Is(err, quorate.ErrUnknownOutcome) {
+		outcome = "unknown"
+	}
+	return fmt.Sprint(outcome, " ", failure.Code, " ", err)
+}
+
+func main() {
+	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
+		words := strings.Fields(lines.Text())
+		if words[0] == "open" {
+			fmt.Println(describe("ok", open(words[1:])))
+			continue
+		}
+		ctx, cancel := context.WithCancel(context.Background())
+		if cancelAfter > 0 {
+			time.AfterFunc(cancelAfter, cancel)
+		}
+		fmt.Println(describe(call(ctx, words[0], words[1], words[2])))
+		cancel()
+	}
+}

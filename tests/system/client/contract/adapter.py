@@ -1,0 +1,106 @@
+# SPDX-License-Identifier: Apache-2.0
+"""adapter.py Client|AsyncClient: the Python adapter of clients.py."""
+import asyncio
+import inspect
+import sys
+
+import quorate
+
+IS_ASYNC = sys.argv[1] == "AsyncClient"
+
+
+async def done(result):
+    return await result if inspect.isawaitable(result) else result
+
+
+async def first(items):
+    return await anext(items, None) if IS_ASYNC else next(items, None)
+
+
+def increment(old):
+    return str(int(old or 0) + 1)
+
+
+def judge(is_right):
+    return "ok" if is_right else "wrong"
+
+
+def judge_entry(entry):
+    return "fallback" if entry.fallback_only else judge(entry.text == "100")
+
+
+async def update(bucket, key):
+    outcomes = ["ok"]
+    await done(bucket.update(key, increment, on_fallback=lambda: outcomes.append("fallback")))
+    return outcomes[-1]
+
+
+async def burst(bucket, key):
+    outcomes = await asyncio.gather(*(outcome_of(call("add", bucket, key)) for _ in range(1500)))
+    return "".join(" ".join(outcome.split()[:2]) + " ; " for outcome in outcomes)
+
+
+async def call(command, bucket, key):
+    start, *judges = {
+        "get": [lambda: bucket.get(key), judge_entry],
+        "get_strict": [lambda: bucket.get(key, strict=True), judge_entry],
+        "get_latest": [lambda: bucket.get(key, latest=True), judge_entry],
+        "get_many": [lambda: bucket.get_many([key] * 8),
+                     lambda entries: min(map(judge_entry, entries), key="ok".__eq__)],
+        "counter_get": [lambda: bucket.counter_get(key), lambda total: judge(total == 100)],
+        "members": [lambda: bucket.set_members(key), lambda all: judge(all == {b"100"})],
+        "keys": [lambda: first(bucket.keys(prefix=key)), lambda one: judge(one == key.encode())],
+        "watch": [lambda: first(bucket.watch(prefix=key)), judge],
+        "where": [lambda: bucket.get(key, explain=True), lambda one: one.explain["coordinator"]],
+        "put": [lambda: bucket.put(key, "101")],
+        "put_strict": [lambda: bucket.put(key, "101", strict=True)],
+        "put_many": [lambda: bucket.put_many({key: "101"})],
+        "delete": [lambda: bucket.delete(key, strict=True)],
+        "expire": [lambda: bucket.expire(key, 3600)],
+        "create": [lambda: bucket.put(key, "101", only_if="absent")],
+        "update": [lambda: update(bucket, key), str],
+        "cas": [lambda: bucket.update(key, increment, only_if="unchanged")],
+        "add": [lambda: bucket.add(key)],
+        "set_add": [lambda: bucket.set_add(key, "101")],
+        "hash_add": [lambda: bucket.hash_add(key, "f")],
+        "delete_whole": [lambda: bucket.delete_whole(key)],
+        "lock": [lambda: bucket.lock(key, 3600, wait=0)],
+        "burst": [lambda: burst(bucket, key), str],
+    }[command]
+    result = await done(start())
+    return judges[0](result) if judges else "ok"
+
+
+async def outcome_of(work):
+    try:
+        return await work
+    except quorate.Error as error:
+        return f"{'unknown' if error.unknown else 'refused'} {error}"
+    except TimeoutError:
+        return "unknown TIMEOUT cancelled"
+
+
+class Adapter:
+    client = cancel = None
+
+    async def open(self, endpoints, timeout, cancel, discover, secrets, password):
+        await done(self.client and self.client.close())
+        self.cancel = int(cancel) / 1000 or None
+        self.client = getattr(quorate, sys.argv[1])(
+            endpoints, timeout=not IS_ASYNC and self.cancel or int(timeout) / 1000,
+            discover=discover == "1", login=None if password == "-" else ("app", password),
+            **{} if secrets == "-" else {"secrets": secrets})
+        return "ok"
+
+    async def obey(self, command, *words):
+        if command == "open":
+            return await self.open(*words)
+        async with asyncio.timeout(self.cancel):
+            return await call(command, self.client.bucket(words[0], merge=max), words[1])
+
+    async def serve(self):
+        while line := await asyncio.to_thread(sys.stdin.readline):
+            print(await outcome_of(self.obey(*line.split())), flush=True)
+
+
+asyncio.run(Adapter().serve())

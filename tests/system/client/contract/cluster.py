@@ -1,0 +1,130 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Real nodes, the network between them, and a proxy that can lose a reply."""
+import asyncio
+import contextlib
+import os
+import re
+import signal
+import subprocess
+import sys
+from asyncio.subprocess import PIPE, STDOUT
+from pathlib import Path
+
+import quorate
+
+BIN, WORK = Path(os.environ["QUORATE_BIN"]), Path(os.environ["TMPDIR"])
+IS_ISOLATED = "--isolated" in sys.argv  # This process has a network namespace of its own.
+processes = []
+
+
+async def spawn(*command, **options):
+    processes.append(await asyncio.create_subprocess_exec(*map(str, command), cwd=WORK, **options))
+    return processes[-1]
+
+
+async def run(*command, text=""):
+    process = await spawn(*command, stdin=PIPE if text else None, stdout=PIPE, stderr=STDOUT)
+    out, _ = await process.communicate(text.encode() or None)
+    assert process.returncode == 0, f"{command}: {out.decode()}"
+    return out.decode()
+
+
+async def eventually(call, *arguments, **options):
+    """Repeats a call until it raises nothing."""
+    deadline = asyncio.get_running_loop().time() + 90
+    while True:
+        try:
+            return await call(*arguments, **options)
+        except (AssertionError, OSError, quorate.Error):
+            if asyncio.get_running_loop().time() > deadline:
+                raise
+        await asyncio.sleep(0.2)
+
+
+def free_port():
+    return int(subprocess.check_output(BIN / "../tests/system/free_port_main"))
+
+
+async def make_bridge():
+    await run("ip", "-batch", "-", text="link set lo up\n"
+              "link add b0 address 02:00:00:00:00:64 type bridge\n"
+              "address add 10.77.0.100/24 dev b0\nlink set b0 up\n")
+
+
+class Node:
+    def __init__(self, name, host):
+        self.name, self.host, self.enter, self.settings = name, host, [], []
+        self.addresses = {port: f"{host}:{free_port()}"
+                          for port in ("listen", "peer", "gossip", "http")}
+
+    async def plug(self):
+        """Gives the node a network namespace on the bridge."""
+        holder = await spawn("unshare", "--net", "sh", "-c", "echo; exec cat", stdin=PIPE,
+                             stdout=PIPE)
+        await holder.stdout.readline()
+        self.enter = ["nsenter", "--net", "--target", holder.pid]
+        await run("ip", "-batch", "-", text=f"link add {self.name} type veth peer name e0 netns "
+                  f"{holder.pid}\nlink set {self.name} master b0 up\n")
+        await self.ip("link set lo up", f"address add {self.host}/24 dev e0", "link set e0 up")
+
+    async def ip(self, *commands):
+        await run(*self.enter, "ip", "-batch", "-", text="\n".join(commands) + "\n")
+
+    async def cut(self, others):
+        """Packets to the others go to a hardware address that does not exist."""
+        await self.ip(*(f"neighbour replace {other.host} lladdr 02:00:00:00:00:ff dev e0"
+                        for other in others))
+
+    async def heal(self):
+        await self.ip("neighbour flush dev e0 nud permanent")
+
+    async def start(self):
+        with open(WORK / f"{self.name}.log", "a") as log:
+            self.process = await spawn(
+                *self.enter, BIN / "quorate-node", "--data", self.name, "--name", self.name,
+                "--memory=32M", "--log-segment=256K", "--gossip-profile=local", *self.settings,
+                *(f"--{port}={address}" for port, address in self.addresses.items()), stderr=log)
+
+    async def stop(self, how=signal.SIGTERM):
+        self.process.send_signal(how)
+        await self.process.wait()
+
+
+class Proxy:
+    """Relays both client ports of a node, and records the requests."""
+
+    WRITE = re.compile(rb"^(POST|PUT|DELETE) |\xa3put|\xa6delete|\xa6expire|\xa3add")
+
+    async def start(self, node):
+        self.addresses, self.requests, self.connections = {}, bytearray(), 0
+        self.doomed = {}  # keys whose next reply is lost; True: only that of a write
+        for port in "listen", "http":
+            server = await asyncio.start_server(
+                lambda *ends, to=node.addresses[port]: self.relay(*ends, to), "127.0.0.1", 0,
+                backlog=2048)
+            self.addresses[port] = f"127.0.0.1:{server.sockets[0].getsockname()[1]}"
+        return self
+
+    async def relay(self, requests, client, address):
+        self.connections += 1
+        replies, node = await asyncio.open_connection(*address.split(":"))
+        is_doomed = False
+
+        async def send_requests():
+            nonlocal is_doomed
+            with contextlib.closing(node):
+                while data := await requests.read(1 << 16):
+                    self.requests += data
+                    for key, only_write in list(self.doomed.items()):
+                        if key.encode() in data and (not only_write or self.WRITE.search(data)):
+                            del self.doomed[key]
+                            is_doomed = True
+                    node.write(data)
+
+        async def send_replies():
+            with contextlib.closing(client):
+                while (data := await replies.read(1 << 16)) and not is_doomed:
+                    client.write(data)
+
+        with contextlib.suppress(asyncio.CancelledError):
+            await asyncio.gather(send_requests(), send_replies(), return_exceptions=True)

@@ -1,0 +1,194 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The situations of cases.txt. Each fault finds a healthy cluster, and leaves one."""
+import asyncio
+import shutil
+import signal
+from types import SimpleNamespace
+
+from cluster import BIN, IS_ISOLATED, WORK, Node, Proxy, eventually, free_port, run, spawn
+from guide import guide
+from table import Table
+
+skipped = set()
+
+
+def skip(why, *situations):
+    print(f"note: {why}, so these cases are not tested: {', '.join(situations)}")
+    skipped.update(situations)
+
+
+async def none(table):
+    async def count(ask, call, key):
+        answer = await ask()
+        requests = proxy.requests.count(key.encode())
+        return f"ok after {requests} requests" if answer == "ok" else answer
+
+    proxy = await Proxy().start(table.nodes[0])
+    await table.check("healthy", table.nodes)
+    await table.check("counted", [proxy], count, discover=0)
+    ports = table.nodes[0].addresses
+    swapped = SimpleNamespace(addresses={"listen": ports["http"], "http": ports["listen"]})
+    await table.check("wrong_port", [swapped])
+
+
+async def lost_reply(table):
+    async def lose(ask, call, key):
+        proxy.doomed[key] = call.after != call.before
+        answer = await ask()
+        return "no reply was lost" if key in proxy.doomed and answer == "ok" else answer
+
+    proxy = await Proxy().start(table.nodes[0])
+    await table.check("lost_reply", [proxy], lose, discover=0)
+    if not shutil.which("nginx") or not shutil.which("go"):
+        return skip("nginx or Go is not installed", "behind_nginx")
+    # By its default rules, nginx repeats every request but a POST at the second node.
+    port = free_port()
+    paths = "".join(f"{kind}_temp_path nginx;"
+                    for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
+    (WORK / "nginx.conf").write_text(f"""
+        daemon off; master_process off; user root; pid nginx.pid; events {{}}
+        http {{ {paths} access_log off; proxy_set_header Host $host;
+            upstream nodes {{ server {proxy.addresses["http"]} max_fails=0;
+                              server {table.nodes[1].addresses["http"]} backup; }}
+            server {{ listen 127.0.0.1:{port}; location / {{ proxy_pass http://nodes; }} }} }}""")
+    await spawn("nginx", "-p", WORK, "-e", "nginx.log", "-c", "nginx.conf")
+    await table.check("behind_nginx", [SimpleNamespace(addresses={"http": f"127.0.0.1:{port}"})],
+                      lose, without="c python asyncio node cli")
+
+
+async def overload(table):
+    async def summarize(ask, call, key):
+        """The worst outcome of a burst."""
+        outcomes = (await ask()).split(";")[:-1]
+        requests = proxy.requests.count(key.encode())
+        if requests > 1.2 * len(outcomes) or proxy.connections > 300:
+            return f"{requests} requests on {proxy.connections} connections"
+        return max(map(str.strip, outcomes))
+
+    bucket, node = table.admin.bucket("$redis.crowded"), table.nodes[0]
+    for situation, rate in ("crowd", 1), ("over_quota", 0):
+        proxy = await Proxy().start(node)
+        await table.check(situation, [proxy], summarize, discover=0, without="python cli",
+                          placed=lambda owners: owners[0] is node)
+        await eventually(bucket.set_properties, max_rate=rate)
+
+
+async def pause(table):
+    """Callers give up after two seconds: by cancelling if they can, or else by a timeout."""
+    async def until_used(ask, call, key):
+        async def check():
+            assert await ask() in (node.name, node.addresses["http"])
+
+        await eventually(check)
+        return "ok"
+
+    node = table.nodes[0]
+    options = {"placed": lambda owners: owners[0] is node, "cancel": 2000}
+    paused = await table.prepare("paused", table.nodes, keys=6, **options)
+    resumed = await table.prepare("resumed", table.nodes, without="cli", **options)
+    await paused.warm_up()
+    node.process.send_signal(signal.SIGSTOP)
+    await paused.run()
+    node.process.send_signal(signal.SIGCONT)
+    await resumed.run(until_used)
+
+
+async def partition(table):
+    """Two nodes are cut off from three, and the clients reach all five."""
+    if not IS_ISOLATED:
+        return skip("network namespaces cannot be created here", "owners_beyond", "owners_divided",
+                    "new_client", "one_endpoint", "minority_only")
+    nodes, few, many = table.nodes, table.nodes[:2], table.nodes[2:]
+    beyond = {"placed": lambda owners: set(owners) == set(many)}
+    running = [await table.prepare("owners_beyond", nodes, **beyond),
+               await table.prepare("owners_divided", nodes,
+                                   placed=lambda owners: set(few) < set(owners))]
+    starting = [await table.prepare("new_client", nodes, **beyond),
+                await table.prepare("one_endpoint", few[:1], without="go", **beyond),
+                await table.prepare("minority_only", few, discover=0, **beyond)]
+    await running[0].warm_up()
+    await asyncio.gather(*(node.cut(many if node in few else few) for node in nodes))
+    await asyncio.gather(table.until_sees(few), table.until_sees(many))
+    for situation in running + starting:
+        await situation.run(reopens=situation in starting)
+    await asyncio.gather(*(node.heal() for node in nodes))
+
+
+async def outage(table):
+    """Three of five nodes hang, and then die."""
+    nodes, left, lost = table.nodes, table.nodes[:2], table.nodes[2:]
+    orphaned = {"placed": lambda owners: set(owners) == set(lost), "timeout": 2000}
+    paused = await table.prepare("owners_paused", left, keys=6, **orphaned)
+    no_owner = await table.prepare("no_owner", nodes, **orphaned)
+    one_owner = await table.prepare("one_owner", nodes,
+                                    placed=lambda owners: len(set(owners) & set(left)) == 1)
+    await paused.warm_up()
+    for node in lost:
+        node.process.send_signal(signal.SIGSTOP)
+    await table.until_sees(left)
+    await paused.run()
+    await asyncio.gather(*(node.stop(signal.SIGKILL) for node in lost))
+    await no_owner.warm_up()
+    await no_owner.run()
+    await one_owner.run()
+    await asyncio.gather(*(node.start() for node in lost))
+
+
+async def rolling_restart(table):
+    async def restart(node, how=signal.SIGTERM):
+        await node.stop(how)
+        await node.start()
+        await table.until_sees(table.nodes)
+
+    situation = await table.prepare("restarting", table.nodes, keys=7)
+    await situation.warm_up()
+    for node in table.nodes:
+        await eventually(table.command, "cluster", "can-stop", node.name)
+        await asyncio.gather(situation.run(), restart(node))
+    crashing = await table.prepare("crashing", table.nodes)
+    await asyncio.gather(crashing.run(), restart(table.nodes[0], signal.SIGKILL))
+
+
+async def credentials(clients):
+    for folder in "secrets", "foreign":
+        await run(BIN / "quorate", "secrets", folder, "s1=127.0.0.1")
+    node = Node("s1", "127.0.0.1")
+    node.settings += ["--secrets", "secrets/s1"]
+    secure = Table([node], clients, WORK / "secrets/admin")
+    await secure.start()
+    await secure.command("user", "add", "app", text="only-for-this-test\n")
+    await secure.command("user", "grant", "app", "read,write", "--all")
+    await secure.check("secrets", [node], secrets="secrets/admin")
+    await secure.check("password", [node], secrets="secrets/s1", password="only-for-this-test")
+    await secure.check("no_secrets_folder", [node], secrets="missing")
+    await secure.check("no_tls", [node])
+    await secure.check("no_login", [node], secrets="secrets/s1")
+    await secure.check("wrong_password", [node], secrets="secrets/s1", password="a-wrong-password")
+    await secure.check("wrong_authority", [node], secrets="foreign/admin")
+    if shutil.which("openssl"):
+        await run("sh", "-ec", """cd secrets; mkdir expired; cp admin/ca.crt expired
+            openssl req -new -key admin/admin.pem -subj /CN=admin | openssl x509 -req -days -1 \\
+                -CA ca/ca.crt -CAkey ca/ca.key -set_serial 1 -out expired/admin.pem
+            openssl pkey -in admin/admin.pem >>expired/admin.pem""")
+        await secure.check("expired", [node], secrets="secrets/expired")
+    else:
+        skip("openssl is not installed", "expired")
+    await secure.audit()
+    await secure.admin.close()
+    await node.stop()
+
+
+async def move(table):
+    """This fault comes last, because it changes the owners."""
+    situation = await table.prepare("moving", table.nodes, keys=7)
+    await situation.warm_up()
+    await eventually(table.command, "cluster", "plan", "weight", table.nodes[0].name, "20")
+    commit = asyncio.create_task(eventually(table.command, "cluster", "plan", "commit", "--wait"))
+    for _ in range(4):
+        await situation.run()
+    await commit
+    await situation.run()
+
+
+FAULTS = [none, lost_reply, overload, pause, partition, outage, rolling_restart, move]
+ON_ONE_NODE = [credentials, guide]  # These start their own node, and run beside the others.
