@@ -317,14 +317,14 @@ void diff_write(const struct diff *diff, const struct report *report, const stru
 
     if (look->is_terminal)
         matrix_write(&report->diagnosis, look, out);
-    // In a partition, the sides differ about every member, and the list would bury the matrix.
-    if (look->is_terminal && faults_include(report->diagnosis.faults, FAULT_PARTITION))
+    // During a fault, the views differ in so many details that the list would bury the matrix.
+    if (look->is_terminal && report->diagnosis.faults)
         return;
     for (size_t i = 0; i < sizeof columns / sizeof columns[0]; i++)
         sheet_column(&writing.sheet, &columns[i]);
     if (walk(diff, report, write_found, &writing) > 0)
         sheet_write(&writing.sheet, &(struct sheet_look){.columns = (unsigned)look->width}, out);
-    else if (!look->is_terminal || !report->diagnosis.faults)
+    else
         buffer_add_format(out, "no differences\n");
     arena_done(&arena);
 }

@@ -82,7 +82,8 @@ dropped from the end of this list. Without a terminal, the width is COLUMNS, or
 	Query all members and print only where their views differ: the member, the field,
 	each value, and which members reported it. _unknown_ means that they did not
 	report the member at all. On a terminal, a matrix first shows who reaches whom: _yes_,
-	_no_, _gossip_ (but no peer link), or _?_ (no answer). It replaces the list during a partition.
+	_no_, _gossip_ (but no peer link), or _?_ (no answer). During a fault it replaces the list, which
+	*--format plain* still prints.
 
 *-w*, *--watch*
 	Refresh the table continuously, full screen. Keys: _q_ quits, _h_ lists

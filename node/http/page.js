@@ -468,7 +468,7 @@ function tellShard() {
     const who = (owner) => {
         const {name, reachable} = cluster.members[owner];
 
-        return reachable ? plain(name) : `${plain(name)} (down)`;
+        return reachable ? plain(name) : `${plain(name)} (unreachable)`;
     };
 
     say($('owners'), !owners ? `Shards are numbered 0 to ${table.owners.length - 1}.` :
@@ -491,7 +491,7 @@ function showShards(members) {
         drawBands(members);
     drawn = key;
     members.forEach(({id, name, reachable}) => {
-        say(bands.get(id).button.lastChild, plain(name) + (reachable ? '' : ' (down)'));
+        say(bands.get(id).button.lastChild, plain(name) + (reachable ? '' : ' (unreachable)'));
         mark(bands.get(id).button, 'title', name);
         mark(bands.get(id).button, 'aria-pressed', chosen === id);
     });
@@ -571,7 +571,7 @@ function moveText({kind, from, to, copies, waits_for: away}) {
         less: `${some} to remove from ${plain(from)}`,
         leave: `${plain(from)} leaves once it has handed off its data`}[kind];
 
-    return !away ? text : `${text}. Waiting for ${plain(away)}, which is down. ` +
+    return !away ? text : `${text}. Waiting for ${plain(away)}, which is unreachable. ` +
         'For advice, run: quorate cluster status --moves';
 }
 

@@ -119,6 +119,19 @@ kill "${net_pids[5]}"
 named 'n5 stopped gracefully'
 kill -KILL "${net_pids[4]}"
 named 'n4 is down; n5 stopped gracefully'
+
+# A node of another pool at the dead member's address is not that member.
+for n in 1 2 3; do
+    net_drop $n to 10.77.0.4 dport 7401
+done
+wait "${net_pids[4]}"
+ip netns exec "${net_prefix}4" quorate-node --data "$TMPDIR/other" --name other --memory 32M \
+    --listen 10.77.0.4:7500 --gossip 10.77.0.4:7401 --bootstrap other --bootstrap-replicas 1 \
+    2>"$TMPDIR/other.log" &
+net_pids[4]=$!
+await 0 'healthy: 1 member*' piped 10.77.0.4
+await 3 'degraded: n4 is down; *5 members, 3 alive*' terminal
+
 net_move b1 3
 named 'n4 is down; n3 is down or cut off; n5 stopped gracefully'
 [ "$failures" -eq 0 ]

@@ -457,6 +457,56 @@ static void test_no_diff(void **state)
     drop(&survey, &report);
 }
 
+// These answers have no links, like those of Serf agents and of releases before 0.7.
+static void test_partition_by_gossip(void **state)
+{
+    struct survey survey = {0};
+    struct report report;
+    struct buffer out = {0};
+
+    (void)state;
+    TAKE(&survey, 1,
+         {{1, MEMBER_ALIVE, 1, "a", 7, NULL},
+          {2, MEMBER_DEAD, 1, "a", 7, NULL},
+          {3, MEMBER_DEAD, 1, "a", 7, NULL}});
+    for (unsigned node = 2; node <= 3; node++)
+        TAKE(&survey, node,
+             {{2, MEMBER_ALIVE, 1, "a", 7, NULL}, {3, MEMBER_ALIVE, 1, "a", 7, NULL}});
+    make(&survey, NULL, &report);
+    assert_string_equal(report.text.summary, "partitioned: n1 | n2, n3");
+    assert_int_equal(report.counts[MEMBER_ALIVE], 3);
+    matrix_write(&report.diagnosis, &(struct grid_look){.width = 80}, &out);
+    buffer_add_u8(&out, 0);
+    assert_string_equal((const char *)out.data,
+                        "FROM \\ TO  A    B\nA: n1      yes  no\nB: n2, n3  no   yes\n");
+    drop(&survey, &report);
+    buffer_done(&out);
+}
+
+static void test_malformed_owners_are_ignored(void **state)
+{
+    static const uint8_t links[] = {1, [8] = REACH_LINKED, 2, [17] = REACH_LOST, 9, [26] = 200, 3};
+    static const struct {
+        uint8_t owner, replicas, shards;
+    } cases[] = {{2, 1, 1}, {3, 1, 0}, {0, 0, 0}, {0, 99, 0}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        uint8_t owners[3] = {cases[i].owner};
+        struct survey survey = {0};
+        struct report report;
+
+        TAKE(&survey, 1, {{1, MEMBER_ALIVE, 1, "a", 7, NULL}, {2, MEMBER_DEAD, 1, "a", 7, NULL}});
+        survey.tellers[0].load.links = slice_of(links, sizeof links);
+        survey.tellers[0].load.owners = slice_of(owners, sizeof owners);
+        survey.tellers[0].load.replicas = cases[i].replicas;
+        make(&survey, NULL, &report);
+        assert_string_equal(report.text.summary, "n2 is unreachable");
+        assert_int_equal(report.diagnosis.shards, cases[i].shards);
+        drop(&survey, &report);
+    }
+}
+
 // --- The rest ------------------------------------------------------------------------------------
 
 static void test_json(void **state)
@@ -537,14 +587,23 @@ static void test_refusal(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_healthy),     cmocka_unit_test(test_degraded),
-        cmocka_unit_test(test_owners_away), cmocka_unit_test(test_left),
-        cmocka_unit_test(test_foreign),     cmocka_unit_test(test_widths),
-        cmocka_unit_test(test_filters),     cmocka_unit_test(test_order),
-        cmocka_unit_test(test_diff),        cmocka_unit_test(test_no_diff),
-        cmocka_unit_test(test_json),        cmocka_unit_test(test_not_asked),
-        cmocka_unit_test(test_long_names),  cmocka_unit_test(test_tags),
+        cmocka_unit_test(test_healthy),
+        cmocka_unit_test(test_degraded),
+        cmocka_unit_test(test_owners_away),
+        cmocka_unit_test(test_left),
+        cmocka_unit_test(test_foreign),
+        cmocka_unit_test(test_widths),
+        cmocka_unit_test(test_filters),
+        cmocka_unit_test(test_order),
+        cmocka_unit_test(test_diff),
+        cmocka_unit_test(test_no_diff),
+        cmocka_unit_test(test_json),
+        cmocka_unit_test(test_not_asked),
+        cmocka_unit_test(test_long_names),
+        cmocka_unit_test(test_tags),
         cmocka_unit_test(test_refusal),
+        cmocka_unit_test(test_partition_by_gossip),
+        cmocka_unit_test(test_malformed_owners_are_ignored),
     };
 
     setlocale(LC_CTYPE, "C.UTF-8");
