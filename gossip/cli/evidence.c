@@ -29,6 +29,10 @@ static void answer_take(const struct report *report, const struct teller *teller
     member->contact = CONTACT_ANSWERED;
     member->has_links = teller->load.links.size > 0;
     member->certificate_end_ms = teller->load.certificate_end_ms;
+    for (size_t i = 0; i < teller->view_count; i++) {
+        if (teller->views[i].node_id == teller->load.node_id)
+            member->uptime_ms = teller->views[i].age_ms + 1;
+    }
     for (size_t i = 0; i < report->count; i++)
         member->reach[i] = by_state[i < teller->states.size ? teller->states.data[i] : MEMBER_DEAD];
     for (size_t i = 0; i < teller->load.links.size / META_LINK_SIZE; i++) {

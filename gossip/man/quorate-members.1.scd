@@ -144,7 +144,7 @@ _members_
 
 _diagnosis_
 	The _summary_, which is empty without a fault. _faults_, each with its _members_ and a _kind_: partition,
-	down, silent (down or cut off), unreachable, stopped, peer_port, lost_link, one_way_link, certificate or,
+	down, silent (down or cut off), unreachable, stopped, starting, peer_port, lost_link, one_way_link, certificate or,
 	in *quorate cluster status*, no_answer. During a fault, the _sides_ whose _members_ can serve requests
 	together, each with its number of shards _without_quorum_, if known. _notes_, each with a _label_ and a _text_.
 

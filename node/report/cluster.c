@@ -193,6 +193,7 @@ static void statuses_diagnose(struct cluster_report *report)
                          : member->was_asked ? CONTACT_SILENT
                                              : CONTACT_UNASKED;
         input->has_links = !member->err;
+        input->uptime_ms = member->status.uptime_ms;
         input->certificate_end_ms = member->status.certificate_end_ms;
         table_set(&by_id, member->view.member.id, input);
     }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Each step explains some of the links that are down, and leaves the others to the next: members
-// that are not running, a partition, blocked peer ports, and finally single links.
+// that are not running or have just started, a partition, blocked peer ports, and single links.
 #include "node/report/diagnosis.h"
 
 #include "node/data/process.h"
@@ -102,6 +102,20 @@ static void absent_diagnose(struct diagnosis *diagnosis, uint32_t index, const u
 
 // ---- links --------------------------------------------------------------------------------------
 
+static bool is_starting(const struct diagnosis *diagnosis, uint32_t index)
+{
+    enum { STARTING_MS = 5000 };
+    const struct diagnosed_member *member = &diagnosis->members[index];
+
+    if (!member->is_running || !member->uptime_ms || member->uptime_ms >= STARTING_MS)
+        return false;
+    for (uint32_t i = 0; i < diagnosis->count; i++) {
+        if (diagnosis->members[i].is_running && reach_is_down(reach_between(diagnosis, index, i)))
+            return true;
+    }
+    return false;
+}
+
 // The processes of one node usually reach each other despite a firewall.
 static bool share_a_node(const char *a, const char *b)
 {
@@ -140,7 +154,7 @@ enum fault_kind diagnosis_link(const struct diagnosis *diagnosis, uint32_t from,
     const struct diagnosed_member *a = &diagnosis->members[from], *b = &diagnosis->members[to];
 
     if (!reach_is_down(a->reach[to]) || !a->has_links || !a->is_running || a->part != b->part ||
-        faults_include(a->faults | b->faults, FAULT_PEER_PORT))
+        (a->faults | b->faults) & (1U << FAULT_PEER_PORT | 1U << FAULT_STARTING))
         return FAULT_KINDS;
     return b->reach[from] == REACH_LINKED ? FAULT_ONE_WAY : FAULT_LOST_LINK;
 }
@@ -150,18 +164,26 @@ static void network_diagnose(struct diagnosis *diagnosis)
     struct diagnosed_member *members = diagnosis->members;
     const uint32_t *parts = components_find(diagnosis, REACH_BLOCKED);
     const uint32_t *sides = components_find(diagnosis, REACH_ALIVE);
-    uint32_t part_count = 0;
+    uint32_t last_part = UINT32_MAX;
+    bool is_split = false;
 
     for (uint32_t i = 0; i < diagnosis->count; i++) {
         members[i].part = parts[i];
         members[i].side = sides[i];
-        part_count += parts[i] == i;
         diagnosis->side_count += sides[i] == i;
+        if (is_starting(diagnosis, i)) {
+            members[i].faults |= 1U << FAULT_STARTING;
+        } else if (members[i].is_running) {
+            is_split |= last_part != UINT32_MAX && last_part != parts[i];
+            last_part = parts[i];
+        }
     }
     for (uint32_t i = 0; i < diagnosis->count; i++) {
-        if (members[i].is_running && part_count > 1)
+        if (!members[i].is_running)
+            continue;
+        if (is_split)
             members[i].faults |= 1U << FAULT_PARTITION;
-        if (members[i].is_running && port_is_blocked(diagnosis, i))
+        if (!faults_include(members[i].faults, FAULT_STARTING) && port_is_blocked(diagnosis, i))
             members[i].faults |= 1U << FAULT_PEER_PORT;
     }
     for (uint32_t from = 0; from < diagnosis->count; from++) {

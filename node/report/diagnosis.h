@@ -18,6 +18,7 @@ enum fault_kind {
     FAULT_SILENT,      // it answers neither its peers nor the caller
     FAULT_UNREACHABLE, // its peers cannot reach it, and the caller did not try
     FAULT_STOPPED,
+    FAULT_STARTING,  // it has just started, and some of its links are still down
     FAULT_NO_ANSWER, // its peers have links to it, but see `needs_answers`
     FAULT_PEER_PORT,
     FAULT_LOST_LINK,
@@ -32,6 +33,7 @@ struct diagnosed_member {
     enum contact contact;
     uint8_t *reach;              // an enum reach for each member; all unknown unless it answered
     bool has_links;              // `reach` covers its peer links, and not only gossip
+    uint64_t uptime_ms;          // 0: unknown
     uint64_t certificate_end_ms; // since 1970; 0: none
     // diagnose fills in the rest.
     unsigned faults; // 1 << FAULT_* for each fault that involves it

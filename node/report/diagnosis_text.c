@@ -29,6 +29,8 @@ static const struct {
                            "--all asks every member"},
     [FAULT_STOPPED] = {"stopped", "", " stopped gracefully", " stopped gracefully",
                        "start each stopped node again, or remove it from the cluster"},
+    [FAULT_STARTING] = {"starting", "", " is starting", " are starting",
+                        "ask again in a few seconds, when the links have had time to connect"},
     [FAULT_NO_ANSWER] = {"no_answer", "", " does not answer", " do not answer",
                          "overload, a new failure and a one-way link look the same from here; "
                          "quorate-members --all asks every member"},

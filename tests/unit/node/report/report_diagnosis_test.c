@@ -217,6 +217,24 @@ static void processes_count_as_one_node(void **state)
     arena_done(&arena);
 }
 
+static void a_restart_is_no_network_fault(void **state)
+{
+    static const struct truth truths[] = {{.count = 3, .part = {1}},
+                                          {.count = 3, .is_cut = {[1] = {true}}},
+                                          {.count = 3, .is_cut = {[1] = {true}, {true}}}};
+    struct arena arena = {0};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof truths / sizeof *truths; i++) {
+        struct diagnosis diagnosis = observe(&truths[i], UINT64_MAX, &arena);
+
+        diagnosis.members[0].uptime_ms = 100;
+        diagnose(&diagnosis);
+        assert_string_equal(diagnosis_describe(&diagnosis).summary, "n1 is starting");
+    }
+    arena_done(&arena);
+}
+
 static void long_lists_are_shortened(void **state)
 {
     struct truth truth = {.count = NODES_MAX, .part = {[19] = 1, 2, 3, 4, 5}};
@@ -254,6 +272,7 @@ int main(void)
         cmocka_unit_test(all_answers_reveal_the_truth),
         cmocka_unit_test(some_answers_never_contradict_the_truth),
         cmocka_unit_test(processes_count_as_one_node),
+        cmocka_unit_test(a_restart_is_no_network_fault),
         cmocka_unit_test(long_lists_are_shortened),
         cmocka_unit_test(certificates_warn_for_thirty_days_and_then_fail),
     };
