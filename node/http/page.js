@@ -468,7 +468,7 @@ function tellShard() {
     const who = (owner) => {
         const {name, reachable} = cluster.members[owner];
 
-        return reachable ? plain(name) : `${plain(name)} (unreachable)`;
+        return reachable ? plain(name) : `${plain(name)} (silent)`;
     };
 
     say($('owners'), !owners ? `Shards are numbered 0 to ${table.owners.length - 1}.` :
@@ -491,7 +491,7 @@ function showShards(members) {
         drawBands(members);
     drawn = key;
     members.forEach(({id, name, reachable}) => {
-        say(bands.get(id).button.lastChild, plain(name) + (reachable ? '' : ' (unreachable)'));
+        say(bands.get(id).button.lastChild, plain(name) + (reachable ? '' : ' (silent)'));
         mark(bands.get(id).button, 'title', name);
         mark(bands.get(id).button, 'aria-pressed', chosen === id);
     });
