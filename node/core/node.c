@@ -59,6 +59,7 @@
 #include "node/core/topology/proposer.h"
 #include "node/core/topology/register.h"
 #include "node/core/types/typed.h"
+#include "node/data/program.h"
 
 #include <stdlib.h>
 
@@ -76,6 +77,7 @@ void node_settings_init(struct node_settings *settings)
                                        .repair_page_items = 512,
                                        .repair_cool_down_us = 70000000,
                                        .ordered_part_items = 4096,
+                                       .diff_records_max = COMMIT_RECORDS_MAX,
                                        .slow_us = 100000,
                                        .fold_lives = 6,
                                        .feeds = true,

@@ -536,9 +536,10 @@ size_t reply_values_size(const struct reply *reply);
 enum {
     FEATURE_SEALS = 256, // has the cluster's key, and seals contexts once that is switched on
     FEATURE_0_6 = 32768, // runs release 0.6 or later (core/runtime/release.h)
-    FEATURES_ALL = 65535,
+    FEATURE_0_7 = 65536, // runs release 0.7 or later
+    FEATURES_ALL = 131071,
     // Every node of release 0.5 has these, and the handshake refuses a peer that lacks one.
-    FEATURES_REQUIRED = FEATURES_ALL & ~(FEATURE_SEALS | FEATURE_0_6)
+    FEATURES_REQUIRED = FEATURES_ALL & ~(FEATURE_SEALS | FEATURE_0_6 | FEATURE_0_7)
 };
 
 // Messages are one-way and may be lost; `op` ties an answer to its question. Answers to an op that

@@ -207,7 +207,7 @@ static int changes_add(struct answering *self, uint64_t low)
         buffer_add(&items, &item, sizeof item);
         bytes += item.key.size + versions_size(item.object.versions, item.object.count);
         if (self->out.size + bytes > ANSWER_BYTES_MAX ||
-            items.size / sizeof item > COMMIT_RECORDS_MAX)
+            items.size / sizeof item > self->node->settings.diff_records_max)
             err = ERR_OVERLOADED; // anti-entropy will reduce the difference
     }
     if (!err && (items.size || self->is_behind))
@@ -228,7 +228,7 @@ static int group_answer(struct answering *self, uint64_t low)
         return err == ERR_TOO_LARGE ? changes_add(self, low) : err;
     }
     if (self->out.size < ANSWER_BYTES_MAX)
-        err = whole_add(self, low, COMMIT_RECORDS_MAX, ANSWER_BYTES_MAX);
+        err = whole_add(self, low, self->node->settings.diff_records_max, ANSWER_BYTES_MAX);
     if (err != ERR_TOO_LARGE)
         return err;
     group_add(self, low, DIFF_UNKNOWN, NULL, 0);

@@ -287,6 +287,7 @@ struct node {
     struct table stand_ins; // by shard: the cached order of its fallback nodes (owners.c)
 
     struct table behind;        // key -> struct line: the writes that wait for its read (behind.c)
+    struct table lags;          // node id -> struct lag: the owners that are behind (shard/lag.h)
     struct table transitions;   // shard -> struct transition
     bool serves_locks;          // it has coordinated a request in a lockable bucket
     struct buffer claim_events; // of this step

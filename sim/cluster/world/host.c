@@ -436,6 +436,8 @@ static int open_node(struct sim *sim, struct host *host)
         settings.ordered_part_items = draw_part_items(sim, host);
     if (sim->settings.value_size_max)
         settings.value_size_max = sim->settings.value_size_max;
+    if (sim->settings.diff_records)
+        settings.diff_records_max = sim->settings.diff_records;
     if (sim->settings.wan_bytes_per_s)
         settings.wan_bytes_per_s = sim->settings.wan_bytes_per_s;
     if (sim->settings.hedge_us_min)

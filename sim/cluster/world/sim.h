@@ -93,9 +93,10 @@ struct sim_settings {
     uint64_t wan_bytes_per_s; // 0: as a node has it
     uint64_t repair_keys_per_s;
     uint32_t fill_page_items_shared;
-    bool finalizes;    // node_settings.finalizes
-    bool probes_disks; // node_settings.probes_disk
-    uint64_t calm_us;  // node_settings.repair_cool_down_us
+    uint32_t diff_records; // node_settings.diff_records_max; 0: the default
+    bool finalizes;        // node_settings.finalizes
+    bool probes_disks;     // node_settings.probes_disk
+    uint64_t calm_us;      // node_settings.repair_cool_down_us
     uint32_t fold_lives;
     uint64_t compress_ms; // lifetime of a dictionary; 0: stores do not compress
     // disks

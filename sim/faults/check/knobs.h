@@ -75,6 +75,7 @@
     X(REPAIR_KIB, "repair-kib", 1, 1048576, "background repair per node, in KiB a second")         \
     X(REPAIR_KEYS, "repair-keys", 1, 1000000, "background repair per node, in keys a second")      \
     X(PAGE_KEYS, "page-keys", 0, 512, "keys per shard transfer page under load; 0: the default")   \
+    X(DIFF_RECORDS, "diff-records", 0, 16384, "missed records that a leader fetches; 0: default")  \
     X(DISK_US, "disk-us", 0, 1000000, "duration of a disk write and its sync")                     \
     X(UNCACHED, "uncached", 0, 100, "percent of loop iterations that evict cached pages")          \
     X(TREE_US, "tree-us", 0, 10000000, "duration of a checkpoint; a step takes at most 2000")      \
@@ -95,6 +96,7 @@
     X(SPEED_UP, "speed-up", 0, 1, "1: slow machines speed up while a healed quorum must serve")    \
     X(ROLLING, "rolling", 0, 100, "graceful restarts of a healthy cluster under load")             \
     X(MAINTENANCE, "maintenance", 0, 100, "restarts and plans in an extra check of Redis results") \
+    X(OUTAGE, "outage", 0, 1, "1: an extra check of a node that returns to a long backlog")        \
     X(THIN_KIB, "thin-kib", 0, 4096, "KiB/s of the slow links in an extra check of catch-up")      \
     X(LOSS, "loss", 0, 500000, "lost messages per million")                                        \
     X(DUPLICATE, "duplicate", 0, 500000, "duplicated messages per million")                        \

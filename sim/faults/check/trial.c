@@ -16,6 +16,7 @@
 #include "sim/faults/checker/judge.h"
 #include "sim/faults/checker/placed.h"
 #include "sim/faults/redis/maintenance.h"
+#include "sim/faults/redis/outage.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -495,6 +496,8 @@ void trial_run(const struct trial *trial, struct trial_result *out)
     run.verdict.incidents = NULL;
     if (run.knobs.at[KNOB_MAINTENANCE])
         maintenance_check(trial->seed, (uint32_t)run.knobs.at[KNOB_MAINTENANCE], &run.verdict);
+    if (run.knobs.at[KNOB_OUTAGE])
+        outage_check(trial->seed, &run.verdict);
     result_fill(&run, out);
     run_done(&run);
 }

@@ -10,6 +10,7 @@
 #include "sim/cluster/world/host.h"
 #include "sim/cluster/world/net.h"
 #include "sim/faults/redis/client.h"
+#include "sim/faults/redis/cluster.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -46,17 +47,14 @@ struct caller {
 };
 
 struct maintenance {
-    struct sim *sim;
+    struct redis_cluster cluster; // first, because it is the data of the world's calls
     struct rng rng;
     struct verdict *verdict;
-    struct redis_ports ports;
     struct contended keys[KEYS];
     struct caller callers[CALLERS];
     uint32_t apart_us[SIM_NODES_MAX * SIM_NODES_MAX];
     uint64_t closed; // a bit for each node whose clients send nothing
     uint64_t burst_end_us;
-    uint64_t plans;
-    bool is_planning;
     const char *change;
 };
 
@@ -69,7 +67,7 @@ static void caller_send(struct caller *caller)
 
     caller->command = mixes[caller->key->mix][rng_below(&run->rng, 2)];
     caller->floor = caller->key->highest;
-    caller->sent_us = sim_now_us(run->sim);
+    caller->sent_us = sim_now_us(run->cluster.sim);
     caller->key->started += 1;
     for (const char *at = caller->command; *at; at++) {
         if (*at == '@')
@@ -89,12 +87,13 @@ static void caller_turn(void *data, uint64_t number)
     enum { THINK_US = 10000 };
     struct caller *caller = data;
     struct maintenance *run = caller->run;
-    uint64_t now_us = sim_now_us(run->sim);
+    uint64_t now_us = sim_now_us(run->cluster.sim);
 
     if (!caller->client.count && !(run->closed >> caller->client.node & 1) &&
         (now_us < run->burst_end_us || now_us - caller->sent_us > REST_US))
         caller_send(caller);
-    sim_call(run->sim, now_us + 1 + rng_below(&run->rng, THINK_US), caller_turn, caller, number);
+    sim_call(run->cluster.sim, now_us + 1 + rng_below(&run->rng, THINK_US), caller_turn, caller,
+             number);
 }
 
 static const char *total_check(struct caller *caller, const struct redis_reply *reply)
@@ -134,7 +133,7 @@ static void caller_reply(void *data, uint32_t at, const struct redis_reply *repl
     if (wrong)
         verdict_add(caller->run->verdict, VERDICT_REDIS,
                     "maintenance (%s): at %" PRIu64 " us, %s at n%" PRIu32 " %s %.*s",
-                    caller->run->change, sim_now_us(caller->run->sim), caller->command,
+                    caller->run->change, sim_now_us(caller->run->cluster.sim), caller->command,
                     caller->client.node + 1, wrong, (int)reply->text.size,
                     reply->text.size ? (const char *)reply->text.data : "");
 }
@@ -147,7 +146,7 @@ static void callers_close(struct maintenance *run, uint64_t nodes)
         if (!(nodes >> caller->client.node & 1))
             continue;
         while (caller->client.count)
-            (void)sim_step(run->sim, UINT64_MAX);
+            (void)sim_step(run->cluster.sim, UINT64_MAX);
         redis_client_disconnect(&caller->client);
     }
 }
@@ -156,32 +155,32 @@ static void callers_close(struct maintenance *run, uint64_t nodes)
 
 static void pass(struct maintenance *run, uint64_t us)
 {
-    sim_run(run->sim, sim_now_us(run->sim) + us);
+    sim_run(run->cluster.sim, sim_now_us(run->cluster.sim) + us);
 }
 
 static void burst(struct maintenance *run)
 {
-    run->burst_end_us = sim_now_us(run->sim) + BURST_US;
+    run->burst_end_us = sim_now_us(run->cluster.sim) + BURST_US;
 }
 
 static bool is_settled(const struct maintenance *run)
 {
-    for (uint32_t i = 0; i < sim_nodes(run->sim); i++) {
-        const struct node *node = host_node(run->sim, i);
+    for (uint32_t i = 0; i < sim_nodes(run->cluster.sim); i++) {
+        const struct node *node = host_node(run->cluster.sim, i);
 
         if (node->is_restarting || !node->topology || node->topology->handover_count)
             return false;
     }
-    return !run->is_planning && net_is_linked(run->sim);
+    return !run->cluster.is_asking && net_is_linked(run->cluster.sim);
 }
 
 static void settle(struct maintenance *run)
 {
-    uint64_t until_us = sim_now_us(run->sim) + PATIENCE_US;
+    uint64_t until_us = sim_now_us(run->cluster.sim) + PATIENCE_US;
 
     do
         pass(run, REST_US);
-    while (!is_settled(run) && sim_now_us(run->sim) < until_us);
+    while (!is_settled(run) && sim_now_us(run->cluster.sim) < until_us);
     if (!is_settled(run))
         verdict_add(run->verdict, VERDICT_STATE, "maintenance (%s) does not end", run->change);
     pass(run, BURST_US + rng_below(&run->rng, SECOND_US));
@@ -190,28 +189,28 @@ static void settle(struct maintenance *run)
 // The node's own clients return as soon as it can reach its peers.
 static void restart(struct maintenance *run, uint32_t node)
 {
-    uint64_t until_us = sim_now_us(run->sim) + PATIENCE_US;
+    uint64_t until_us = sim_now_us(run->cluster.sim) + PATIENCE_US;
 
     run->change = "a stop";
     callers_close(run, UINT64_C(1) << node);
     burst(run);
     pass(run, BURST_US / 2);
-    host_terminate(run->sim, node);
-    while (host_state(run->sim, node) != HOST_DOWN)
-        check(sim_step(run->sim, until_us));
+    host_terminate(run->cluster.sim, node);
+    while (host_state(run->cluster.sim, node) != HOST_DOWN)
+        check(sim_step(run->cluster.sim, until_us));
     pass(run, rng_below(&run->rng, UINT64_C(4) * SECOND_US));
     run->change = "a start";
-    check(host_start(run->sim, node) == 0);
-    while (!net_is_linked(run->sim))
-        check(sim_step(run->sim, until_us));
+    check(host_start(run->cluster.sim, node) == 0);
+    while (!net_is_linked(run->cluster.sim))
+        check(sim_step(run->cluster.sim, until_us));
     run->closed = 0;
     burst(run);
 }
 
 static void plan_commit(struct maintenance *run, uint32_t node)
 {
-    const struct topology *topology = node_topology(host_node(run->sim, node));
-    const struct member *member = host_member(run->sim, node);
+    const struct topology *topology = node_topology(host_node(run->cluster.sim, node));
+    const struct member *member = host_member(run->cluster.sim, node);
     uint32_t loads[SHARDS], via = 0;
     struct buffer steps = {0};
     struct request request;
@@ -229,27 +228,16 @@ static void plan_commit(struct maintenance *run, uint32_t node)
         sample_write_step(&(struct load_sample){.loads = loads, .first_percent = 90}, topology,
                           &steps);
     }
-    while (topology_member(topology, host_member(run->sim, via)->id) < 0)
+    while (topology_member(topology, host_member(run->cluster.sim, via)->id) < 0)
         via += 1;
     request_init(&request, METHOD_PLAN);
     request.plan.action = PLAN_COMMIT;
     request.plan.steps = buffer_slice(&steps);
-    run->is_planning = true;
-    sim_ask(run->sim, via, sim_ticket(++run->plans, METHOD_PLAN), &request);
+    redis_cluster_ask(&run->cluster, via, &request);
     buffer_done(&steps);
 }
 
 // ---- the world ----------------------------------------------------------------------------------
-
-static void on_reply(void *data, uint64_t ticket, const struct reply *reply)
-{
-    struct maintenance *run = data;
-
-    if (ticket & SIM_TICKET_LOCAL)
-        frontend_reply(run->ports.frontend, ticket, reply);
-    else
-        run->is_planning = false;
-}
 
 static void on_message(void *data, uint32_t from, uint32_t to, const struct message *message)
 {
@@ -260,31 +248,9 @@ static void on_message(void *data, uint32_t from, uint32_t to, const struct mess
         burst(data);
 }
 
-static bool on_resume(void *data, uint32_t node)
-{
-    struct maintenance *run = data;
-
-    return run->ports.frontend && redis_ports_resume(&run->ports, node);
-}
-
-static void on_closed(void *data, uint32_t node)
-{
-    struct maintenance *run = data;
-
-    frontend_closed(run->ports.frontend, node);
-    redis_ports_crashed(&run->ports, node);
-}
-
-static void *nothing_create(struct frontend *frontend)
-{
-    (void)frontend;
-    return NULL;
-}
-
 // Links have different delays, so that nodes learn of a change at different times.
 static void cluster_make(struct maintenance *run, uint64_t seed)
 {
-    static const struct frontend_workload workload = {.create = nothing_create, .destroy = free};
     struct sim_settings settings;
 
     sim_settings_init(&settings);
@@ -296,19 +262,11 @@ static void cluster_make(struct maintenance *run, uint64_t seed)
     settings.apart_us = run->apart_us;
     settings.memtable_bytes = 8 << 20;
     settings.finalizes = rng_below(&run->rng, 4);
-    settings.data = run;
-    settings.calls = (struct sim_calls){.reply = on_reply,
-                                        .local_reply = on_reply,
-                                        .message = on_message,
-                                        .resume = on_resume,
-                                        .closed = on_closed};
-    run->sim = sim_new(&settings);
-    run->ports.frontend = frontend_new(
-        &(struct frontend_setup){.sim = run->sim, .verdict = run->verdict, .seed = seed}, &workload,
-        NULL);
-    check(sim_init(run->sim, SHARDS, 3) == 0);
+    settings.calls.message = on_message;
+    redis_cluster_init(&run->cluster, &settings, run->verdict);
+    check(sim_init(run->cluster.sim, SHARDS, 3) == 0);
     if (settings.founders < settings.nodes)
-        check(host_start(run->sim, settings.founders) == 0);
+        check(host_start(run->cluster.sim, settings.founders) == 0);
     settle(run);
 }
 
@@ -316,7 +274,6 @@ void maintenance_check(uint64_t seed, uint32_t changes, struct verdict *verdict)
 {
     struct maintenance *run = memory_new(sizeof *run);
 
-    check(!verdict->incidents); // they belong to another cluster
     run->verdict = verdict;
     run->change = "none";
     rng_init(&run->rng, rng_mix(seed) ^ 0x3a17);
@@ -327,23 +284,22 @@ void maintenance_check(uint64_t seed, uint32_t changes, struct verdict *verdict)
         struct caller *caller = &run->callers[i];
 
         *caller = (struct caller){.run = run, .key = &run->keys[i % KEYS]};
-        caller->client = (struct redis_client){.ports = &run->ports,
-                                               .node = i / KEYS % sim_nodes(run->sim),
+        caller->client = (struct redis_client){.ports = &run->cluster.ports,
+                                               .node = i / KEYS % sim_nodes(run->cluster.sim),
                                                .reply = caller_reply,
                                                .data = caller};
         rng_init(&caller->client.rng, rng_u64(&run->rng));
         caller_turn(caller, 0);
     }
     for (uint32_t i = 0; i < changes && !verdict_count(verdict); i++) {
-        uint32_t node = (uint32_t)rng_below(&run->rng, sim_nodes(run->sim));
+        uint32_t node = (uint32_t)rng_below(&run->rng, sim_nodes(run->cluster.sim));
 
-        (sim_nodes(run->sim) > 3 && rng_below(&run->rng, 2) ? plan_commit : restart)(run, node);
+        (sim_nodes(run->cluster.sim) > 3 && rng_below(&run->rng, 2) ? plan_commit : restart)(run,
+                                                                                             node);
         settle(run);
     }
     callers_close(run, UINT64_MAX);
-    sim_free(run->sim);
-    frontend_free(run->ports.frontend);
-    redis_ports_done(&run->ports);
+    redis_cluster_done(&run->cluster);
     for (uint32_t i = 0; i < CALLERS; i++)
         redis_client_done(&run->callers[i].client);
     for (uint32_t i = 0; i < KEYS; i++)
