@@ -9,6 +9,7 @@
 #include "node/core/relay/relay.h"
 #include "node/core/repair/offer.h"
 #include "node/core/repair/repair.h"
+#include "node/core/route/returning.h"
 #include "node/core/route/shutdown.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/release.h"
@@ -81,13 +82,16 @@ void peer_link(struct node *node, const struct event *event)
     peer->stalled_until_us = 0;
     peer->clock_asked_us = peer->clock_heard_us = 0;
     if (event->up) {
+        bool has_restarted = peer->life && peer->life != event->life;
+
         release_linked(node, peer);
         peer->life = event->life;
         peer->linked_epoch = event->epoch;
         peer->era_unknown = event->era_unknown;
         era_look(node);
         users_linked(node, peer); // before a record by which it could begin to serve
-        shutdown_linked(node, peer);
+        shutdown_linked(node, peer, has_restarted);
+        returning_linked(node, peer->id);
         offers_greet(node, peer->id); // before anything that it could answer
         forward_linked(node, peer);
         unsent_send(node, peer->id);

@@ -21,21 +21,24 @@
 #include "node/core/get_batch.h"
 #include "node/core/kinds.h"
 #include "node/core/lock/lock.h"
-#include "node/core/lock/succession.h"
 #include "node/core/members.h"
 #include "node/core/observe/api.h"
+#include "node/core/page/page.h"
 #include "node/core/prepare/behind.h"
 #include "node/core/quorum/pool.h"
 #include "node/core/read/ask.h"
 #include "node/core/read/confirm.h"
 #include "node/core/relay/lease.h"
+#include "node/core/repair/api.h"
 #include "node/core/repair/damaged.h"
 #include "node/core/repair/horizon.h"
 #include "node/core/repair/repair.h"
 #include "node/core/replica/replica.h"
 #include "node/core/request.h"
 #include "node/core/route/forward.h"
+#include "node/core/route/returning.h"
 #include "node/core/route/shutdown.h"
+#include "node/core/route/succession.h"
 #include "node/core/runtime/disk_watch.h"
 #include "node/core/runtime/machine.h"
 #include "node/core/runtime/operation.h"
@@ -99,7 +102,7 @@ static void subsystems_new(struct node *node)
     terms_new(node);
     repair_new(node);
     observe_new(node);
-    reads_new(node, lock_awaits_local);
+    reads_new(node, (struct read_hooks){lock_awaits_local, page_recheck});
     buckets_new(node);
     relay_new(node, &forward_form);
     abandoned_new(node);
@@ -134,6 +137,7 @@ static void subsystems_done(struct node *node)
     behind_done(node);
     locks_done(node);
     sweeper_done(node);
+    returning_done(node);
     shutdown_done(node);
     feed_done(node);
     plan_done(node);
@@ -327,11 +331,14 @@ static void message_step(struct node *node, uint64_t from, const struct message 
 
 static void message_arrived(struct node *node, uint64_t from, const struct message *message)
 {
+    bool has_returned;
+
     if (!users_accept(node, from, message))
         return;
     clocks_compare(node, from, message->sent_ms);
-    peer_received(node, from);
-    coordinator_heard(node, from, message->kind);
+    has_returned = peer_received(node, from);
+    if (coordinator_heard(node, from, message->kind) || has_returned)
+        returning_note(node, from);
     if (!gate_is_on(node) || !gate_holds_message(node, from, message))
         message_step(node, from, message);
 }
@@ -386,6 +393,7 @@ static void upkeep(struct node *node)
     leases_upkeep(node);
     abandoned_upkeep(node);
     retract_upkeep(node);
+    returning_upkeep(node);
     shutdown_upkeep(node);
     shares_upkeep(node);
     quotas_upkeep(node);
@@ -411,12 +419,15 @@ static void time_advance(struct node *node, uint64_t now_us)
 const struct actions *node_step(struct node *node, const struct event *event)
 {
     struct origin origin = {.kind = ORIGIN_CLIENT, .id = event->ticket};
+    bool was_paused = event->now_us > node->now_us + UPKEEP_US + FORWARD_SILENT_US;
 
     arena_reset(&node->arena);
     node->actions.count = 0;
     node->detached.origin.kind = ORIGIN_NONE;
     time_advance(node, event->now_us);
     clocks_step(node, event);
+    if (was_paused)
+        returning_note(node, node->settings.self.id);
     origin.since_us = node->now_us;
     switch (event->kind) {
     case EVENT_REQUEST:

@@ -41,7 +41,7 @@ BEGIN {
     subsystems("node/data", ". security expiry pacing sorted planner feed",
                "feed/feed expiry/lifetime expiry/renewal security/access security/access_key")
     subsystems("node/core", "runtime quorum time auth shard topology types overlay conditional repair " \
-               "observe read write bucket replica relay abandoned prepare lock page expiry route " \
+               "observe read write bucket replica relay abandoned lock page prepare expiry route " \
                "feed admin fetch .", "node event store")
     subsystems("node/store", "common tree wal memory read index feed write checkpoint .", "")
     subsystems("node/io", "config loop auth peer membership frontend .", "")

@@ -68,6 +68,19 @@ bool execute_was_decided(struct node *node, const struct batch *batch)
     return false;
 }
 
+enum missed execute_missed(struct node *node, const struct batch *batch)
+{
+    const struct clock *own = store_clock(node->store, batch->poll.key.shard);
+    enum missed missed = MISSED_FETCHED;
+    struct diff diffs[ANSWERS_MAX];
+
+    for (uint32_t i = diffs_decode(node, batch, diffs); i-- > 0 && missed != MISSED_TOO_LARGE;) {
+        if (diffs[i].is_partial)
+            missed = clock_covers(own, &diffs[i].clock) ? MISSED_REPAIRED : MISSED_TOO_LARGE;
+    }
+    return missed;
+}
+
 static bool has_space(struct node *node, const struct batch *batch)
 {
     struct diff diffs[ANSWERS_MAX];

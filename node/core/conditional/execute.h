@@ -12,6 +12,15 @@ struct slice execute_question(struct node *node, const struct batch *batch);
 // Whether the answers show that the batch's proposal of an earlier term was decided.
 bool execute_was_decided(struct node *node, const struct batch *batch);
 
+// What has become of the writes that this replica had missed of the batch's keys.
+enum missed {
+    MISSED_FETCHED,   // the answers have them all
+    MISSED_TOO_LARGE, // they do not fit into the answers
+    MISSED_REPAIRED   // they did not, but anti-entropy has brought them since
+};
+
+enum missed execute_missed(struct node *node, const struct batch *batch);
+
 // Whether no replica of the majority, including this one, has changed since the question.
 //
 // Otherwise a newer leader may have committed meanwhile, and anti-entropy may have delivered a part

@@ -38,6 +38,7 @@
 #include "node/core/shard/copies.h"
 #include "node/core/shard/era.h"
 #include "node/core/shard/first.h"
+#include "node/core/shard/lag.h"
 #include "node/core/time/api.h"
 
 enum {
@@ -81,6 +82,13 @@ static void send_back(struct node *node, const struct origin *origin, enum metho
                 "another owner leads the shard again: nothing was done; retry");
 }
 
+// Whether this node has left the shard to a current owner, because its replica is behind.
+static bool self_defers(const struct node *node, uint32_t shard)
+{
+    return owner_lags(node, shard, node->settings.self.id) &&
+           leader_is_another(node, shard, RANKS_ALL);
+}
+
 // Another owner leads. Tasks restart there, except those whose writes may have been accepted.
 static void batch_move(struct node *node, struct batch *batch)
 {
@@ -90,7 +98,8 @@ static void batch_move(struct node *node, struct batch *batch)
         next = task_next(task);
         if (task->dot.counter)
             continue;
-        if (task->poll.op.origin.kind == ORIGIN_PEER && moved_back_earlier(node, batch)) {
+        if (task->poll.op.origin.kind == ORIGIN_PEER &&
+            (moved_back_earlier(node, batch) || self_defers(node, batch->poll.key.shard))) {
             send_back(node, &task->poll.op.origin, task->poll.op.method);
             task_end(node, task);
         } else {
@@ -283,6 +292,25 @@ static void read_end(struct node *node, struct batch *batch)
     evaluation_end(node, batch, evaluate(node, batch, &basis));
 }
 
+// A leader that lacks too much of a key soon reports its lag, and a current owner takes over. If
+// none has after half of their time, the programs run, and those that use the key are declined.
+// Returns false if they should run now.
+static bool missed_await(struct node *node, struct batch *batch)
+{
+    enum missed missed = execute_missed(node, batch);
+    const struct task *first = batch_first(batch);
+
+    if (missed == MISSED_FETCHED || !first ||
+        op_age_us(node, &first->poll.op) >= op_left_us(node, &first->poll.op))
+        return false;
+    room_leave(node, batch);
+    if (missed == MISSED_REPAIRED)
+        read_begin(node, batch, BATCH_READS);
+    else if (self_defers(node, batch->poll.key.shard))
+        batch_move(node, batch);
+    return true;
+}
+
 static void diff_end(struct node *node, struct batch *batch)
 {
     enum evaluation_stop stop;
@@ -296,6 +324,8 @@ static void diff_end(struct node *node, struct batch *batch)
         read_ask(node, batch, UINT32_MAX);
         return;
     }
+    if (missed_await(node, batch))
+        return;
     stop = execute(node, batch);
     if (batch->dot.counter || !batch_first(batch) || !batch_first(batch)->held.size) {
         evaluation_end(node, batch, stop);

@@ -6,11 +6,9 @@
 #include "node/core/runtime/machine.h"
 
 struct lock_state {
-    struct table keys;          // group -> struct key_lock (claim.c)
-    struct table claims;        // command and group -> struct claim
-    uint64_t handover_end_us;   // see locks_hand_over
-    uint64_t ticket;            // the highest that succession.c has seen
-    uint64_t succession_due_us; // 0: no node waits for a grant
+    struct table keys;        // group -> struct key_lock (claim.c)
+    struct table claims;      // command and group -> struct claim
+    uint64_t handover_end_us; // see locks_hand_over
 };
 
 #endif

@@ -27,6 +27,7 @@ struct diff {
     bool is_same;        // as the clock in the question
     bool is_ahead;       // the leader may lack writes of this slot
     bool is_full;        // the owner's disk, so it would refuse a proposal
+    bool is_partial;     // the leader lacks too much of some key for one answer
     struct slice groups; // encoded
 };
 

@@ -16,7 +16,7 @@
 #include <stdlib.h>
 
 enum {
-    DOTS_MAX = 1 << 20, // that one answer looks up
+    DOTS_PER_RECORD = 8, // that one answer looks up, for each record that it may read
     SMALL_RECORDS = 64,
     SMALL_BYTES = 16 << 10,
     ANSWER_BYTES_MAX = 32 << 20
@@ -33,6 +33,7 @@ struct answering {
     bool knows_changes;
     struct buffer changes; // struct hash, sorted: the records of the dots that the leader lacks
     size_t next_change;
+    uint32_t records_left; // that the answer may still read, apart from a few of each group
     struct buffer out;
 };
 
@@ -102,7 +103,7 @@ int diff_decode(struct slice answer, struct arena *arena, struct diff *out)
     diff.is_full = reader_u8(&reader);
     diff.groups = slice_of(reader.at, reader_left(&reader));
     for (struct diff_group group; diff_group_next(&reader, arena, &group);)
-        ;
+        diff.is_partial |= group.scope == DIFF_UNKNOWN;
     if (reader.failed)
         return ERR_PROTOCOL;
     *out = diff;
@@ -116,10 +117,24 @@ const struct diff_record *diff_find(const struct diff_group *group, uint64_t hig
 
 // ---- the other owners ---------------------------------------------------------------------------
 
+static void hashes_sort_unique(struct buffer *list)
+{
+    struct hash *hashes = (void *)list->data;
+    size_t count = list->size / sizeof *hashes, kept = 0;
+
+    if (count)
+        qsort(hashes, count, sizeof *hashes, hash_compare);
+    for (size_t i = 0; i < count; i++) {
+        if (!kept || hash_compare(&hashes[kept - 1], &hashes[i]))
+            hashes[kept++] = hashes[i];
+    }
+    list->size = kept * sizeof *hashes;
+}
+
 // Returns false if the dot log cannot name the records of all these dots.
 static bool changes_find(struct answering *self, const struct clock *dots, uint64_t slot)
 {
-    if (clock_folded(dots) || clock_size(dots) > DOTS_MAX)
+    if (clock_folded(dots) || clock_size(dots) > (uint64_t)DOTS_PER_RECORD * self->records_left)
         return false;
     for (uint32_t i = 0; i < dots->count; i++) {
         const struct run *run = &dots->runs[i];
@@ -135,9 +150,7 @@ static bool changes_find(struct answering *self, const struct clock *dots, uint6
                 buffer_add(&self->changes, &(struct hash){key.low, key.high}, sizeof(struct hash));
         }
     }
-    if (self->changes.size)
-        qsort(self->changes.data, self->changes.size / sizeof(struct hash), sizeof(struct hash),
-              hash_compare);
+    hashes_sort_unique(&self->changes);
     return true;
 }
 
@@ -166,8 +179,10 @@ static int whole_add(struct answering *self, uint64_t low, uint32_t records_max,
     int err = group_scan(self->node, &key, &scan, &page);
 
     scan.items_max = records_max;
-    if (!err && page.more && records_max > SMALL_RECORDS)
+    if (!err && page.more && records_max > SMALL_RECORDS) {
         err = group_scan(self->node, &key, &scan, &page);
+        self->records_left -= err ? 0 : page.count;
+    }
     if (err || page.more)
         return err ? err : ERR_TOO_LARGE;
     group_add(self, low, DIFF_WHOLE, page.items, page.count);
@@ -190,31 +205,34 @@ int diff_read_local(struct node *node, const struct key *hash, struct store_item
     return err;
 }
 
+// ERR_TOO_LARGE if the changes exceed one of the limits. They are counted before any is read.
 static int changes_add(struct answering *self, uint64_t low)
 {
     const struct hash *changes = (const void *)self->changes.data;
-    size_t count = self->changes.size / sizeof *changes, at = self->next_change, bytes = 0;
-    struct buffer items = {0};
-    struct store_item item;
-    int err = 0;
+    size_t total = self->changes.size / sizeof *changes, first = self->next_change;
+    size_t count = 0, bytes = 0;
+    struct store_item *items;
 
-    for (; !err && at < count && changes[at].low <= low; at++) {
-        if (changes[at].low < low || (at && !hash_compare(&changes[at - 1], &changes[at])))
-            continue;
-        err = diff_read_local(
-            self->node, &(struct key){.low = low, .high = changes[at].high, .shard = self->shard},
-            &item);
-        buffer_add(&items, &item, sizeof item);
-        bytes += item.key.size + versions_size(item.object.versions, item.object.count);
-        if (self->out.size + bytes > ANSWER_BYTES_MAX ||
-            items.size / sizeof item > self->node->settings.diff_records_max)
-            err = ERR_OVERLOADED; // anti-entropy will reduce the difference
+    while (first < total && changes[first].low < low)
+        first += 1;
+    while (first + count < total && changes[first + count].low == low)
+        count += 1;
+    self->next_change = first + count;
+    if (count > self->records_left)
+        return ERR_TOO_LARGE;
+    self->records_left -= (uint32_t)count;
+    items = arena_alloc(&self->node->arena, count * sizeof *items);
+    for (size_t i = 0; i < count; i++) {
+        struct key key = {.low = low, .high = changes[first + i].high, .shard = self->shard};
+        int err = diff_read_local(self->node, &key, &items[i]);
+
+        bytes += items[i].key.size + versions_size(items[i].object.versions, items[i].object.count);
+        if (err || self->out.size + bytes > ANSWER_BYTES_MAX)
+            return err ? err : ERR_TOO_LARGE;
     }
-    if (!err && (items.size || self->is_behind))
-        group_add(self, low, DIFF_CHANGES, (const void *)items.data, items.size / sizeof item);
-    self->next_change = at;
-    buffer_done(&items);
-    return err;
+    if (count || self->is_behind)
+        group_add(self, low, DIFF_CHANGES, items, count);
+    return 0;
 }
 
 // A replica that is behind may store records that the leader has deleted (see overlay_purge).
@@ -225,10 +243,11 @@ static int group_answer(struct answering *self, uint64_t low)
     if (self->knows_changes) {
         if (self->is_behind && self->out.size < ANSWER_BYTES_MAX / 2)
             err = whole_add(self, low, SMALL_RECORDS, SMALL_BYTES);
-        return err == ERR_TOO_LARGE ? changes_add(self, low) : err;
+        if (err == ERR_TOO_LARGE)
+            err = changes_add(self, low);
+    } else if (self->out.size < ANSWER_BYTES_MAX) {
+        err = whole_add(self, low, self->records_left, ANSWER_BYTES_MAX);
     }
-    if (self->out.size < ANSWER_BYTES_MAX)
-        err = whole_add(self, low, self->node->settings.diff_records_max, ANSWER_BYTES_MAX);
     if (err != ERR_TOO_LARGE)
         return err;
     group_add(self, low, DIFF_UNKNOWN, NULL, 0);
@@ -240,7 +259,8 @@ int diff_answer(struct node *node, const struct key *key, struct slice question,
 {
     const struct clock *own = store_clock(node->store, key->shard);
     struct clock asked = clock_in(&node->arena), lacking = clock_in(&node->arena);
-    struct answering self = {.node = node, .shard = key->shard};
+    struct answering self = {
+        .node = node, .shard = key->shard, .records_left = node->settings.diff_records_max};
     struct reader reader = reader_of(question);
     bool is_ahead;
     int err = 0;

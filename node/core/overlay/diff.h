@@ -8,7 +8,7 @@
 enum diff_scope {
     DIFF_CHANGES, // the records that have a dot which the leader lacks
     DIFF_WHOLE,   // all records
-    DIFF_UNKNOWN  // the dot log cannot name the changes, and the key is too large to be sent
+    DIFF_UNKNOWN  // none: too many have changed, or the dot log cannot name those of a large key
 };
 
 struct diff_record {

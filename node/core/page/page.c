@@ -11,6 +11,7 @@
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/release.h"
 #include "node/core/runtime/reply.h"
+#include "node/core/shard/copies.h"
 #include "node/core/time/api.h"
 #include "node/core/types/api.h"
 
@@ -195,4 +196,92 @@ void page_read_all(struct node *node, const struct key *key, const struct range 
     get->poll.range = *range;
     get->poll.levels[0] = LEVEL_ALL;
     get_gather(node, get, replicas_count(node), 0);
+}
+
+// ---- a key's type -------------------------------------------------------------------------------
+
+enum { TYPE_ITEMS_FIRST = 4, TYPE_ITEMS_NEXT = 256 };
+
+// The local page need not be durable or count towards the quorum. It only names the stale records.
+static void type_complete(struct node *node, struct get *get)
+{
+    struct poll *poll = &get->poll;
+    int own = poll_rank(poll, node->settings.self.id);
+    int err = node_holds(node, poll->key.shard) && own >= 0 ? 0 : ERR_UNAVAILABLE;
+    uint64_t position;
+
+    if (!err)
+        err = page_read_local(node, poll, &poll->answers[own], &position);
+    if (!err) {
+        answer_ok(node, poll, (uint32_t)own);
+        err = range_repair_type(node, poll);
+    }
+    if (err == ERR_AGAIN) {
+        poll->range.items_max = TYPE_ITEMS_NEXT;
+        get_restart(node, &poll->op);
+        return;
+    }
+    all_report(node, get, err);
+    poll_end(node, poll);
+}
+
+static const struct get_kind type_kind = {.complete = type_complete,
+                                          .fail = all_report,
+                                          .query = page_query,
+                                          .read_local = page_read_local};
+
+static void type_gather(struct node *node, struct get *get, get_fetched *fetched)
+{
+    get->internal.fetched = fetched;
+    get->poll.range =
+        (struct range){.items_max = TYPE_ITEMS_FIRST, .omits = cluster_runs(node, RELEASE_0_6)};
+    get_gather(node, get, replicas_count(node) / 2 + 1, 0);
+}
+
+void page_repair_type(struct node *node, const struct key *key, const struct internal_read *read)
+{
+    struct get *get = get_new(node, &type_kind, NULL, key, read->timeout_ms);
+
+    get->poll.levels[0] = read->is_local ? LEVEL_LOCAL : LEVEL_QUORUM;
+    type_gather(node, get, read->fetched);
+}
+
+// Outside a strict database, the get answers as well as it can even if the repair has failed.
+static void get_repeat(struct node *node, const struct poll *poll, int err,
+                       const struct object *merged)
+{
+    struct get_options options = {.properties = &poll->properties};
+    struct origin origin = poll->op.origin;
+    struct key key = poll->key;
+    struct request request;
+
+    (void)merged;
+    if (err && poll->properties.strict) {
+        reply_error(node, &origin, METHOD_GET, ERR_UNAVAILABLE,
+                    "get: could not read the key's type from a majority of its replicas; retry");
+        return;
+    }
+    request_init(&request, METHOD_GET);
+    request.r = poll->levels[0];
+    request.pr = poll->levels[1];
+    request.strict = true;
+    request.timeout_ms =
+        (uint32_t)((op_left_us(node, &poll->op) + poll->op.deadline.item.key - poll->begun_us) /
+                   1000);
+    key.bucket = arena_copy(&node->arena, key.bucket);
+    key.key = arena_copy(&node->arena, key.key);
+    origin.has_read = true;
+    poll_levels(node, poll, options.wanted);
+    get_start(node, &origin, &request, &key, &options);
+}
+
+// The repair gets half of the time that is left, and the repeated get the rest.
+void page_recheck(struct node *node, const struct poll *doubted)
+{
+    uint32_t timeout_ms = 1 + (uint32_t)(op_left_us(node, &doubted->op) / 2000);
+    struct get *get = get_new(node, &type_kind, &doubted->op.origin, &doubted->key, timeout_ms);
+
+    memcpy(get->poll.levels, doubted->levels, sizeof doubted->levels);
+    get->poll.properties = doubted->properties;
+    type_gather(node, get, get_repeat);
 }

@@ -25,6 +25,10 @@
 // A typed write needs the record itself, to reset a counter's sums and to report what it replaced.
 // The repair cannot replace the join: it changes nothing if only the contexts differ.
 //
+// A Redis write also takes the key's type and deadline from its other local records. A replica that
+// turns out to be behind therefore repairs those too (page_repair_type). In a strict database at a
+// majority, every such write compares the clocks first, because a node cannot always know its lag.
+//
 // A plain commit reads as its last record would, and all its records share that context. Only if
 // the local replica is still behind does it then read the other records too.
 //
@@ -33,6 +37,7 @@
 
 #include "node/core/bucket/locality.h"
 #include "node/core/conditional/api.h"
+#include "node/core/page/page.h"
 #include "node/core/quorum/answer.h"
 #include "node/core/quorum/levels.h"
 #include "node/core/quorum/read_repair.h"
@@ -49,20 +54,23 @@
 #include "node/core/runtime/reply.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/first.h"
+#include "node/core/shard/lag.h"
 #include "node/data/plain_commit.h"
 
 #include <stdlib.h>
 
 enum {
-    // An offer tells what was durable a turn or two ago: those that come sooner after an owner has
-    // come or gone may not name what was written just before.
-    UNSETTLED_US = 4 * OFFER_US,
     READ_SHARE = 4,       // the read has one part in so many of the write's time
     READ_SHARE_DELETE = 2 // a delete fails without it
 };
 
 // The read is optional for a write that must stay available without a majority of the owners.
-enum removal_read { REMOVAL_READ_NONE, REMOVAL_READ_OPTIONAL, REMOVAL_READ_REQUIRED };
+enum removal_read {
+    REMOVAL_READ_NONE,
+    REMOVAL_READ_OPTIONAL,
+    REMOVAL_READ_REQUIRED,
+    REMOVAL_READ_TYPE // also required, but only for the key's type: the write is not a removal
+};
 
 enum line_state {
     LINE_STARTING, // the read is being started, and its first write has not been parked yet
@@ -78,44 +86,18 @@ struct line {
     uint64_t started_us;
     struct internal_read read;
     struct wait_queue parked;
+    bool is_strict;     // it fails unless it has the type from a majority
     bool is_for_others; // a commit has started it for one of its other records
     // The outcome of the read.
     bool has_majority, has_timed_out;
     int repair_err;
+    struct clock seen; // the context of the record, while the type is being repaired
 };
 
 // Local writes have a line of their own, so that they never wait for another region.
 static uint64_t line_name(const struct key *key, bool is_local)
 {
     return is_local ? ~line_of(key) | 1 : line_of(key);
-}
-
-static bool may_have_more(const struct node *node, uint32_t shard, const struct peer_copy *other)
-{
-    const struct peer *peer = peer_find(node, other->node);
-
-    if (peer && peer->changed_us && node->now_us < peer->changed_us + UNSETTLED_US)
-        return true;
-    if (!node_reachable(node, other->node))
-        return false;
-    return !other->actor || (other->we_lack_us &&
-                             !clock_covers(store_clock(node->store, shard), &other->offer.clock));
-}
-
-bool behind_others(const struct node *node, uint32_t shard, bool is_local)
-{
-    const struct own_copy *own = own_copy_find(node, shard);
-
-    if (!own)
-        return false;
-    for (uint32_t i = 0; i < own->other_count; i++) {
-        const struct peer_copy *other = own->others[i];
-
-        if (other->owner && !other->heir && (!is_local || !member_is_remote(node, other->node)) &&
-            may_have_more(node, shard, other))
-            return true;
-    }
-    return false;
 }
 
 static bool may_be_behind(const struct node *node, uint32_t shard, struct locality locality)
@@ -205,12 +187,13 @@ static void line_wake(struct node *node, struct line *line, struct slice context
         struct origin *origin = &parked->op.origin;
 
         queue_remove(&parked->turn);
-        if (origin->removal_read == REMOVAL_READ_REQUIRED && !line->has_majority) {
+        if (origin->removal_read >= REMOVAL_READ_REQUIRED && !line->has_majority) {
             removal_refuse(node, origin, parked->op.method);
             op_end(node, &parked->op);
             continue;
         }
-        if (origin->removal_read != REMOVAL_READ_NONE) {
+        if (origin->removal_read != REMOVAL_READ_NONE &&
+            origin->removal_read != REMOVAL_READ_TYPE) {
             check(origin->has_read && !parked->request.write.has_token);
             parked->request.write.token = context;
         }
@@ -235,6 +218,38 @@ static void line_read(struct node *node, const struct line *line, const struct k
     get_start_internal(node, key, line->read, &id);
 }
 
+// `missed` is the context of the read if the local replica lacks a part of it, and otherwise NULL.
+static void line_end(struct node *node, struct line *line, const struct key *key,
+                     const struct clock *missed)
+{
+    line_wake(node, line,
+              missed ? context_token(node, key->bucket, key->key, missed) : (struct slice){0});
+    clock_done(&line->seen);
+    free(table_remove(&node->behind, line_name(key, line->read.is_local)));
+}
+
+static struct line *line_of_poll(const struct node *node, const struct poll *poll)
+{
+    return table_find(&node->behind, line_name(&poll->key, poll->levels[0] == LEVEL_LOCAL));
+}
+
+static void type_repaired(struct node *node, const struct poll *poll, int err,
+                          const struct object *merged)
+{
+    struct line *line = line_of_poll(node, poll);
+
+    (void)merged;
+    line->has_majority = !err || !line->is_strict;
+    line_end(node, line, &poll->key, &line->seen);
+}
+
+// The members of one commit belong to one key, whose type the commit's first read has repaired.
+static bool needs_type(const struct line *line, const struct key *key)
+{
+    return bucket_class_of(key->bucket)->has_kinds &&
+           (!line->is_for_others || group_kind_of(key->key) == GROUP_TEXT);
+}
+
 // `seen` is the context that the other owners have sent, or NULL.
 static void line_finish(struct node *node, struct line *line, const struct key *key,
                         const struct clock *seen)
@@ -248,17 +263,23 @@ static void line_finish(struct node *node, struct line *line, const struct key *
         line_read(node, line, key);
         return;
     }
-    line_wake(node, line,
-              is_behind ? context_token(node, key->bucket, key->key, seen) : (struct slice){0});
-    free(table_remove(&node->behind, line_name(key, line->read.is_local)));
+    if (is_behind && line->has_majority && !line->repair_err && needs_type(line, key)) {
+        struct internal_read read = line->read;
+
+        read.fetched = type_repaired;
+        read.timeout_ms = 1 + read.timeout_ms / 2;
+        clock_copy(&line->seen, seen);
+        page_repair_type(node, key, &read);
+    } else {
+        line_end(node, line, key, is_behind ? seen : NULL);
+    }
 }
 
 // Our own copy need not be among those that have answered: it may not count yet.
 static void line_fetched(struct node *node, const struct poll *poll, int err,
                          const struct object *merged)
 {
-    struct line *line =
-        table_find(&node->behind, line_name(&poll->key, poll->levels[0] == LEVEL_LOCAL));
+    struct line *line = line_of_poll(node, poll);
 
     line->has_majority = read_suffices(poll, err);
     line->has_timed_out = err == ERR_TIMEOUT;
@@ -403,6 +424,18 @@ static bool wants_majority(const struct node *node, const struct request *reques
            (request->w == LEVEL_DEFAULT || level_resolve(request->w, replicas) > 1);
 }
 
+// Whether a strict write is one of a Redis key, with majorities for both reads and writes.
+static bool wants_type(const struct node *node, const struct request *request,
+                       const struct bucket_properties *properties)
+{
+    uint32_t replicas = replicas_count(node);
+    int w = level_resolve(level_pick(request->w, properties->w, LEVEL_QUORUM), replicas);
+    int r = level_resolve(level_pick(request->r, properties->r, LEVEL_QUORUM), replicas);
+
+    return bucket_class_of(request->bucket)->has_kinds && replicas > 1 && w > (int)replicas / 2 &&
+           r > (int)replicas / 2;
+}
+
 static enum removal_read removal_read_of(const struct node *node, const struct request *request,
                                          const struct key *key,
                                          const struct bucket_properties *properties)
@@ -411,8 +444,11 @@ static enum removal_read removal_read_of(const struct node *node, const struct r
     uint32_t replicas = replicas_count(node);
     int w;
 
-    if (request->write.has_token || !wants_majority(node, request, key, properties))
+    if (request->write.has_token)
         return REMOVAL_READ_NONE;
+    if (!wants_majority(node, request, key, properties))
+        return is_strict && wants_type(node, request, properties) ? REMOVAL_READ_TYPE
+                                                                  : REMOVAL_READ_NONE;
     if (bucket_is_typed(key->bucket) && (is_strict || request->method == METHOD_DELETE))
         return REMOVAL_READ_REQUIRED;
     // A member that waited would be overtaken by later members, which inherit its expiry.
@@ -490,15 +526,16 @@ bool behind_read_first(struct node *node, const struct origin *origin,
             !needs_record && !(bucket_is_typed(key->bucket) && store_suspects_strays(node->store));
         read.timeout_ms =
             1 + request->timeout_ms /
-                    (removal == REMOVAL_READ_REQUIRED ? READ_SHARE_DELETE : READ_SHARE);
+                    (removal >= REMOVAL_READ_REQUIRED ? READ_SHARE_DELETE : READ_SHARE);
         line = line_start(node, request, key, read);
     }
     if (line->state == LINE_WAITING) {
+        line->is_strict |= request->strict || properties->strict;
         line_join(node, line, *origin, request, removal);
         return true;
     }
     // The write must not be parked now: it would restart after requests that were woken behind it.
-    is_refused = removal == REMOVAL_READ_REQUIRED && !line->has_majority;
+    is_refused = removal >= REMOVAL_READ_REQUIRED && !line->has_majority;
     free(table_remove(&node->behind, line_name(key, read.is_local)));
     if (is_refused)
         removal_refuse(node, origin, request->method);
@@ -569,7 +606,9 @@ void behind_done(struct node *node)
     struct line *line;
     size_t at = 0;
 
-    while ((line = table_next(&node->behind, &at)))
+    while ((line = table_next(&node->behind, &at))) {
+        clock_done(&line->seen);
         free(line);
+    }
     table_done(&node->behind);
 }

@@ -21,9 +21,6 @@ bool behind_keep_order(struct node *node, const struct origin *origin,
 // Whether behind_keep_order may park a request for this key.
 bool behind_has_line(const struct node *node, const struct key *key);
 
-// Whether another owner, or one in this region, may have writes that the local replica lacks.
-bool behind_others(const struct node *node, uint32_t shard, bool is_local);
-
 // Visits the reads for which typed writes are waiting.
 void behind_visit(struct node *node,
                   void (*visit)(struct node *, uint32_t shard, uint64_t since_us));

@@ -83,7 +83,7 @@ void answers_repair(struct node *node, struct poll *poll, const struct object *m
     }
 }
 
-static int own_lifetime_repair(struct node *node, const struct poll *poll)
+int own_lifetime_repair(struct node *node, const struct poll *poll)
 {
     struct object lifetime = deadlines_merge(node, poll);
     struct delta delta = repair_delta(node, &lifetime);

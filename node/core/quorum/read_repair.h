@@ -14,4 +14,7 @@ void answers_repair(struct node *node, struct poll *poll, const struct object *m
 // The same for our own copy, whether it has answered or not. 0, or why the store does not take it.
 int own_repair(struct node *node, const struct poll *poll, const struct object *merged);
 
+// The same for the key's expiry register alone.
+int own_lifetime_repair(struct node *node, const struct poll *poll);
+
 #endif

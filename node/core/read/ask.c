@@ -304,10 +304,10 @@ void answer_adopt(struct node *node, struct poll *poll, uint64_t owner, uint64_t
     }
 }
 
-void reads_new(struct node *node, read_barrier *awaits_local)
+void reads_new(struct node *node, struct read_hooks hooks)
 {
     node->reads = memory_new(sizeof *node->reads);
-    node->reads->awaits_local = awaits_local;
+    node->reads->hooks = hooks;
 }
 
 void reads_done(struct node *node)

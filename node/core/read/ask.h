@@ -32,11 +32,16 @@ void answer_adopt(struct node *node, struct poll *poll, uint64_t owner, uint64_t
 void answer_came(struct node *node, struct poll *poll, uint32_t rank); // it now counts
 uint32_t answers_outstanding(const struct poll *poll);
 
-// Whether a read that has its quorum must still wait for the local replica, because it has to see
-// writes that only this node is sure to have.
-typedef bool read_barrier(struct node *node, const struct poll *poll);
+// What later subsystems add to every get.
+struct read_hooks {
+    // Whether a read that has its quorum must still wait for the local replica, because it has to
+    // see writes that only this node is sure to have.
+    bool (*awaits_local)(struct node *node, const struct poll *poll);
+    // Replies in place of a get for which get_doubts_type holds.
+    void (*recheck)(struct node *node, const struct poll *poll);
+};
 
-void reads_new(struct node *node, read_barrier *awaits_local);
+void reads_new(struct node *node, struct read_hooks hooks);
 void reads_done(struct node *node);
 
 #endif

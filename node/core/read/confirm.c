@@ -14,6 +14,7 @@
 #include "node/core/read/ask.h"
 #include "node/core/read/at_hand.h"
 #include "node/core/read/get_hedge.h"
+#include "node/core/read/get_reply.h"
 #include "node/core/read/state.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
@@ -438,7 +439,8 @@ static struct slice token_joined(struct node *node, const struct key *key, struc
     return ours.size ? context_token(node, key->bucket, key->key, &seen) : ours;
 }
 
-static void reply_same(struct node *node, const struct asked *get, const struct key *key,
+// Returns false if the get must take the merged path after all.
+static bool reply_same(struct node *node, const struct asked *get, const struct key *key,
                        const struct confirmed *confirmed)
 {
     uint64_t age_us = node->now_us - get->origin.since_us;
@@ -451,11 +453,15 @@ static void reply_same(struct node *node, const struct asked *get, const struct 
     if (confirmed->state == CONFIRMED_SEEN)
         reply->kv.token = token_joined(node, key, reply->kv.token, confirmed->bytes, &object.rest);
     reply_versions(node, reply, key, &object, get->properties.conflict);
+    if (confirmed->state == CONFIRMED_SEEN && !reply->kv.found &&
+        get_doubts_type(node, &get->origin, key, &object.rest, get->properties.strict))
+        return false;
     at_hand_measure(node, age_us);
     if (get->origin.kind == ORIGIN_CLIENT && age_us)
         pace_answered(&node->pace, age_us);
     reply_of_key(node, reply, key);
     reply_send(node, &get->origin, reply);
+    return true;
 }
 
 // The replicas are asked for what they have.
@@ -493,8 +499,8 @@ static void get_finish(struct node *node, const struct confirming *confirming, s
         if (origin_is_slow(node, &get->origin))
             node->detached = (struct detached){get->origin, key->bucket, key->key,
                                                confirming->owner, confirming->asked_us};
-        reply_same(node, get, key, confirmed);
-        return;
+        if (reply_same(node, get, key, confirmed))
+            return;
     }
     if (counts && confirmed->state == CONFIRMED_DIFFERS)
         known.object = confirmed->bytes;

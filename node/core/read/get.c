@@ -153,7 +153,7 @@ void get_settle(struct node *node, struct op *op)
     verdict = poll_verdict(node, &get->poll);
     if (verdict == QUORUM_IMPOSSIBLE)
         get_fail(node, get, ERR_UNAVAILABLE);
-    else if (verdict == QUORUM_WAIT || node->reads->awaits_local(node, &get->poll))
+    else if (verdict == QUORUM_WAIT || node->reads->hooks.awaits_local(node, &get->poll))
         return;
     else if (get->kind->complete)
         get->kind->complete(node, get);

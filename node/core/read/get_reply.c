@@ -4,8 +4,13 @@
 #include "node/core/quorum/answer.h"
 #include "node/core/quorum/deadlines.h"
 #include "node/core/quorum/poll_reply.h"
+#include "node/core/read/state.h"
 #include "node/core/runtime/operation.h"
+#include "node/core/runtime/owners.h"
 #include "node/core/runtime/reply.h"
+#include "node/core/shard/copies.h"
+#include "node/core/shard/first.h"
+#include "node/core/shard/lag.h"
 #include "node/core/time/api.h"
 #include "node/core/types/api.h"
 
@@ -23,6 +28,18 @@ void get_reply_local(struct node *node, const struct origin *origin, const struc
     reply_send(node, origin, reply);
 }
 
+bool get_doubts_type(const struct node *node, const struct origin *origin, const struct key *key,
+                     const struct clock *seen, bool is_strict)
+{
+    if (origin->has_read || !bucket_class_of(key->bucket)->has_kinds ||
+        clock_covers(store_clock(node->store, key->shard), seen) || !node_holds(node, key->shard))
+        return false;
+    // A front end on another owner repeats the get at the leader instead (kind_tell).
+    if (!origin->peer && !origin->claim && leader_is_another(node, key->shard, RANKS_ALL))
+        return false;
+    return is_strict || node->transitions.count || behind_others(node, key->shard, true);
+}
+
 void get_reply_merged(struct node *node, struct get *get, const struct object *merged)
 {
     struct poll *poll = &get->poll;
@@ -33,6 +50,12 @@ void get_reply_merged(struct node *node, struct get *get, const struct object *m
     reply->kv.replies = quorum_count(&poll->quorum);
     reply->kv.r = poll->quorum.needed;
     reply_versions(node, reply, &poll->key, &dated, poll->properties.conflict);
+    if (!reply->kv.found && !poll->explain && quorum_owner_count(&poll->quorum) > 1 &&
+        get_doubts_type(node, &poll->op.origin, &poll->key, &merged->rest,
+                        poll->properties.strict)) {
+        node->reads->hooks.recheck(node, poll);
+        return;
+    }
     trace_winner(poll, reply, merged);
     reply->kv.token = context_token(node, poll->key.bucket, poll->key.key, &merged->rest);
     get_mark_fallback_only(node, poll, reply);

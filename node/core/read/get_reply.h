@@ -17,4 +17,9 @@ void get_mark_fallback_only(struct node *node, const struct poll *poll, struct r
 // Whether the result depends on the cluster's time, which this node does not know yet.
 bool get_may_have_expired(struct node *node, const struct get *get, const struct object *merged);
 
+// A missing record means nil or WRONGTYPE, depending on the key's other local records. Returns
+// whether those must be repaired first, because the local replica lacks some of the context `seen`.
+bool get_doubts_type(const struct node *node, const struct origin *origin, const struct key *key,
+                     const struct clock *seen, bool is_strict);
+
 #endif

@@ -12,7 +12,7 @@ struct read_state {
     uint64_t chosen_among;    // the sum of the ids of the owners that it was chosen from
     struct clock_memo *memos; // at_hand.c; NULL until the first read
     size_t question_size, held_size; // of the last confirmation, to size the buffers of the next
-    read_barrier *awaits_local;
+    struct read_hooks hooks;
 };
 
 #endif

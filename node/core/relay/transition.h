@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A shard is in transition for a few seconds around a graceful stop or return of an owner, and
+// A shard is in transition for a few seconds around a graceful stop or any return of an owner, and
 // around a move. Nodes learn of these at different times, so they can disagree about its leader.
 // This file tracks which shards are in transition, and succession.c decides who leads them.
 #ifndef NODE_CORE_RELAY_TRANSITION_H
@@ -12,8 +12,9 @@ enum { TRANSITION_MS = 3000, RIVALS_MAX = 2 * REPLICAS_MAX };
 // The first byte of MESSAGE_SUCCESSION. The shard's name and the transition's end follow it.
 enum succession_step {
     SUCCESSION_NOTICE,
-    SUCCESSION_ASK,  // ticket
-    SUCCESSION_GRANT // ticket of the request, version of the locks, shard clock, locks
+    SUCCESSION_ASK,   // ticket
+    SUCCESSION_GRANT, // ticket of the request, version of the locks, shard clock, locks
+    SUCCESSION_LAG    // names no shard; see route/returning.c
 };
 
 enum tenure { TENURE_NONE, TENURE_ASKS, TENURE_LEADS, TENURE_DRAINS };

@@ -27,4 +27,10 @@ uint64_t rebuild_for_delete(struct node *node, const struct key *key);
 // Loads what a SYNC, SYNCED, FILL or FILLED will read; see store_fetch_key.
 uint64_t repair_fetch(struct node *node, uint64_t from, const struct message *message);
 
+// ---- repair.c -----------------------------------------------------------------------------------
+
+// Whether periodic walks over all shards may be left out for now. A node with many shards rests for
+// up to 3.5 s at a time, while nothing has happened for ten seconds.
+bool repair_is_resting(const struct node *node);
+
 #endif

@@ -5,6 +5,7 @@
 // whatever is lost is asked for again as long as clocks differ.
 #include "node/core/repair/repair.h"
 
+#include "node/core/repair/api.h"
 #include "node/core/repair/broken.h"
 #include "node/core/repair/catch_up.h"
 #include "node/core/repair/damaged.h"

@@ -7,10 +7,6 @@
 
 void repair_tick(struct node *node); // cheap before repair_deadline
 
-// Whether periodic walks over all shards may be left out for now. A node with many shards rests for
-// up to 3.5 s at a time, while nothing has happened for ten seconds.
-bool repair_is_resting(const struct node *node);
-
 uint64_t repair_deadline(const struct node *node);
 void repair_message(struct node *node, uint64_t from, const struct message *message);
 void repair_link(struct node *node, uint64_t peer, bool up); // what we may reach has changed

@@ -16,15 +16,18 @@
 
 #include "node/core/lock/claim.h"
 #include "node/core/lock/lock.h"
-#include "node/core/prepare/behind.h"
 #include "node/core/relay/relay.h"
 #include "node/core/relay/transition.h"
+#include "node/core/route/returning.h"
+#include "node/core/route/state.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/park.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/send.h"
+#include "node/core/shard/first.h"
 #include "node/core/shard/greeted.h"
+#include "node/core/shard/lag.h"
 #include "node/core/time/api.h"
 
 #include <stdlib.h>
@@ -35,21 +38,14 @@ enum {
     LINKS_US_MAX = 10000000 // the same if it is known to run, or is needed for a majority
 };
 
-struct shutdown_state {
-    uint64_t unlinked_until_us; // until when a member without a link counts as running
-    bool knows_phase;           // its peers have had the time to say that they avoid it
-    bool has_resumed;           // this process has told its peers to forward requests again
-    bool catches_up;            // it fetches the writes that it has missed before it does so
-};
-
 void shutdown_new(struct node *node)
 {
-    node->shutdown = memory_new(sizeof *node->shutdown);
+    node->route = memory_new(sizeof *node->route);
 }
 
 void shutdown_done(struct node *node)
 {
-    free(node->shutdown);
+    free(node->route);
 }
 
 // ---- the node that stops ------------------------------------------------------------------------
@@ -97,7 +93,7 @@ static bool awaits_links(const struct node *node)
     if (age_us < LINKS_US)
         return true;
     return age_us < LINKS_US_MAX &&
-           (node->now_us < node->shutdown->unlinked_until_us || lacks_majority(node));
+           (node->now_us < node->route->unlinked_until_us || lacks_majority(node));
 }
 
 // Links are one-way, so peers can reach a restarted node before it can reach a quorum or reply.
@@ -112,21 +108,24 @@ static bool can_coordinate(const struct node *node)
     return true;
 }
 
-// A Redis write takes the key's type and expiry from the leader's own replica. The substitutes
-// therefore keep leading for a while, unless another node is about to stop.
+// The substitutes keep leading while this node finds out what it has missed, unless another node
+// is about to stop. Afterwards returning.c keeps it from leading where it is behind. Release 0.6
+// cannot follow that, so during an upgrade this node stays aside until no large backlog is left.
 static bool awaits_writes(const struct node *node)
 {
+    bool is_early = node->now_us - node->started_us < LINKS_US_MAX;
     const struct peer *peer;
 
-    if (!node->is_restarting || !node->shutdown->catches_up ||
-        node->now_us - node->started_us >= LINKS_US_MAX)
+    if (!node->is_restarting || !node->serves_locks || (!is_early && returning_is_reported(node)))
         return false;
     for (size_t at = 0; (peer = table_next(&node->peers, &at));) {
         if (peer->phase == PEER_STOPPING)
             return false;
     }
     for (uint32_t shard = 0; shard < node->topology->shards; shard++) {
-        if (behind_others(node, shard, false))
+        if ((is_early ? behind_others(node, shard, false)
+                      : lag_measure(node, shard) == LAG_LARGE) &&
+            leader_is_another(node, shard, RANKS_ALL))
             return true;
     }
     return false;
@@ -142,7 +141,7 @@ static void resume_try(struct node *node)
     if (node->draining || !can_coordinate(node) || awaits_writes(node))
         return;
     node->is_restarting = false;
-    node->shutdown->has_resumed = true;
+    node->route->has_resumed = true;
     for (size_t at = 0; (peer = table_next(&node->peers, &at));) {
         if (node_reachable(node, peer->id))
             node_send(node, peer->id, &(struct message){.kind = MESSAGE_RESUME});
@@ -154,11 +153,11 @@ bool shutdown_holds(struct node *node, const struct origin *origin, const struct
 {
     enum { PAUSE_US = 10000 };
 
-    if (node->shutdown->knows_phase)
+    if (node->route->knows_phase)
         return false;
-    node->shutdown->knows_phase = node->is_restarting || !greeted_listens(node) ||
-                                  node->now_us - node->started_us >= SILENT_US;
-    if (node->shutdown->knows_phase || origin->kind != ORIGIN_CLIENT ||
+    node->route->knows_phase = node->is_restarting || !greeted_listens(node) ||
+                               node->now_us - node->started_us >= SILENT_US;
+    if (node->route->knows_phase || origin->kind != ORIGIN_CLIENT ||
         !transition_concerns(node, request, shard))
         return false;
     park_for(node, origin, request, PAUSE_US);
@@ -179,10 +178,11 @@ static void drained_send(struct node *node, uint64_t to)
     node_send(node, to, &message);
 }
 
-void shutdown_linked(struct node *node, struct peer *peer)
+void shutdown_linked(struct node *node, struct peer *peer, bool has_restarted)
 {
     peer->has_drained = false;
-    if (peer->phase == PEER_RUNNING)
+    // A process that has crashed returns in the same way, since it has missed writes too.
+    if (peer->phase == PEER_RUNNING && !(has_restarted && node->serves_locks))
         return;
     peer->phase = PEER_RESTARTING;
     drained_send(node, peer->id);
@@ -195,10 +195,10 @@ void shutdown_message(struct node *node, uint64_t from, const struct message *me
     struct peer *peer = peer_find(node, from);
 
     if (message->kind == MESSAGE_DRAINED && member_is(node, from) && !node_reachable(node, from))
-        node->shutdown->unlinked_until_us = node->now_us + SILENT_US;
+        node->route->unlinked_until_us = node->now_us + SILENT_US;
     if (message->kind == MESSAGE_DRAINED && !node->draining) {
-        node->is_restarting = !node->shutdown->has_resumed;
-        node->shutdown->catches_up |= message->op != 0;
+        node->is_restarting = !node->route->has_resumed;
+        node->serves_locks |= message->op != 0;
         resume_try(node);
         return;
     }

@@ -9,8 +9,8 @@
 // Handles MESSAGE_DRAIN, MESSAGE_DRAINED and MESSAGE_RESUME.
 void shutdown_message(struct node *node, uint64_t from, const struct message *message);
 
-// A link to the peer has come up.
-void shutdown_linked(struct node *node, struct peer *peer);
+// A link to the peer has come up. `has_restarted`: the previous link led to another process.
+void shutdown_linked(struct node *node, struct peer *peer, bool has_restarted);
 
 // A node that has just started does not know yet whether substitutes lead its shards. Parks a
 // request that depends on that, and returns whether it has done so.

@@ -324,8 +324,8 @@ struct node {
     struct abandoned_state *abandoned;
     struct lock_state *locks;
     struct expiry_state *expiry;
-    struct shutdown_state *shutdown; // route/
-    struct bases *bases;             // feed/
+    struct route_state *route;
+    struct bases *bases; // feed/
     struct admin_state *admin;
     struct gate *gate; // fetch/
 

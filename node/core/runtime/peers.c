@@ -69,15 +69,17 @@ bool node_reachable(const struct node *node, uint64_t id)
     return peer && peer->linked && !state_is_gone(peer->view.state);
 }
 
-void peer_received(struct node *node, uint64_t id)
+bool peer_received(struct node *node, uint64_t id)
 {
     struct peer *peer = peer_find(node, id);
+    bool was_one_way = peer && peer->is_one_way;
 
     if (!peer)
-        return;
+        return false;
     peer->received_us = node->now_us;
     peer->is_one_way = false;
     speed_heard(&peer->speed);
+    return was_one_way;
 }
 
 void peer_receiving(struct node *node, uint64_t id)

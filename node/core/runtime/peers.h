@@ -33,7 +33,7 @@ void peer_was_slow(struct node *node, uint64_t id, uint64_t took_us);
 void peers_excuse(struct node *node, uint64_t stalled_us);
 
 void peer_forwarded(struct node *node, uint64_t id); // it was sent a request or a probe
-void peer_received(struct node *node, uint64_t id);
+bool peer_received(struct node *node, uint64_t id);  // true: the first message after a lost link
 
 // A part of a long message has arrived from the peer; whether one has within this time.
 void peer_receiving(struct node *node, uint64_t id);

@@ -4,7 +4,7 @@
 // all that its coordinator has seen, so a client's writes replace each other in order.
 //
 // Each node applies this rule to its own view, so each side of a partition has a leader. Terms make
-// that safe for conditional writes, and lock/succession.c prevents it during planned changes.
+// that safe for conditional writes, and route/succession.c prevents it during planned changes.
 #include "node/core/shard/first.h"
 
 #include "node/core/runtime/disk_watch.h"
@@ -12,6 +12,7 @@
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/release.h"
 #include "node/core/shard/copies.h"
+#include "node/core/shard/lag.h"
 
 bool owner_steps_aside(const struct node *node, uint32_t shard, uint64_t id)
 {
@@ -42,7 +43,8 @@ enum peer_phase owner_phase(const struct node *node, uint32_t shard, uint64_t id
 enum fitness {
     FITNESS_NONE,
     FITNESS_COMPLETE, // it can order plain writes, but awaits a handoff watermark
-    FITNESS_SERVING,  // it has that, which only the shard's owners know so far
+    FITNESS_LAGGING,  // it has that, but reports that it is behind another owner
+    FITNESS_SERVING,  // it is current, but only the shard's owners know that it serves
     FITNESS_SETTLED
 };
 
@@ -77,6 +79,10 @@ static uint64_t owner_choose(const struct node *node, uint32_t shard, uint32_t r
         enum fitness fitness =
             ranks >> rank & 1 ? fitness_of(node, shard, owners[rank]) : FITNESS_NONE;
 
+        // A region's own leader must not change because of writes from another region.
+        if (fitness > FITNESS_LAGGING && owner_lags(node, shard, owners[rank]) &&
+            ranks >= RANKS_ALL)
+            fitness = FITNESS_LAGGING;
         if (fitness > best) {
             best = fitness;
             leader = owners[rank];

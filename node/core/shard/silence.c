@@ -21,18 +21,21 @@ void coordinator_probe(struct node *node, uint64_t id)
 
 // Links are one-way. After a partition, the peer's messages can arrive for seconds while TCP still
 // holds ours, so only answers count.
-void coordinator_heard(struct node *node, uint64_t id, enum message_kind kind)
+bool coordinator_heard(struct node *node, uint64_t id, enum message_kind kind)
 {
     enum { FLAP_US = 10000000, AVOID_US = 3000000 };
     struct peer *peer = peer_find(node, id);
+    bool was_stuck;
 
     if (!peer || !peer->forwarded_us ||
         (peer->linked && !message_rows[kind].is_answer && kind != MESSAGE_CLOCK))
-        return;
-    if (peer_is_stuck(node, id)) {
+        return false;
+    was_stuck = peer_is_stuck(node, id);
+    if (was_stuck) {
         if (peer->returned_us && node->now_us - peer->returned_us < FLAP_US)
             peer->avoided_us = node->now_us + AVOID_US;
         peer->returned_us = node->now_us;
     }
     peer->forwarded_us = 0;
+    return was_stuck;
 }

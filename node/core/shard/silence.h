@@ -16,6 +16,7 @@ enum { COORDINATOR_LATE_US = 90000 }; // overdue by this much, it has missed its
 void coordinator_probe(struct node *node, uint64_t id);
 
 // A message of this kind has arrived from the peer, which may then owe no answer any more.
-void coordinator_heard(struct node *node, uint64_t id, enum message_kind kind);
+// Returns whether the peer was stuck until now.
+bool coordinator_heard(struct node *node, uint64_t id, enum message_kind kind);
 
 #endif

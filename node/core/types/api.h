@@ -110,6 +110,11 @@ bool range_includes(const struct key *key, struct slice bucket, struct slice nam
 // if the result depends on records that a page has left out.
 bool range_merge(struct node *node, const struct poll *poll, uint64_t wall_ms, struct reply *reply);
 
+// Repairs the local replica, whose page must be among the answers, until it shows the same type and
+// deadline for the key as their merge. ERR_AGAIN: read poll->range, which has changed, and call
+// this again. Other errors are those of store_apply.
+int range_repair_type(struct node *node, struct poll *poll);
+
 // Whether the last read for a removal ran under the same lock as `poll`, and all its replicas had
 // the shard clock that this one has now. Such a read would have found exactly the local records.
 bool range_is_agreed(const struct node *node, const struct poll *poll);

@@ -47,6 +47,11 @@ static struct kin *kin_of(struct node *node, const struct key *key)
     return &node->types->kin[(key->low ^ key->low >> 32) % KIN_MAX];
 }
 
+void kin_forget(struct node *node, const struct key *key)
+{
+    *kin_of(node, key) = (struct kin){.kind = GROUP_TEXT};
+}
+
 static struct neighbour page_look(struct node *node, const struct key *key,
                                   const struct lifetime *lifetime, const struct store_page *page)
 {

@@ -21,4 +21,7 @@ void record_view(struct node *node, const struct object *object, struct typed_vi
 
 const char *kind_text(struct node *node, enum group_kind kind); // the sentence behind ERR_KIND
 
+// Makes the next neighbour_look begin with the key's first record.
+void kin_forget(struct node *node, const struct key *key);
+
 #endif

@@ -12,6 +12,8 @@
 
 #include "node/core/quorum/answer.h"
 #include "node/core/quorum/deadlines.h"
+#include "node/core/quorum/minted.h"
+#include "node/core/quorum/read_repair.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/types/api.h"
 #include "node/core/types/kind.h"
@@ -368,10 +370,9 @@ static const struct lifetime *lifetime_of(struct node *node, struct merge *merge
     return &merge->lifetime;
 }
 
-static void item_merge(struct node *node, struct merge *merge, const struct side *first,
-                       struct scan_item *out)
+// Merges the next record, and moves all sides past it.
+static struct object record_merge(struct node *node, struct merge *merge, const struct side *first)
 {
-    const struct page_item *item = &first->page.items[first->at];
     uint8_t tree_key[TREE_KEY_SIZE];
     struct object merged;
 
@@ -383,6 +384,15 @@ static void item_merge(struct node *node, struct merge *merge, const struct side
 
         answer_merge_into(node, &merged, &other);
     }
+    return merged;
+}
+
+static void item_merge(struct node *node, struct merge *merge, const struct side *first,
+                       struct scan_item *out)
+{
+    const struct page_item *item = &first->page.items[first->at];
+    struct object merged = record_merge(node, merge, first);
+
     if (record_is_member(item->bucket, item->key))
         merged = lifetime_apply(&node->arena, lifetime_of(node, merge, item), &merged);
     object_expire(&merged, merge->wall_ms);
@@ -505,4 +515,66 @@ bool range_merge(struct node *node, const struct poll *poll, uint64_t wall_ms, s
     if (reply->more)
         reply->after = arena_copy(&node->arena, slice_of(merge.upto, TREE_KEY_SIZE));
     return true;
+}
+
+// ---- repairing a key's type ---------------------------------------------------------------------
+
+static struct object record_live(struct node *node, struct merge *merge,
+                                 const struct page_item *item, struct object object)
+{
+    if (record_is_member(item->bucket, item->key))
+        object = lifetime_apply(&node->arena, lifetime_of(node, merge, item), &object);
+    return object_unexpired(node, &object);
+}
+
+// Repairs the next record locally. *out_shows_type: it is live, and is not the poll's own record.
+static int record_repair(struct node *node, struct merge *merge, const struct side *first,
+                         bool *out_shows_type)
+{
+    const struct page_item *item = &first->page.items[first->at];
+    struct object merged = record_merge(node, merge, first), live, own;
+    struct store_view stored;
+    struct typed_view view;
+    struct key key;
+    int err;
+
+    if (merge->may_lack && merge->has_versions)
+        return ERR_STALE;
+    check(key_locate(node, item->bucket, item->key, &key) == 0);
+    err = store_read(node->store, &key, &node->arena, &stored);
+    if (err)
+        return err;
+    live = record_live(node, merge, item, merged);
+    own = record_live(node, merge, item, stored.object);
+    typed_view(live.versions, live.count, &view);
+    *out_shows_type = view.kind != TYPED_NOTHING && !slice_equal(item->key, merge->poll->key.key);
+    if (object_same_versions(&own, &live))
+        return 0;
+    return minted_repair(node, &key,
+                         &(struct delta){merged.versions, merged.count, merged.rest,
+                                         .dots = clock_in(&node->arena)});
+}
+
+// neighbour_look takes a key's type and deadline from its first live record, so only the records up
+// to that one need to be current, however large the key is.
+int range_repair_type(struct node *node, struct poll *poll)
+{
+    struct merge merge = {.poll = poll};
+    bool shows_type = false;
+    const struct side *first;
+    int err = deadlines_confirm_omissions(node, poll) ? own_lifetime_repair(node, poll) : ERR_STALE;
+
+    sides_begin(node, &merge);
+    kin_forget(node, &poll->key);
+    while (!err && !shows_type && (first = side_first(&merge)))
+        err = record_repair(node, &merge, first, &shows_type);
+    if (err == ERR_STALE && poll->range.omits) {
+        poll->range.omits = false;
+        return ERR_AGAIN;
+    }
+    if (err || shows_type || !merge.more)
+        return err;
+    poll->range.has_after = true;
+    memcpy(poll->range.after, merge.upto, TREE_KEY_SIZE);
+    return ERR_AGAIN;
 }

@@ -38,7 +38,7 @@ static const char *const histories[][STAGES][2] = {
     {{0}, {"SET @ text=+OK"}, {"SREM @ a=-WRONGTYPE"}, {"GET @=$4"}},
     {{0}, {"SADD @ a b=:2"}, {"GET @=-WRONGTYPE", "SADD @ a b c=:1"}, {"SCARD @=:3"}},
     {{"SADD @ a b c d e f g h i j k l=:12"}, {"DEL @=:1"}, {"INCR @=:1"}, {"TYPE @=+string"}},
-    {{"SADD @ a=:1"}, {"DEL @=:1"}, {"HGET @ a=$-1"}, {"EXISTS @=:0"}}};
+    {{"SADD @ a=:1"}, {"DEL @=:1"}, {"HGET @ a=nil"}, {"EXISTS @=:0"}}};
 
 enum { HISTORIES = sizeof histories / sizeof *histories };
 
@@ -64,7 +64,7 @@ static void pass(struct outage *run, uint64_t us)
 static void reply_keep(void *data, uint32_t at, const struct redis_reply *reply)
 {
     (void)at;
-    buffer_add_slice(data, reply->raw);
+    buffer_add_slice(data, reply->type == TYPE_NULL ? slice_of_text("nil") : reply->raw);
 }
 
 // Runs the step in run->step through any node but the one with the outage, and clears it.

@@ -16,15 +16,16 @@
 //
 // No majority and no disk is involved. A rival that is down, silent or late is passed over, so
 // under faults each side still has a leader.
-#include "node/core/lock/succession.h"
+#include "node/core/route/succession.h"
 
 #include "node/core/conditional/api.h"
 #include "node/core/lock/claim.h"
-#include "node/core/lock/state.h"
 #include "node/core/prepare/behind.h"
 #include "node/core/relay/lease.h"
 #include "node/core/relay/relay.h"
 #include "node/core/relay/transition.h"
+#include "node/core/route/returning.h"
+#include "node/core/route/state.h"
 #include "node/core/runtime/disk_watch.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
@@ -44,14 +45,14 @@ enum {
 // Tickets and versions come from a hybrid logical clock, so they keep growing across restarts.
 static void ticket_see(struct node *node, uint64_t ticket)
 {
-    if (ticket > node->locks->ticket)
-        node->locks->ticket = ticket;
+    if (ticket > node->route->ticket)
+        node->route->ticket = ticket;
 }
 
 static uint64_t ticket_next(struct node *node)
 {
     ticket_see(node, node->wall_ms * 1000);
-    return ++node->locks->ticket;
+    return ++node->route->ticket;
 }
 
 static void tenure_set(struct node *node, struct transition *transition, enum tenure tenure)
@@ -131,8 +132,8 @@ static void asking_begin(struct node *node, struct transition *transition)
     transition->ticket = ticket_next(node);
     transition->asked_us = node->now_us;
     transition->agreed_ms = transition->end_ms;
-    if (!node->locks->succession_due_us)
-        node->locks->succession_due_us = node->now_us + TICK_US;
+    if (!node->route->succession_due_us)
+        node->route->succession_due_us = node->now_us + TICK_US;
     asking_continue(node, transition);
 }
 
@@ -169,7 +170,7 @@ static void ask_take(struct node *node, struct rival *rival, uint64_t ticket)
     rival->ticket = rival->seen = ticket;
     rival->asked_us = node->now_us;
     ticket_see(node, ticket);
-    node->locks->succession_due_us = node->now_us;
+    node->route->succession_due_us = node->now_us;
 }
 
 // A parked request does not count, and neither does a task that awaits a term without its lock.
@@ -357,7 +358,8 @@ void succession_message(struct node *node, uint64_t from, struct slice payload)
     struct transition *transition;
     struct rival *rival;
 
-    if (reader.failed || step > SUCCESSION_GRANT || shard == UINT32_MAX)
+    if (returning_message(node, from, payload) || reader.failed || step > SUCCESSION_GRANT ||
+        shard == UINT32_MAX)
         return;
     transition = transition_begin(node, shard, end_ms);
     rival = step == SUCCESSION_NOTICE ? NULL : transition_rival(node, transition, from);
@@ -374,7 +376,7 @@ void succession_topology(struct node *node)
 
 uint64_t succession_deadline(const struct node *node)
 {
-    return node->locks->succession_due_us ? node->locks->succession_due_us : UINT64_MAX;
+    return node->route->succession_due_us ? node->route->succession_due_us : UINT64_MAX;
 }
 
 void succession_tick(struct node *node)
@@ -397,5 +399,5 @@ void succession_tick(struct node *node)
             asking_continue(node, transition);
         waits |= transition->tenure == TENURE_ASKS;
     }
-    node->locks->succession_due_us = waits ? node->now_us + TICK_US : 0;
+    node->route->succession_due_us = waits ? node->now_us + TICK_US : 0;
 }

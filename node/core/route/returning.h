@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+// Keeps an owner that has missed writes from leading until it has caught up.
+#ifndef NODE_CORE_ROUTE_RETURNING_H
+#define NODE_CORE_ROUTE_RETURNING_H
+
+#include "node/core/runtime/machine.h"
+
+// This node has been paused, or a peer answers again after a lost link or a silence.
+void returning_note(struct node *node, uint64_t id);
+
+// Measures the local replicas, reports those that are behind, and expires the reports of peers.
+void returning_upkeep(struct node *node);
+
+// Handles the payload of MESSAGE_SUCCESSION if it is such a report. Returns false otherwise.
+bool returning_message(struct node *node, uint64_t from, struct slice payload);
+
+// Sends this node's report to a peer whose link has come up.
+void returning_linked(struct node *node, uint64_t id);
+
+// Whether all connected members understand the reports. Release 0.6 ignores them.
+bool returning_is_reported(const struct node *node);
+
+void returning_done(struct node *node);
+
+#endif
