@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The coordinator of a quorum write (DeCandia et al., "Dynamo", SOSP 2007, sections 4.5 and 4.6).
 // Its input is a delta: a new version with a fresh dot, and the context that the version replaces.
-// A delete is a delta without a version.
+// A delete is a delta without a version. prepare.c makes the delta and calls the first three steps.
 //
 //   put_begin       put_apply       put_replicate           W replicas have it on disk
 //   ─────▶ PREPARING ─────▶ APPLIED ─────▶ REPLICATING ────────────────────────────▶ success
@@ -10,10 +10,11 @@
 //              ▼ or the write is invalid  an answer    the time is up        may still take effect
 //     error: nothing was written          or a timer
 //
-// The write goes to all N owners, and the reply waits for W of them, counting this node. A sloppy
-// write replaces each owner that is down, fails or is late with a fallback node, if the cluster has
-// one. That node keeps the write until the owner returns (hinted handoff). It counts towards W, but
-// not towards PW, which counts only owners. A strict write uses no fallback nodes.
+// The write goes to all N owners, and the reply waits for any W of them, this node included. By
+// default a write is sloppy: until it replies, it replaces each owner that is down, fails or is
+// late with a fallback node, which is a member that does not own the key. That node keeps the write
+// until the owners have it (hinted handoff). It counts towards W, but not towards PW, which counts
+// only owners. A strict write uses no fallback nodes.
 //
 // The put ends with its reply. Anti-entropy delivers the write to owners that have missed it.
 #include "node/core/write/put.h"
@@ -108,7 +109,7 @@ int put_apply(struct node *node, struct put *put, const struct put_records *writ
         err = store_apply(node->store, &first->key, &first->delta, &node->arena, out_position);
     if (err)
         return err;
-    // The shard clock now has the dot, so this node will never issue it again.
+    // The shard clock now has the dot, so it is not issued again. A restarted node is a new actor.
     check(clock_contains(store_clock(node->store, first->key.shard), write->dot));
     check_slow(store_mint(node->store, first->key.shard).counter > write->dot.counter);
     put->dot = write->dot;
