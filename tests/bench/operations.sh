@@ -6,6 +6,7 @@
 #   make bench PARTS=operations   EVENTS='restart join leave kill link' (also as steps; leave needs join)
 #                                 SYSTEMS='quorate valkey' APPS=... RATE=200 per application
 #                                 FAULT_SECONDS=10 NODE_TIMEOUT=2000 (Valkey's, in ms) KEYS=100 PLAYERS=100000
+# In the event `outage`, a node returns that has missed the whole leaderboard and BACKLOG=1000000 other writes.
 # The event `plant` tests the checkers: it deletes data with redis-cli, so the run must fail.
 # Results and logs stay in build/bench/operations. --write updates the manual and the README.
 set -u -o pipefail
@@ -213,6 +214,25 @@ event_link() {
     operate ip -n "${net_prefix}2" neigh del 10.77.0.1 dev e0
 }
 
+# Stops the node that leads the leaderboard, with OUTAGE_SIGNAL=TERM, before the applications load their data.
+outage_begin() {
+    local slot
+    [ "$system" = quorate ] || bench_fail 'the event outage needs SYSTEMS=quorate'
+    slot=$(net_in c redis-cli -h 10.77.0.1 -p 7001 cluster keyslot outage:board)
+    absent=$(net_in c redis-cli -h 10.77.0.1 -p 7001 cluster nodes | awk -v slot="$slot" '{
+        for (i = 9; i <= NF; i++)
+            if ((ends = split($i, range, "-")) && range[1] <= slot && slot <= range[ends]) print substr($2, 9, 1)
+    }')
+    host_stop "$absent" "${OUTAGE_SIGNAL:-TERM}"
+    seq -f 'SET backlog:%.0f value' "${BACKLOG:-1000000}" |
+        operate net_in c redis-cli -h "10.77.0.$((absent % 3 + 1))" -p 7001 --pipe || exit
+}
+
+event_outage() {
+    quorate_start "$absent"
+    operate quorate verify --wait 10m
+}
+
 event_plant() {
     operate net_in c redis-cli -c -h 10.77.0.1 -p 7001 < <(
         printf '%s\n' 'del plant:session:'{0..9}:0 'del plant:limit:0' 'del {plant:bank:0}b' 'zrem plant:board player:1'
@@ -223,6 +243,7 @@ measure() {
     local log=$bench_dir/$system-$event.log options=() client
     step "$system: $event"
     [ "$system" != valkey ] || options=(-waitaof)
+    [ "$event" != outage ] || outage_begin
     # shellcheck disable=SC2086
     ip netns exec "${net_prefix}c" "$generator" "${options[@]}" -prefix "$event" -keys "$keys" -players "$players" \
         -users $((rate * deadline)) -connections $((4 * rate * deadline)) -interval "${deadline}s" \
@@ -240,7 +261,7 @@ measure() {
 }
 
 choose SYSTEMS "$systems" 'quorate valkey'
-choose EVENTS "$events" 'restart join leave kill link plant'
+choose EVENTS "$events" 'restart join leave kill link outage plant'
 begin "$rate requests per second for each application, on $keys limiter keys, $keys pairs of accounts and" \
     "$players players. Faults last $fault_seconds s. Valkey's \`cluster-node-timeout\` is $node_timeout ms."
 net_begin 4 c

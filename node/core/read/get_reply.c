@@ -45,14 +45,14 @@ void get_reply_merged(struct node *node, struct get *get, const struct object *m
     struct poll *poll = &get->poll;
     struct reply *reply = reply_new(node, METHOD_GET);
     struct object dated = deadlines_of_read(node, poll, merged);
+    bool is_strict = poll->properties.strict;
 
     reply->kv.unanimous = get->is_unanimous;
     reply->kv.replies = quorum_count(&poll->quorum);
     reply->kv.r = poll->quorum.needed;
     reply_versions(node, reply, &poll->key, &dated, poll->properties.conflict);
     if (!reply->kv.found && !poll->explain && quorum_owner_count(&poll->quorum) > 1 &&
-        get_doubts_type(node, &poll->op.origin, &poll->key, &merged->rest,
-                        poll->properties.strict)) {
+        get_doubts_type(node, &poll->op.origin, &poll->key, &merged->rest, is_strict)) {
         node->reads->hooks.recheck(node, poll);
         return;
     }

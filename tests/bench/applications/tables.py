@@ -37,7 +37,7 @@ PEERS = "valkey", "kvrocks"
 APPS = {"sessions": "Sessions", "limiter": "Rate limiter", "leaderboard": "Leaderboard",
         "transfers": "Transfers"}
 EVENTS = {"restart": "Rolling restart", "join": "Join", "leave": "Leave", "kill": "`kill -9`",
-          "link": "Lost link", "plant": "Planted loss"}
+          "link": "Lost link", "outage": "Long outage", "plant": "Planted loss"}
 COUNTS = {"requests": "Requests", "errors": "Errors", "wrong": "Wrong results",
           "lost": "Lost writes"}
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Background passes follow their period and the spare capacity, and a late one is reported.
+#include "node/core/repair/api.h"
 #include "node/core/repair/repair.h"
 #include "node/data/pacing/passes.h"
 #include "node/data/status.h"
