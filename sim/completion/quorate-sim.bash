@@ -54,7 +54,7 @@ _quorate_sim() {
     case $previous in
     -s | --scheme)
         words='all static static-boost static-balanced modulo ring ring-allocated ring-equal ring-token-equal
-            bounded multi-probe maglev jump rendezvous split'
+            bounded multi-probe maglev jump rendezvous split key-ranges key-split'
         ;;
     --workload | --distribution) words='uniform zipf zipf-scrambled hotspot latest trace' ;;
     --layout) words='lines twitter meta oracleGeneral cloudphysics wikipedia wikibench pageviews' ;;
@@ -71,7 +71,7 @@ _quorate_sim() {
     --table) words='planner successive' ;;
     --bound-on) words='load keys' ;;
     --r | --w) words='one quorum all' ;;
-    --trace | --owners | --script | --csv | --each | --report)
+    --trace | --owners | --script | --csv | --table-csv | --each | --report)
         mapfile -t COMPREPLY < <(compgen -f -- "$current")
         return
         ;;
@@ -80,7 +80,7 @@ _quorate_sim() {
         return
         ;;
     *)
-        words='balance movement growth latency cost staleness drift loss all'
+        words='balance movement growth latency cost staleness drift loss ranges all'
         [ "${COMP_WORDS[1]}" = placement ] || words=''
         case $current in
         -*) words=$("${COMP_WORDS[0]}" "${COMP_WORDS[1]}" --help 2>/dev/null | grep -o -- '--[a-z][a-z-]*') ;;

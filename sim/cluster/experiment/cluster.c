@@ -24,6 +24,10 @@ static bool refuses_scheme(struct grid *grid, const struct cluster_options *opti
         return option_refuse(options->shared.every_scheme ? &grid->left_out : why,
                              "%s does not place replicas by region: give --scheme static%s",
                              kind->name, options->shared.every_scheme ? "\n" : "");
+    if (kind->uses & SCHEME_BY_KEY)
+        return option_refuse(
+            why, "a node always hashes its keys: compare %s with quorate-sim placement ranges",
+            kind->name);
     if (owners_possible(kind))
         return false;
     if (!options->shared.every_scheme && strcmp(kind->name, "static-balanced") == 0)
@@ -70,6 +74,19 @@ static bool refuses_events(const struct trial *trial, const struct cluster_setup
     return false;
 }
 
+// The costs that are zero unless an option sets them.
+static const char *omissions_of(const struct cluster_setup *setup, struct arena *arena)
+{
+    bool has_link = delay_mean(setup->client_leg) > 0;
+
+    if (setup->disk_us && has_link)
+        return NULL;
+    return arena_text(arena, "The latencies leave out %s%s%s.",
+                      setup->disk_us ? "" : "the time of a disk sync (--disk-us)",
+                      setup->disk_us || has_link ? "" : " and ",
+                      has_link ? "" : "the network between client and node (--client-leg)");
+}
+
 // The experiment of one load and service time.
 static void experiment_fill(struct grid *grid, const struct cluster_options *options,
                             struct experiment *out, const size_t digits[2])
@@ -85,6 +102,7 @@ static void experiment_fill(struct grid *grid, const struct cluster_options *opt
     setup->legs = out->trial.staleness->legs;
     setup->client_leg = &options->client_leg;
     out->trial.cluster = setup;
+    out->caveat = omissions_of(setup, &grid->texts);
     if (setup->level != CLUSTER_QUORUM) {
         out->labels[LABEL_R] = "local";
         out->labels[LABEL_W] = setup->level == CLUSTER_EACH ? "each" : "local";

@@ -130,10 +130,24 @@ static void notes_print(const struct timeline *timeline)
     }
 }
 
+static int table_save(const struct timeline *timeline, const char *path)
+{
+    struct arena arena = {0};
+    struct answer answer = timeline_answer(timeline, &arena);
+    struct buffer csv = {0};
+    int code;
+
+    answer_write_csv(&answer, &csv);
+    code = deliver_file(PROGRAM, "cannot write the table", path, buffer_slice(&csv));
+    buffer_done(&csv);
+    arena_done(&arena);
+    return code;
+}
+
 static int timeline_deliver(const struct timeline *timeline, const struct options *options)
 {
     struct buffer csv = {0}, page = {0}, text = {0};
-    int codes[4] = {0};
+    int codes[5] = {0};
 
     timeline_csv(timeline, &csv);
     if (options->report_path)
@@ -146,13 +160,14 @@ static int timeline_deliver(const struct timeline *timeline, const struct option
         deliver_file(PROGRAM, "cannot write the rows", options->csv_path, buffer_slice(&csv));
     codes[1] =
         deliver_file(PROGRAM, "cannot write the report", options->report_path, buffer_slice(&page));
+    codes[4] = table_save(timeline, options->table_path);
     codes[2] = deliver_text(PROGRAM, buffer_slice(options->format == OUTPUT_CSV ? &csv : &text));
     if (options->charts_path)
         codes[3] = timeline_charts(timeline, options->charts_path, PROGRAM);
     buffer_done(&csv);
     buffer_done(&page);
     buffer_done(&text);
-    for (int i = 0; i < 3 && !codes[0]; i++)
+    for (int i = 0; i < 4 && !codes[0]; i++)
         codes[0] = codes[i + 1];
     return codes[0];
 }

@@ -118,8 +118,8 @@ static void line_make(struct arena *arena, const struct series *series, uint32_t
         struct span span = {at, at + step < series->intervals ? at + step : series->intervals};
         double value = series_curve(series, node, span, curve);
 
-        out->points[out->count++] = (struct chart_point){(double)(at * series->every_us) / 1e6,
-                                                         value, value, value, __builtin_nan("")};
+        out->points[out->count++] = (struct chart_point){
+            (double)(at * series->every_us) / 1e6, value, value, value, __builtin_nan(""), 0, 0};
     }
 }
 

@@ -192,6 +192,20 @@ static double total_of(const struct variant *variant, enum curve curve)
                         curve);
 }
 
+// A p99 covers one interval, so it is marked if the average interval has too few requests.
+static const char *total_shown(const struct variant *variant, size_t column, struct arena *arena)
+{
+    const struct series *series = &variant->series;
+    enum curve curve = totals[column].curve;
+    double requests = sum_of(series, SERIES_ALL, (struct span){0, series->intervals},
+                             curve == CURVE_READ ? SERIES_reads : SERIES_writes);
+    bool is_rough = (curve == CURVE_READ || curve == CURVE_WRITE) && requests > 0 &&
+                    percentile_is_rough(requests / series->intervals, 0.99);
+
+    return arena_text(arena, "%s%s", is_rough ? ANSWER_ROUGH : "",
+                      answer_number(arena, total_of(variant, curve), totals[column].style));
+}
+
 // "12% of the reads are stale", with the variant that does worst if there are several.
 static const char *worst_told(const struct timeline *timeline, enum curve curve, const char *what,
                               struct arena *arena)
@@ -281,8 +295,7 @@ struct answer timeline_answer(const struct timeline *timeline, struct arena *are
 
         cells[0].text = timeline->variants[i].name;
         for (size_t k = 0; k < sizeof totals / sizeof *totals; k++)
-            cells[1 + k].text = answer_number(
-                arena, total_of(&timeline->variants[i], totals[k].curve), totals[k].style);
+            cells[1 + k].text = total_shown(&timeline->variants[i], k, arena);
     }
     answer.sentence =
         arena_text(arena, "Over the whole run, %s, %s, and %s.",
@@ -291,6 +304,9 @@ struct answer timeline_answer(const struct timeline *timeline, struct arena *are
                    worst_told(timeline, CURVE_SIBLINGS, "reads return siblings", arena));
     if (has_balance(timeline))
         answer.notes = balances_told(timeline, arena);
+    answer_explain_marks(&answer);
+    for (unsigned i = 0; i < timeline->count; i++)
+        answer_note(&answer, timeline->variants[i].grid.list->caveat);
     answer.setup = arena_text(arena, "Setup: %" PRIu32 " nodes; %s; a p99 covers %" PRIu64 " ms.",
                               first->series.nodes, show_line(arena, options_of(timeline)),
                               first->options.every_ms);

@@ -127,3 +127,8 @@ struct spread spread_of(const double *values, const double *weights, size_t coun
     free(sorted);
     return spread;
 }
+
+bool percentile_is_rough(double count, double q)
+{
+    return count * (1 - q) < 10;
+}

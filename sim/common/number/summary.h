@@ -4,6 +4,7 @@
 #ifndef SIM_COMMON_NUMBER_SUMMARY_H
 #define SIM_COMMON_NUMBER_SUMMARY_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 struct summary {
@@ -25,6 +26,10 @@ double quantile_of_sorted(const double *sorted, size_t count, double q);
 // The smallest value that at least the share q of the values do not exceed (type 1): for tails of
 // latencies. Sorted values; 0 when there are none.
 double percentile_of_sorted(const double *sorted, size_t count, double q);
+
+// Whether fewer than ten of the samples lie above the percentile q. Its row then has this note.
+#define NOTE_FEW_SAMPLES "too few samples"
+bool percentile_is_rough(double count, double q);
 
 // Ascending; what is not a number goes last. Quick, the same everywhere, without allocating.
 void numbers_sort(double *values, size_t count);

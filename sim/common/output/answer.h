@@ -18,8 +18,25 @@ struct answer {
 // In the view's arena. The table of an unknown question has no lines.
 struct answer answer_of(const struct view *view);
 
-void answer_write(const struct answer *answer, const struct table_setup *setup, struct buffer *out);
+// Whether a table fits so many columns of a terminal with all its errors.
+bool answer_fits(const struct sheet *sheet, unsigned columns);
+
+// Changes the cells for the layout, so it must be the last use of the answer.
+void answer_write(struct answer *answer, const struct table_setup *setup, struct buffer *out);
+
 void answer_write_html(const struct answer *answer, struct buffer *out);
+
+// The table as it is printed, with the standard errors in columns of their own.
+void answer_write_csv(const struct answer *answer, struct buffer *out);
+
+// Appends sentences to the notes, unless they are NULL or already there.
+void answer_note(struct answer *answer, const char *text);
+
+#define ANSWER_ERROR "\xc2\xb1 " // a plus-minus sign, which begins the `range` of a cell
+#define ANSWER_ROUGH "~"         // precedes a percentile from too few samples
+
+// Adds a note for each of these marks that the table has.
+void answer_explain_marks(struct answer *answer);
 
 enum answer_style {
     ANSWER_RATIO,   // "1.23"
@@ -31,5 +48,12 @@ enum answer_style {
 
 // "-" if the value is not a number.
 const char *answer_number(struct arena *arena, double value, enum answer_style style);
+
+// The text, after ANSWER_ROUGH if the row calls for that.
+const char *answer_marked(struct arena *arena, const struct row *row, const char *text);
+
+// A value with the standard error and the mark of its row. Empty if the row is NULL.
+struct sheet_cell answer_cell(struct arena *arena, const struct row *row, double value,
+                              enum answer_style style);
 
 #endif

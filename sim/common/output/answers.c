@@ -7,6 +7,9 @@
 
 #define COUNT(array) (sizeof(array) / sizeof(array)[0])
 
+static const struct verdict_words peak_words = {
+    "the load of the busiest node", " times the average", "is more even than", "is the most even"};
+
 static void balance(const struct view *view, struct answer *answer)
 {
     bool has_load = view_has(view, &(struct spot){.subject = "load", .metric = "peak/average"});
@@ -16,14 +19,18 @@ static void balance(const struct view *view, struct answer *answer)
         {.subject = has_load ? "load" : "keys", .copies = "all", .metric = "peak/average"},
         ANSWER_RATIO,
         0};
-    const struct verdict_words words = {"the load of the busiest node", " times the average",
-                                        "is more even than", "is the most even"};
+    const struct measure measures[] = {peak, {"", "moved", {.metric = "moved"}, ANSWER_PERCENT, 0}};
     struct comparison comparison = comparison_of(view, false);
+    bool has_moves = false;
 
+    for (size_t i = 0; i < view->count; i++)
+        has_moves |= view_mean(&view->cases[i], &measures[1].spot) > 0;
+    if (has_moves)
+        answer->notes = "Moved: the share of the replicas that moved before the window.";
     answer->heading =
         "Load of the busiest node over the average, counting all replicas (1 is perfectly even)";
-    comparison_table(&comparison, &peak, 1, &answer->sheet);
-    answer->sentence = comparison_verdict(&comparison, &peak, &words);
+    comparison_table(&comparison, measures, 1 + has_moves, &answer->sheet);
+    answer->sentence = comparison_verdict(&comparison, &peak, &peak_words);
 }
 
 static const char *event_name(struct arena *arena, const char *event)
@@ -131,7 +138,48 @@ static void latency(const struct view *view, struct answer *answer)
 
 static const char *rate_name(struct arena *arena, const char *at)
 {
+    if (!*at)
+        return "as recorded";
     return arena_text(arena, "%s change%s per interval", at, strcmp(at, "1") == 0 ? "" : "s");
+}
+
+static void replay(const struct view *view, struct answer *answer)
+{
+    static const struct measure measures[] = {
+        {"", "mean", {.subject = "load", .metric = "peak/average"}, ANSWER_RATIO, 0},
+        {"", "worst", {.metric = "worst"}, ANSWER_RATIO, 1},
+        {"", "with hindsight", {.metric = "hindsight"}, ANSWER_RATIO, 2},
+        {"", "moved per window", {.metric = "moved"}, ANSWER_PERCENT, 0}};
+    struct comparison comparison = comparison_of(view, false);
+
+    answer->heading =
+        "Load of the busiest node over the average from the second window on, and replicas moved";
+    comparison_list(&comparison, measures, COUNT(measures), &answer->sheet);
+    answer->sentence = comparison_verdict(&comparison, measures, &peak_words);
+    answer->notes = "With hindsight, a plan is measured on the window that it was made from, which "
+                    "no cluster can do.";
+}
+
+static void ranges(const struct view *view, struct answer *answer)
+{
+    static const struct measure measures[] = {
+        {"", "busiest node", {.subject = "load", .metric = "peak/average"}, ANSWER_RATIO, 0},
+        {"", "moved per window", {.metric = "moved"}, ANSWER_PERCENT, 1},
+        {"", "moved by a join", {.metric = "join-moved"}, ANSWER_PERCENT, 2},
+        {"", "nodes per scan", {.metric = "scan-nodes"}, ANSWER_RATIO, 0}};
+    static const struct verdict_words local = {"the number of nodes per scan", "",
+                                               "needs fewer nodes than", "needs the fewest nodes"};
+    struct comparison comparison = comparison_of(view, false);
+
+    answer->heading = "Load of the busiest node over the average, replicas moved, and nodes that a "
+                      "range scan reads";
+    comparison_list(&comparison, measures, COUNT(measures), &answer->sheet);
+    answer->sentence = arena_text(view->arena, "%s. For scans, %s",
+                                  comparison_verdict(&comparison, measures, &peak_words),
+                                  comparison_verdict(&comparison, &measures[3], &local));
+    answer->notes = "A scan reads --scan consecutive keys from their first owners. With hashing, "
+                    "it must also ask the other nodes, because any of them could have such a key. "
+                    "Ranges that split never merge; a lower --vnodes makes them larger.";
 }
 
 static void drift(const struct view *view, struct answer *answer)
@@ -145,6 +193,10 @@ static void drift(const struct view *view, struct answer *answer)
                                                "is the most even"};
     struct comparison comparison = comparison_by(view, &measures[0].spot, LABEL_AT, rate_name);
 
+    if (!view->varies[LABEL_WORKLOAD] && view_has(view, &(struct spot){.metric = "hindsight"})) {
+        replay(view, answer);
+        return;
+    }
     answer->heading =
         "Load of the busiest node over the average, and replicas moved per change of the hot keys";
     comparison_table(&comparison, measures, COUNT(measures), &answer->sheet);
@@ -279,6 +331,7 @@ struct answer answer_of(const struct view *view)
                      {"cluster", cluster},
                      {"staleness", quorums_answer},
                      {"drift", drift},
+                     {"ranges", ranges},
                      {"gossip", gossip},
                      {"loss", data_loss}};
     struct answer answer = {"", {.arena = view->arena}, "", "", ""};
@@ -290,6 +343,9 @@ struct answer answer_of(const struct view *view)
         if (strcmp(view->question, questions[i].question) == 0)
             (is_sweep ? quorums_answer : questions[i].make)(view, &answer);
     }
+    answer_explain_marks(&answer);
+    for (size_t i = 0; i < view->count; i++)
+        answer_note(&answer, view->cases[i].rows[0]->caveat);
     answer.setup = *caption ? arena_text(view->arena, "Setup: %s.", caption) : "";
     answer.sentence = sentence_finish(view->arena, answer.sentence);
     return answer;

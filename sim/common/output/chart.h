@@ -5,7 +5,7 @@
 //   ranks   bars side by side, the largest first (the first series) and a step line (the second)
 //   bars    a bar a category, lying, with p5-p95 as a whisker and a tick for a mark to compare with
 //   dots    a line of dots a category, one dot a series
-//   points  a scatter plot: each series is one point, with its name beside it
+//   points  a scatter plot: each series is one point, with its name beside it and whiskers
 //
 // A chart is 720 wide, or 320 with its panels below each other, and as high as it needs; texts are
 // at least 12 high. Colours are those of Okabe and Ito ("Color Universal Design", 2008), shaded so
@@ -32,7 +32,8 @@ struct chart_point {
     double mean; // not a number: there is none, and that is said where there is room
     double low;  // p5 and p95; the mean when there is one repetition
     double high;
-    double mark; // of bars: to compare with; not a number: none
+    double mark;          // of bars: to compare with; not a number: none
+    double x_low, x_high; // of points: p5 and p95 of x
 };
 
 struct chart_series {

@@ -26,6 +26,11 @@ void points_measure(struct drawing *drawing)
     divide_width(drawing);
     drawing->x = (struct scale){.from = 8, .to = drawing->plot_width - 8};
     scale_see_x(&drawing->x, drawing->chart);
+    for (size_t i = 0; i < drawing->chart->panels->count; i++) {
+        double high = drawing->chart->panels->series[i].points->x_high;
+
+        drawing->x.high = high > drawing->x.high ? high : drawing->x.high;
+    }
     scale_nice(&drawing->x, 5);
 }
 
@@ -44,7 +49,12 @@ static struct label_box label_of(const struct drawing *drawing, const struct cha
     double width = svg_text_width(series->name, SVG_SMALL);
     double left = x + label_gap + width < drawing->width ? x + label_gap : x - label_gap - width;
 
-    return (struct label_box){series, {x, y}, left, left + width, y};
+    // The name stays clear of a horizontal whisker.
+    return (struct label_box){series,
+                              {x, y},
+                              left,
+                              left + width,
+                              series->points->x_high > series->points->x_low ? y - 10 : y};
 }
 
 static bool share_columns(const struct label_box *a, const struct label_box *b)
@@ -72,6 +82,17 @@ static void push_apart(struct label_box *labels, size_t count, double bottom)
     }
 }
 
+static void whiskers_draw(const struct drawing *drawing, const struct chart_point *point,
+                          const double at[2])
+{
+    if (point->high > point->low)
+        svg_line(drawing->out, "whisker", (double[]){at[0], y_of(drawing, point->low)},
+                 (double[]){at[0], y_of(drawing, point->high)});
+    if (point->x_high > point->x_low)
+        svg_line(drawing->out, "whisker", (double[]){x_of(drawing, point->x_low), at[1]},
+                 (double[]){x_of(drawing, point->x_high), at[1]});
+}
+
 static void label_draw(const struct drawing *drawing, const struct label_box *label)
 {
     const struct point_note note = {label->series->name, "", label->series->points};
@@ -81,6 +102,7 @@ static void label_draw(const struct drawing *drawing, const struct label_box *la
     buffer_add_format(drawing->out, "<g class=\"s%u\">", label->series->color);
     svg_line(drawing->out, "leader", label->point,
              (double[]){edge + (is_right ? -3 : 3), label->y});
+    whiskers_draw(drawing, label->series->points, label->point);
     svg_mark(drawing->out, label->series->color, label->point, point_title(drawing, &note));
     svg_text(drawing->out, "legend", is_right ? 's' : 'e', (double[]){edge, label->y + 4},
              note.name);

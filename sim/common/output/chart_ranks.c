@@ -68,6 +68,7 @@ static void draw_bars(const struct drawing *drawing, const struct chart_panel *p
     for (size_t i = 0; i < series->count; i++) {
         const struct chart_point *point = &series->points[i];
         double top = top_of(drawing, point);
+        double middle = drawing->plot_left + bar_left(drawing, series->count, i) + pitch / 2;
         struct svg_box box = {drawing->plot_left + bar_left(drawing, series->count, i) +
                                   between / 2,
                               drawing->plot_top + top, pitch - between, drawing->plot_height - top};
@@ -76,6 +77,9 @@ static void draw_bars(const struct drawing *drawing, const struct chart_panel *p
         const struct point_note note = {panel->title, where, point};
 
         svg_rect(drawing->out, "bar", &box, point_title(drawing, &note));
+        if (point->high > point->low)
+            svg_line(drawing->out, "whisker", (double[]){middle, y_of(drawing, point->low)},
+                     (double[]){middle, y_of(drawing, point->high)});
         draw_tip(drawing, &box, &note);
     }
 }

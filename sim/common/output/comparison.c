@@ -17,19 +17,21 @@ static const char *joined(struct arena *arena, const char *left, const char *gap
 
 static const char *scheme_name(const struct view *view, const struct view_case *one)
 {
-    static const char *const plain[][2] = {{"static", "static sharding"},
-                                           {"static-balanced", "balanced sharding"},
-                                           {"ring", "consistent hashing"},
-                                           {"custom", "your table"}};
-    const char *name = view_label(view, one, LABEL_SCHEME);
+    static const char *const plain[][2] = {
+        {"static", "static sharding"},        {"static-balanced", "balanced sharding"},
+        {"ring", "consistent hashing"},       {"static-boost", "boosted sharding"},
+        {"modulo", "hash modulo nodes"},      {"bounded", "bounded-load hashing"},
+        {"split", "hash range splitting"},    {"key-ranges", "fixed-range sharding"},
+        {"key-split", "key range splitting"}, {"custom", "your table"}};
+    const char *name = view_label(view, one, LABEL_SCHEME), *own = "";
 
     for (size_t i = 0; i < sizeof plain / sizeof *plain; i++)
         name = strcmp(name, plain[i][0]) == 0 ? plain[i][1] : name;
     for (enum label label = VIEW_FIRST; label <= VIEW_LAST; label++) {
         if (view_is_own(label) && !view_constant(view, label))
-            name = joined(view->arena, name, " ", view_pair(view, one, label));
+            own = joined(view->arena, own, ", ", view_pair(view, one, label));
     }
-    return name;
+    return *own ? arena_text(view->arena, "%s (%s)", name, own) : name;
 }
 
 // Whether a row must also name two other conditions, which a long name would push out of the table.
@@ -160,6 +162,13 @@ static const char *shown(const struct comparison *comparison, const struct entra
 
 // ---- the table ----------------------------------------------------------------------------------
 
+static struct sheet_cell cell_of(struct arena *arena, const struct entrant *entrant,
+                                 const struct measure *measure)
+{
+    return answer_cell(arena, entrant_row(entrant, measure), entrant_mean(entrant, measure),
+                       measure->style);
+}
+
 static void name_column(struct sheet *sheet, enum sheet_kind kind)
 {
     sheet_column(sheet, &(struct sheet_column){"", "", kind, 0, NAME_COLUMNS_MIN});
@@ -180,7 +189,7 @@ static size_t names_find(const struct names *names, const struct entrant *entran
 
 static bool cross_fits(const struct names *down, const struct names *across, unsigned measures)
 {
-    enum { CELL_COLUMNS = 10 };
+    enum { CELL_COLUMNS = 15 };
     size_t width = 0;
 
     for (size_t i = 0; i < down->count; i++)
@@ -212,8 +221,23 @@ static void cross_add(const struct comparison *comparison, const struct names si
         const struct entrant *entrant = &comparison->entrants[i / count];
         struct sheet_cell *cells = sheet->lines[names_find(&sides[0], entrant)].cells;
 
-        cells[1 + names_find(&sides[1], entrant) * count + i % count].text =
-            shown(comparison, entrant, &measures[i % count]);
+        cells[1 + names_find(&sides[1], entrant) * count + i % count] =
+            cell_of(sheet->arena, entrant, &measures[i % count]);
+    }
+}
+
+// Turns the column of conditions into headings, which makes the table narrower.
+static void conditions_lift(struct sheet *sheet)
+{
+    struct sheet wide = *sheet;
+
+    sheet->line_count = sheet->line_room = 0;
+    for (size_t i = 0; i < wide.line_count; i++) {
+        const struct sheet_cell *cells = wide.lines[i].cells;
+
+        if (i == 0 || strcmp(cells->text, wide.lines[i - 1].cells->text) != 0)
+            sheet_heading(sheet, cells->text);
+        memcpy(sheet_line(sheet) + 1, cells + 1, (sheet->column_count - 1) * sizeof *cells);
     }
 }
 
@@ -236,9 +260,11 @@ void comparison_list(const struct comparison *comparison, const struct measure *
         cells[1].text =
             comparison->scheme_count > 1 || comparison->count == 1 ? entrant->scheme : "";
         for (unsigned k = 0; k < count; k++)
-            cells[2 + k].text =
-                entrant_row(entrant, &measures[k]) ? shown(comparison, entrant, &measures[k]) : "";
+            cells[2 + k] = cell_of(sheet->arena, entrant, &measures[k]);
     }
+    if (comparison->scheme_count > 1 && comparison->condition_count > 1 &&
+        !answer_fits(sheet, TABLE_COLUMNS))
+        conditions_lift(sheet);
 }
 
 void comparison_table(const struct comparison *comparison, const struct measure *measures,

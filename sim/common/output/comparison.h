@@ -8,7 +8,7 @@
 // One scheme under one set of conditions.
 struct entrant {
     const struct view_case *one;
-    const char *scheme;     // "consistent hashing V=16"
+    const char *scheme;     // "consistent hashing (16 vnodes)"
     const char *conditions; // "20 nodes, uniform load"; may be empty
     const char *event, *at; // complete the spot of a measure; NULL: any
 };

@@ -308,6 +308,16 @@ static void figures_curve(struct figures *figures, const struct figure *figure)
     plot_make(&figures->plot, &chart);
 }
 
+// A replayed trace has no rates of change to draw a curve over.
+static void drift_figure(struct figures *figures, const struct figure *figure)
+{
+    if (view_has(figures->view, &(struct spot){.metric = "hindsight"}) &&
+        !figures->view->varies[LABEL_WORKLOAD])
+        figures_measure(figures, figure);
+    else
+        figures_curve(figures, figure);
+}
+
 // The same over time, with what was broken.
 static void figures_timeline(struct figures *figures, const struct figure *figure)
 {
@@ -541,13 +551,22 @@ static const struct {
      FIGURE(SPOTS({.subject = "load", .metric = "peak/average"}), NULL, NULL, 1, "growth-peak",
             "Load of the busiest node after each step", "step", "step", EVEN, .even_line = true,
             .counts_x = true)},
-    {"drift", figures_curve,
+    {"drift", drift_figure,
      FIGURE(SPOTS(ONE("load", "peak/average")), NULL, NULL, 1, "drift-peak",
             "Load of the busiest node, mean over time", "changes", CHANGES, EVEN, .even_line = true,
             .ticks_at_points = true)},
-    {"drift", figures_curve,
-     FIGURE(METRIC("moved"), NULL, NULL, 1, "drift-moved", "Replicas moved per change", "changes",
-            CHANGES, "share of all replicas", .ticks_at_points = true)},
+    {"drift", drift_figure,
+     FIGURE(METRIC("moved"), NULL, NULL, 1, "drift-moved", "Replicas moved per change or window",
+            "changes", CHANGES, "share of all replicas", .ticks_at_points = true)},
+    {"ranges", figures_measure,
+     FIGURE(SPOTS(ONE("load", "peak/average")), NULL, NULL, 1, "ranges-peak",
+            "Load of the busiest node", .y_title = EVEN, .even_line = true)},
+    {"ranges", figures_measure,
+     FIGURE(METRIC("scan-nodes"), NULL, NULL, 1, "ranges-scan", "Nodes that a range scan reads",
+            .y_title = "nodes")},
+    {"ranges", figures_measure,
+     FIGURE(METRIC("join-moved"), NULL, NULL, 1, "ranges-join", "Replicas moved when a node joins",
+            .y_title = "share of all replicas")},
     {"latency", figures_curve,
      FIGURE(SPOTS(TAILS("reads")), tails, NULL, 3, "latency-reads", "Read latency", "load",
             "load (" CAPACITY ")", "ms", "ms", .log_y = true, .ticks_at_points = true)},

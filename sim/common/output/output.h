@@ -17,6 +17,9 @@ struct table_setup {
 void output_tables(const struct run_result *result, const struct table_setup *setup,
                    struct buffer *out);
 
+// The table of each answer (answer_write_csv), with an empty line between two of them.
+void output_tables_csv(const struct run_result *result, struct buffer *out);
+
 // RFC 4180 with a header line, but lines end as Unix tools want them, with a line feed: every
 // label, then unit, mean, p5, p50, p95, repetitions, seed, note; labels that came later; error, the
 // standard error of the mean; options. Columns are only ever added, at the end. Numbers with up to

@@ -121,29 +121,46 @@ static const char *cell(const struct sweep *sweep, double value, enum answer_sty
     return value == value ? answer_number(sweep->view->arena, value, style) : "";
 }
 
+static const struct row *row_of(const struct setting *setting, const char *subject,
+                                const char *metric)
+{
+    return view_find(setting->entrant->one, &(struct spot){.subject = subject, .metric = metric});
+}
+
+static struct sheet_cell measured(const struct sweep *sweep, const struct row *row, double value,
+                                  enum answer_style style)
+{
+    return answer_cell(sweep->view->arena, value == value ? row : NULL, value, style);
+}
+
+// There is no room for the errors of the medians, which are far smaller than those of the tails.
 static void line_add(const struct sweep *sweep, const struct setting *setting, bool any_failed,
                      struct sheet *sheet)
 {
     const struct view *view = sweep->view;
     const struct entrant *entrant = setting->entrant;
-    const char *const texts[] = {
-        view_label(view, entrant->one, LABEL_REPLICAS),
-        view_label(view, entrant->one, LABEL_R),
-        view_label(view, entrant->one, LABEL_W),
-        cell(sweep, setting->read_ms[0], ANSWER_NUMBER),
-        cell(sweep, setting->read_ms[1], ANSWER_NUMBER),
-        cell(sweep, setting->write_ms[0], ANSWER_NUMBER),
-        cell(sweep, setting->write_ms[1], ANSWER_NUMBER),
-        cell(sweep, setting->missed, ANSWER_PERCENT),
-        cell(sweep, setting->stale, ANSWER_PERCENT),
-        cell(sweep, setting->missed_other, ANSWER_PERCENT),
-        setting->r == setting->r ? number_text(view->arena, setting->n - setting->r, 2) : "",
-        setting->w == setting->w ? number_text(view->arena, setting->n - setting->w, 2) : "",
-        any_failed ? cell(sweep, setting->failed, ANSWER_PERCENT) : ""};
-    struct sheet_cell *cells = sheet_line(sheet);
+    const struct sheet_cell cells[] = {
+        {.text = view_label(view, entrant->one, LABEL_REPLICAS)},
+        {.text = view_label(view, entrant->one, LABEL_R)},
+        {.text = view_label(view, entrant->one, LABEL_W)},
+        {.text =
+             measured(sweep, row_of(setting, "reads", "p50"), setting->read_ms[0], ANSWER_NUMBER)
+                 .text},
+        measured(sweep, row_of(setting, "reads", "p99"), setting->read_ms[1], ANSWER_NUMBER),
+        {.text =
+             measured(sweep, row_of(setting, "writes", "p50"), setting->write_ms[0], ANSWER_NUMBER)
+                 .text},
+        measured(sweep, row_of(setting, "writes", "p99"), setting->write_ms[1], ANSWER_NUMBER),
+        measured(sweep, row_of(setting, NULL, "p-consistent"), setting->missed, ANSWER_PERCENT),
+        measured(sweep, row_of(setting, "reads", "stale"), setting->stale, ANSWER_PERCENT),
+        {.text = cell(sweep, setting->missed_other, ANSWER_PERCENT)},
+        {.text =
+             setting->r == setting->r ? number_text(view->arena, setting->n - setting->r, 2) : ""},
+        {.text =
+             setting->w == setting->w ? number_text(view->arena, setting->n - setting->w, 2) : ""},
+        {.text = any_failed ? cell(sweep, setting->failed, ANSWER_PERCENT) : ""}};
 
-    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
-        cells[i].text = texts[i];
+    memcpy(sheet_line(sheet), cells, sizeof cells);
 }
 
 // The lines of all settings with the scheme and conditions of the first one.
@@ -175,8 +192,8 @@ static void table_add(const struct sweep *sweep, struct sheet *sheet)
         {"stale reads", "after a write", SHEET_NUMBERS, 0, 0},
         {"stale reads", "of all reads", SHEET_NUMBERS, 1, 0},
         {"stale reads", "other model", SHEET_NUMBERS, 1, 0},
-        {"failures tolerated", "by reads", SHEET_NUMBERS, 2, 0},
-        {"failures tolerated", "by writes", SHEET_NUMBERS, 2, 0},
+        {"may be down", "reads", SHEET_NUMBERS, 2, 0},
+        {"may be down", "writes", SHEET_NUMBERS, 2, 0},
         {"", "errors", SHEET_NUMBERS, 1, 0}};
     bool *is_added = arena_new(sheet->arena, sweep->count * sizeof *is_added);
 
@@ -197,8 +214,10 @@ static const char *setting_told(const struct sweep *sweep, const struct setting 
 {
     struct arena *arena = sweep->view->arena;
     const char *stale = cell(sweep, staleness(sweep, setting), ANSWER_PERCENT);
-    const char *read = cell(sweep, setting->read_ms[1], ANSWER_NUMBER);
-    const char *write = cell(sweep, setting->write_ms[1], ANSWER_NUMBER);
+    const char *read =
+        measured(sweep, row_of(setting, "reads", "p99"), setting->read_ms[1], ANSWER_NUMBER).text;
+    const char *write =
+        measured(sweep, row_of(setting, "writes", "p99"), setting->write_ms[1], ANSWER_NUMBER).text;
 
     if (*stale)
         stale = arena_text(arena, "%s of the reads%s%s are stale, and ", stale,
@@ -250,7 +269,7 @@ static const char *notes_of(const struct sweep *sweep)
                           is_apart ? MODEL_REPLICA : MODEL_APART);
     return arena_text(view->arena,
                       "%sThe share of all reads that are stale depends on how often this workload "
-                      "reads a key that was just written. Failures tolerated are the replicas of a "
+                      "reads a key that was just written. The last columns count the replicas of a "
                       "key that may be down without the help of fallback nodes.",
                       sweep->when
                           ? "Choose quorums by the stale reads after a write, which are the "
@@ -270,6 +289,27 @@ void quorums_answer(const struct view *view, struct answer *answer)
 
 // ---- the chart ----------------------------------------------------------------------------------
 
+// The range of the latency adds up the ranges of its two parts.
+static struct chart_point point_of(const struct sweep *sweep, const struct setting *setting)
+{
+    const struct row *tails[] = {row_of(setting, "reads", "p99"), row_of(setting, "writes", "p99")};
+    const struct row *stale = row_of(setting, NULL, sweep->when ? "p-consistent" : "stale");
+    struct chart_point point = {
+        .x = 100 * staleness(sweep, setting), .mean = latency(setting), .mark = __builtin_nan("")};
+
+    for (size_t i = 0; i < sizeof tails / sizeof *tails; i++) {
+        if (!tails[i] || tails[i]->value.mean != tails[i]->value.mean)
+            continue;
+        point.low += tails[i]->value.p5;
+        point.high += tails[i]->value.p95;
+    }
+    if (stale) {
+        point.x_low = 100 * (sweep->when ? 1 - stale->value.p95 : stale->value.p5);
+        point.x_high = 100 * (sweep->when ? 1 - stale->value.p5 : stale->value.p95);
+    }
+    return point;
+}
+
 bool quorums_chart(const struct view *view, struct chart *out)
 {
     struct arena *arena = view->arena;
@@ -282,7 +322,7 @@ bool quorums_chart(const struct view *view, struct chart *out)
         struct chart_point *point = arena_new(arena, sizeof *point);
         double ms = latency(one);
 
-        *point = (struct chart_point){100 * staleness(&sweep, one), ms, ms, ms, __builtin_nan("")};
+        *point = point_of(&sweep, one);
         if (!is_alike(one->entrant, sweep.subject) || point->x != point->x || ms - ms != 0)
             continue;
         names[panel->count] = quorum_name(&sweep, one);

@@ -240,6 +240,7 @@ static const struct {
               {"movement", "Movement: how much data does a topology change move?"},
               {"growth", "Growth: what does each step cost?"},
               {"drift", "Drift: does balancing keep up with hot keys that change?"},
+              {"ranges", "Ranges: why hash the keys at all?"},
               {"loss", "Loss: how often do simultaneous failures destroy data?"},
               {"latency", "Latency: how long do requests queue?"},
               {"staleness", "Staleness: how stale can a read be?"},

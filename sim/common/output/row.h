@@ -59,6 +59,7 @@ struct row {
     struct summary value;
     uint32_t repetitions;
     const double *each; // the value of each repetition; NULL unless asked for. Owned by the run
+    const char *caveat; // sentences on what the experiment assumes or leaves out; may be NULL
 };
 
 struct run_result {

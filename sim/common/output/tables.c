@@ -131,6 +131,7 @@ static struct sheet_cell cell_of(const struct view *view, const struct view_case
     cell.text = show_value(
         view->arena, row->value.mean,
         strcmp(row->unit, "ms") == 0 || strcmp(spot.metric, "copied") == 0 ? "" : row->unit);
+    cell.text = answer_marked(view->arena, row, cell.text);
     cell.range = show_range(view->arena, row);
     return cell;
 }
@@ -524,8 +525,10 @@ static void write_view(const struct view *view, const struct table_setup *setup,
             return;
         buffer_add_u8(out, '\n');
     }
-    buffer_add_format(out, "%s: details%s\n", view->question,
-                      has_ranges ? ", as mean [p5-p95]" : "");
+    buffer_add_format(
+        out, "%s: details%s%s\n", view->question, has_ranges ? ", as mean [p5-p95]" : "",
+        view_has(view, &(struct spot){.metric = "p99"}) ? "; " ANSWER_ROUGH ": " NOTE_FEW_SAMPLES
+                                                        : "");
     tables_write(view, setup, out);
 }
 
@@ -543,5 +546,20 @@ void output_tables(const struct run_result *result, const struct table_setup *se
     }
     if (count > 0 && !setup->details)
         buffer_add_format(out, "For more metrics, add --details.\n");
+    arena_done(&arena);
+}
+
+void output_tables_csv(const struct run_result *result, struct buffer *out)
+{
+    struct arena arena = {0};
+    struct view *views;
+    size_t count = view_list(result, &arena, &views);
+
+    for (size_t i = 0; i < count; i++) {
+        struct answer answer = answer_of(&views[i]);
+
+        buffer_add_format(out, "%s", i ? "\n" : "");
+        answer_write_csv(&answer, out);
+    }
     arena_done(&arena);
 }

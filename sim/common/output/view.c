@@ -13,11 +13,10 @@ static const char *const pairs[LABELS] = {
     [LABEL_REPLICAS] = "N=%",
     [LABEL_R] = "R=%",
     [LABEL_W] = "W=%",
-    [LABEL_SHARDS] = "S=%",
-    [LABEL_VNODES] = "V=%",
-    [LABEL_PARTITIONS] = "Q=%",
-    [LABEL_BOUND] = "c=%",
-    [LABEL_BOOST] = "boost %",
+    [LABEL_SHARDS] = "% shards",
+    [LABEL_VNODES] = "% vnodes",
+    [LABEL_PARTITIONS] = "% partitions",
+    [LABEL_BOUND] = "bound %",
     [LABEL_WORKLOAD] = "%",
     [LABEL_THETA] = "theta %",
     [LABEL_KEYS] = "% keys",
@@ -260,6 +259,18 @@ const char *view_label(const struct view *view, const struct view_case *one, enu
     return label_about[label].number ? show_grouped(view->arena, text) : text;
 }
 
+// "1x4" is four extra replicas of one shard.
+static const char *boost_pair(struct arena *arena, const char *text)
+{
+    const char *times = strchr(text, 'x');
+
+    if (!times)
+        return text;
+    return arena_text(arena, "+%s replica%s of %.*s shard%s", times + 1,
+                      same(times, "x1") ? "" : "s", (int)(times - text), text,
+                      strncmp(text, "1x", 2) == 0 ? "" : "s");
+}
+
 const char *view_pair(const struct view *view, const struct view_case *one, enum label label)
 {
     const char *text = view_label(view, one, label);
@@ -268,10 +279,10 @@ const char *view_pair(const struct view *view, const struct view_case *one, enum
 
     if (!*text || alias_of(view, one->rows[0]->labels[label]))
         return text;
-    if (label == LABEL_NODES && same(text, "1"))
-        return "1 node";
-    if (label == LABEL_CLIENTS && same(text, "1"))
-        return "1 client";
+    if (label == LABEL_BOOST)
+        return boost_pair(view->arena, text);
+    if (same(text, "1") && pair[strlen(pair) - 1] == 's' && label != LABEL_RATE)
+        return arena_text(view->arena, "1%.*s", (int)strlen(hole) - 2, hole + 1);
     return arena_text(view->arena, "%.*s%s%s", (int)(hole - pair), pair, text, hole + 1);
 }
 

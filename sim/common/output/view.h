@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The rows of a result as people look at them: question by question, and within a question case by
 // case. A case is one experiment: its rows agree in all that options set, and differ in what was
-// found. Cases are told apart by a series (the scheme and its own parameters: "ring V=128") and a
-// context (all else that varies: "10 nodes, theta 0.99"); tables, words and charts compare series
-// within one context.
+// found. Cases are told apart by a series (the scheme and its own parameters: "ring 128 vnodes")
+// and a context (all else that varies: "10 nodes, theta 0.99"); tables, words and charts compare
+// series within one context.
 #ifndef SIM_COMMON_OUTPUT_VIEW_H
 #define SIM_COMMON_OUTPUT_VIEW_H
 
@@ -68,7 +68,7 @@ size_t view_values(const struct view *view, const struct spot *spot, enum label 
 // The value of a label as shown ("1,000,000"); "" when it does not apply.
 const char *view_label(const struct view *view, const struct view_case *one, enum label label);
 
-// The same with what it is: "10 nodes", "theta 0.99", "S=256".
+// The same with what it is: "10 nodes", "theta 0.99", "256 shards".
 const char *view_pair(const struct view *view, const struct view_case *one, enum label label);
 
 // A text that is a number and nothing else: "0.99", "1e6".

@@ -22,6 +22,22 @@ static void field_add(struct fields *fields, struct slice field)
     fields->count += 1;
 }
 
+// Takes the next field off a valid line of CSV, and returns whether it is quoted.
+static bool field_skip(struct slice *line, char separator)
+{
+    bool is_quoted, is_inside = false;
+    size_t at = 0;
+
+    while (at < line->size && line->data[at] == ' ')
+        at += 1;
+    is_quoted = at < line->size && line->data[at] == '"';
+    for (; at < line->size && (is_inside || line->data[at] != (uint8_t)separator); at++)
+        is_inside ^= is_quoted && line->data[at] == '"';
+    at += at < line->size;
+    *line = slice_of(line->data + at, line->size - at);
+    return is_quoted;
+}
+
 void fields_split(struct fields *fields, struct slice line, char separator)
 {
     const uint8_t *end;
@@ -30,18 +46,21 @@ void fields_split(struct fields *fields, struct slice line, char separator)
     fields->in_line = false;
     if (separator != ' ' && line.size && memchr(line.data, '"', line.size) &&
         csv_split(line, separator, &fields->quoted) == 0) {
-        for (uint32_t i = 0; i < csv_count(&fields->quoted); i++)
-            field_add(fields, csv_field(&fields->quoted, i));
+        for (uint32_t i = 0; i < csv_count(&fields->quoted); i++) {
+            struct slice field = csv_field(&fields->quoted, i);
+
+            field_add(fields, field_skip(&line, separator) ? field : field_trimmed(field));
+        }
         return;
     }
     fields->in_line = true;
     while (line.size && (end = memchr(line.data, separator, line.size)) != NULL) {
         size_t size = (size_t)(end - line.data);
 
-        field_add(fields, slice_of(line.data, size));
+        field_add(fields, field_trimmed(slice_of(line.data, size)));
         line = slice_of(end + 1, line.size - size - 1);
     }
-    field_add(fields, line);
+    field_add(fields, field_trimmed(line));
 }
 
 void fields_join(struct fields *fields, const struct layout *layout)

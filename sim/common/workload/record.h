@@ -31,7 +31,8 @@ struct slice field_trimmed(struct slice text);
 // Compares a field with a name, ignoring ASCII case and surrounding blanks.
 bool field_is_name(struct slice field, struct slice name);
 
-// Splits a line; a column may be in quotes, unless blanks separate them.
+// Splits a line; a column may be in quotes, unless blanks separate them. Blanks around a
+// column are dropped, except inside quotes.
 void fields_split(struct fields *fields, struct slice line, char separator);
 
 // Where a line has more columns than the layout knows, separators stand in its key: joins them.

@@ -156,6 +156,7 @@ void trace_free(struct trace *trace)
     free(trace->counts);
     free(trace->writes);
     free(trace->sizes);
+    free(trace->places);
     free(trace->before);
     free(trace->writes_before);
     free(trace);

@@ -16,10 +16,11 @@ struct trace {
     uint64_t *before;    // requests for the keys before every 64th
     uint64_t *writes_before;
     uint32_t keys;
-    uint64_t lines;      // all requests
-    uint64_t written;    // all writes
-    double from, until;  // seconds, of the first and the last request; 0: not said
-    struct index *index; // while it grows; else NULL
+    uint64_t lines;           // all requests
+    uint64_t written;         // all writes
+    double from, until;       // seconds, of the first and the last request; 0: not said
+    struct index *index;      // while it grows; else NULL
+    struct key_place *places; // of each key (order.h); NULL until traces_order
 };
 
 // An empty one for lines of that layout.

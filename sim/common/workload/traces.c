@@ -89,12 +89,24 @@ static int refuse_line(const struct reading *reading, uint64_t number, struct bu
     return ERR_INVALID;
 }
 
+// A spreadsheet saves an empty row as its separators.
+static bool is_empty_row(struct slice line)
+{
+    static const char filler[] = ",;|\t \"";
+
+    for (size_t i = 0; i < line.size; i++) {
+        if (!memchr(filler, line.data[i], sizeof filler - 1))
+            return false;
+    }
+    return true;
+}
+
 // The same; a refusal names file and line.
 static int take(struct reading *reading, struct slice line, uint64_t number, struct buffer *why)
 {
     struct buffer what = {0};
 
-    if (field_trimmed(line).size == 0)
+    if (reading->traces->layout.separator ? is_empty_row(line) : field_trimmed(line).size == 0)
         return 0;
     if (!reading->traces->layout.separator && line.size > KEY_SIZE_MAX)
         return option_refuse(why, "%s: line %llu is longer than %d bytes", reading->lines.name,
@@ -176,8 +188,15 @@ static int find_layout(struct reading *reading, const struct head *head, struct 
     const struct traces_setup *setup = reading->setup;
     struct layout *layout = &reading->traces->layout;
     struct buffer what = {0};
-    int err = layout_find(setup->columns, setup->layout, &head->sample, layout, &what);
+    struct slice lines[LAYOUT_HEAD];
+    struct sample filled = {lines, 0};
+    int err;
 
+    for (unsigned i = 0; i < head->sample.count; i++) {
+        if (!is_empty_row(head->lines[i]))
+            lines[filled.count++] = head->lines[i];
+    }
+    err = layout_find(setup->columns, setup->layout, &filled, layout, &what);
     if (!err && setup->every_s > 0 && !layout_has(layout, COLUMN_TIME) &&
         !layout_has(layout, COLUMN_TIME_MS) && !layout_has(layout, COLUMN_TIME_US))
         err = option_refuse(
@@ -230,9 +249,14 @@ static int read_text(struct reading *reading, struct buffer *why)
     struct slice line;
     int got = head_take(reading, &head, why);
     int err = got < 0 ? got : find_layout(reading, &head, why);
+    unsigned to_skip = layout->preamble + layout->header;
 
-    for (unsigned i = layout->preamble + layout->header; i < head.sample.count && !err; i++)
-        err = take(reading, head.sample.lines[i], head.numbers[i], why);
+    for (unsigned i = 0; i < head.sample.count && !err; i++) {
+        if (to_skip > 0)
+            to_skip -= !is_empty_row(head.lines[i]);
+        else
+            err = take(reading, head.lines[i], head.numbers[i], why);
+    }
     buffer_done(&head.bytes);
     while (!err && got > 0 && (got = lines_next(lines, &line, why)) > 0)
         err = take(reading, line, lines->number, why);

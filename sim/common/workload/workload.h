@@ -49,6 +49,9 @@ struct workload_setup {
     const struct trace
         *trace;       // trace: one that was read before, and outlives the workload; or NULL
     bool trace_sizes; // trace: values are as large as it says, if it does
+
+    bool is_window;                  // trace: one of several time windows
+    const struct workload *previous; // the window before it; NULL for the first
 };
 
 struct workload;

@@ -52,6 +52,8 @@ static int unknown_scheme(const char *word, struct buffer *why)
     buffer_add_format(why, "unknown scheme '%s': use all, or any of", word);
     for (size_t i = 0; scheme_kinds[i]; i++)
         buffer_add_format(why, "%s %s", i ? "," : "", scheme_kinds[i]->name);
+    for (size_t i = 0; scheme_key_kinds[i]; i++)
+        buffer_add_format(why, ", %s", scheme_key_kinds[i]->name);
     return ERR_INVALID;
 }
 

@@ -51,7 +51,8 @@ bool options_given(const struct options *options, const char *name)
     X(NEED_R, "no selected question depends on it")                                                \
     X(NEED_W, "no selected question waits for writes")                                             \
     X(NEED_MOVEMENT, "it applies only to the movement question")                                   \
-    X(NEED_DRIFT, "it applies only to the drift question")                                         \
+    X(NEED_DRIFT, "it applies only to the drift question, without --every")                        \
+    X(NEED_RANGES, "it applies only to the ranges question")                                       \
     X(NEED_LOSS, "it applies only to the loss question")                                           \
     X(NEED_LATENCY, "it applies only to the latency question")                                     \
     X(NEED_STALENESS, "it applies only to the staleness question")
@@ -97,6 +98,7 @@ static const struct effect {
     {"to", NEED_MOVEMENT},
     {"changes", NEED_DRIFT},
     {"outage", NEED_LOSS},
+    {"scan", NEED_RANGES},
     {"load", NEED_LATENCY},
     {"service", NEED_LATENCY},
     {"reads", NEED_LATENCY},
@@ -152,11 +154,9 @@ static unsigned question_needs(const struct question *question)
     static const struct {
         const char *name;
         enum need need;
-    } own[] = {{"movement", NEED_MOVEMENT},
-               {"latency", NEED_LATENCY},
-               {"staleness", NEED_STALENESS},
-               {"drift", NEED_DRIFT},
-               {"loss", NEED_LOSS}};
+    } own[] = {{"movement", NEED_MOVEMENT},   {"latency", NEED_LATENCY},
+               {"staleness", NEED_STALENESS}, {"drift", NEED_DRIFT},
+               {"ranges", NEED_RANGES},       {"loss", NEED_LOSS}};
     unsigned needs = (question->uses & QUESTION_USES_OPERATIONS ? BIT(NEED_DRAWN) : 0) |
                      (question->uses & QUESTION_USES_R ? BIT(NEED_R) : 0) |
                      (question->uses & QUESTION_USES_W ? BIT(NEED_W) : 0);
@@ -190,6 +190,8 @@ static unsigned needs_met(const struct options *options)
         return met;
     for (unsigned i = 0; i < options->workload_count; i++)
         met |= workload_needs(options->workloads[i]);
+    if (options->trace_every_ms && options->workload_count == 1)
+        met &= ~BIT(NEED_DRIFT);
     return met | BIT(NEED_KEYS);
 }
 

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/plural.h"
 #include "node/data/topology.h"
+#include "sim/common/workload/order.h"
 #include "sim/study/placement/effect.h"
 #include "sim/study/placement/portrait.h"
 #include "sim/study/question/lookup.h"
@@ -106,6 +107,17 @@ static double trace_read_share(const struct trace *trace, const struct options *
     return (double)(uint64_t)(reads * 10000 + 0.5) / 10000;
 }
 
+static bool needs_key_order(const struct options *options)
+{
+    bool needs = false;
+
+    for (unsigned i = 0; i < options->scheme_count; i++)
+        needs = needs || options->schemes[i]->uses & SCHEME_BY_KEY;
+    for (unsigned i = 0; i < options->asked_count; i++)
+        needs = needs || options->asked[i]->uses & QUESTION_USES_SCAN;
+    return needs;
+}
+
 // Of each stretch of time, by read share.
 static int workloads_of_trace(struct grid *grid, const struct options *options, struct buffer *why)
 {
@@ -114,21 +126,26 @@ static int workloads_of_trace(struct grid *grid, const struct options *options, 
     int err = grid->traces.count ? 0 : traces_read(&traced, &grid->traces, why);
     bool own = options_given(options, "read-share");
 
+    if (!err && needs_key_order(options))
+        traces_order(&grid->traces);
     for (uint32_t i = 0; i < grid->traces.count && !err; i++) {
         const struct trace *trace = grid->traces.list[i];
         size_t shares = trace->writes && !own ? 1 : options->read_share.count;
 
-        for (size_t share = 0; share < shares && !err; share++)
-            err = workload_add(grid,
-                               &(struct workload_setup){
-                                   .kind = WORKLOAD_TRACE,
-                                   .read_share = trace_read_share(trace, options, share),
-                                   .bytes_min = options->bytes_min,
-                                   .bytes_max = options->bytes_max,
-                                   .trace = trace,
-                                   .trace_sizes = !options_given(options, "value-bytes"),
-                               },
-                               why);
+        for (size_t share = 0; share < shares && !err; share++) {
+            const struct workload_setup setup = {
+                .kind = WORKLOAD_TRACE,
+                .read_share = trace_read_share(trace, options, share),
+                .bytes_min = options->bytes_min,
+                .bytes_max = options->bytes_max,
+                .trace = trace,
+                .trace_sizes = !options_given(options, "value-bytes"),
+                .is_window = grid->traces.count > 1,
+                .previous = i ? grid->workloads[grid->workload_count - shares] : NULL,
+            };
+
+            err = workload_add(grid, &setup, why);
+        }
     }
     return err;
 }
@@ -228,6 +245,8 @@ static void label_workload(struct grid *grid, struct experiment *experiment,
     labels[LABEL_READ_SHARE] = number_text(&grid->texts, setup->read_share, LABEL_DIGITS);
     if (setup->trace && options->trace_every_ms)
         label_stretch(grid, setup, options, labels);
+    if (experiment->question->uses & QUESTION_REPLAYS)
+        labels[LABEL_FROM] = "";
 }
 
 // The number of nodes is that of the first step.
@@ -337,6 +356,7 @@ static void trial_fill(const struct grid *grid, const struct options *options,
         .r = level_number(options->r.values[digit[AXIS_R]], replicas),
         .w = level_number(options->w.values[digit[AXIS_W]], replicas),
         .outage = options->outage,
+        .scan_keys = options->scan_keys,
         .growth = &options->growth,
         .drifting = &options->drifting,
         .latency = grid->latency,
@@ -391,7 +411,7 @@ static bool refuses_drift(const struct trial *trial, struct buffer *why)
         return option_refuse(
             why, "drift needs each key's expected load, which %s does not provide: use zipf",
             workload_word(setup->kind));
-    return setup->keys > DRIFTING_KEYS_MAX &&
+    return !setup->is_window && setup->keys > DRIFTING_KEYS_MAX &&
            option_refuse(why, "drift takes at most %d keys", DRIFTING_KEYS_MAX);
 }
 
@@ -420,6 +440,11 @@ static bool refuses_scheme(const struct experiment *experiment, struct buffer *w
     setup.node_count = trial->nodes;
     if (scheme_refuses(trial->kind, &setup, why))
         return true;
+    if (!workload_setup(trial->workload)->trace &&
+        (trial->kind->uses & SCHEME_BY_KEY || experiment->question->uses & QUESTION_USES_SCAN))
+        return option_refuse(why, "%s needs real keys: give --trace FILE, such as a list of words",
+                             experiment->question->uses & QUESTION_USES_SCAN ? question
+                                                                             : trial->kind->name);
     if (trial->endless && refuses_endless(trial, question, why))
         return true;
     if (trial->kind->uses & SCHEME_ORDERED && drawn &&
@@ -503,6 +528,55 @@ static bool refuses_quorum(const struct experiment *experiment, const struct opt
     return refuses_levels(experiment, sweeps_quorums(options), why);
 }
 
+// What a scheme that plans from load has been allowed to know.
+static const char *caveat_of(const struct experiment *experiment)
+{
+    const struct trial *trial = &experiment->trial;
+    const struct workload_setup *setup = workload_setup(trial->workload);
+    unsigned asks = experiment->question->uses, uses = trial->kind->uses;
+
+    if (asks & QUESTION_USES_CHANGES && !setup->is_window)
+        return !setup->trace ? NULL
+                             : "The trace counts as one window, which hides its own changes and is "
+                               "a best case. To replay those changes, divide it with --every.";
+    if (!(asks & QUESTION_USES_WORKLOAD) ||
+        !(uses & SCHEME_LEARNS || (uses & SCHEME_ORDERED && !trial->setup.bound_keys)))
+        return NULL;
+    if (setup->is_window && asks & QUESTION_USES_STEPS)
+        return "Schemes that place by load start from the previous window. A plan at a hot, drift "
+               "or boost step knows the present load, which is a best case.";
+    if (setup->is_window)
+        return "Schemes that place by load plan from the previous window, so they have no plan in "
+               "the first. Moves take no time and add no load.";
+    if (setup->trace)
+        return "For schemes that place by load, one window is a best case: they plan from the "
+               "requests that they are measured on. To plan from the past, divide the trace with "
+               "--every.";
+    return "For schemes that place by load, this is a best case: they plan from the load that they "
+           "are measured on. The drift question lets the hot keys change.";
+}
+
+// The few requests of a window that the end of the file cuts short would distort a mean.
+static bool ends_early(const struct traces *traces)
+{
+    const struct trace *last, *before;
+
+    if (traces->count < 3)
+        return false;
+    last = traces->list[traces->count - 1];
+    before = traces->list[traces->count - 2];
+    return last->until - last->from < (before->until - before->from) / 2;
+}
+
+// A replay is one experiment, which belongs to its last window.
+static bool is_inside_replay(const struct grid *grid, const struct experiment *experiment)
+{
+    const struct workload_setup *setup = workload_setup(experiment->trial.workload);
+
+    return experiment->question->uses & QUESTION_REPLAYS && setup->is_window &&
+           setup->trace != grid->traces.list[grid->traces.count - 1 - ends_early(&grid->traces)];
+}
+
 static int experiment_add(struct grid *grid, const struct options *options,
                           const struct question *question, const struct counter *counter,
                           struct buffer *why)
@@ -512,6 +586,8 @@ static int experiment_add(struct grid *grid, const struct options *options,
 
     experiment->question = question;
     trial_fill(grid, options, counter, &experiment->trial);
+    if (is_inside_replay(grid, experiment))
+        return 0;
     if (question->uses & QUESTION_USES_STEPS)
         experiment->trial.nodes = growth_first(&options->growth, experiment->trial.nodes);
     if (refuses_quorum(experiment, options, why)) {
@@ -528,6 +604,7 @@ static int experiment_add(struct grid *grid, const struct options *options,
         return 0;
     }
     label_all(grid, experiment, options, options->legs[counter->digit[AXIS_LEGS]].name);
+    experiment->caveat = caveat_of(experiment);
     grid->count += 1;
     return 0;
 }
@@ -619,6 +696,11 @@ int grid_make(struct grid *grid, const struct options *options, struct buffer *w
 
         for (size_t scheme = 0; scheme < schemes && !err; scheme++)
             err = combinations_add(grid, options, question, scheme, why);
+        if (!err && grid->count && question->uses & QUESTION_REPLAYS && ends_early(&grid->traces))
+            buffer_add_format(
+                &grid->left_out,
+                "%s: skipped the last window, which is less than half as long as the one before\n",
+                question->name);
     }
     if (!err && grid->count == 0) {
         buffer_add_format(why, "%s:\n%.*s",

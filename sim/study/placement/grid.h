@@ -14,6 +14,7 @@ struct experiment {
     const struct question *question;
     struct trial trial;
     const char *labels[LABELS]; // "" where one does not apply
+    const char *caveat;         // as in struct row
 };
 
 struct grid {

@@ -160,6 +160,10 @@ static const struct option_row rows[] = {
     {"changes", "LIST", "Changes of the hot keys per interval of the balancing timer",
      take_ascending, AT(drifting), "0.05,0.1,0.2,0.5,1,2", 0.001, 100, .later = true,
      .repeat = OPTION_LAST},
+    {.text = "ranges (alone, it defaults to -s static,ring,key-ranges,key-split)"},
+    {"scan", "KEYS", "Number of consecutive keys that a range scan reads", take_whole,
+     AT(scan_keys), "100", 1, 1e9, .later = true, .repeat = OPTION_LAST},
+
     {.text = "loss"},
     {"outage", "SHARE", "Fraction of the nodes that fail at once; at least N nodes do",
      take_decimal, AT(outage), "0.01", 0, 1, .later = true, .repeat = OPTION_LAST},
@@ -203,7 +207,8 @@ static const struct option_row rows[] = {
     {"repetitions", "COUNT",
      "Repetitions of each experiment, with different seeds (balance: 50, others: 10)", take_whole,
      AT(repetitions), NULL, 1, 1e6, .repeat = OPTION_LAST},
-    {"every", "TIME", "trace: run one experiment per time window of this length, such as 1h",
+    {"every", "TIME",
+     "trace: length of a time window, such as 1h; schemes plan from the previous window",
      option_seconds, AT(trace_every_ms), NULL, 1, 1e12, .later = true, .repeat = OPTION_LAST},
     {0},
 };
@@ -231,6 +236,8 @@ const struct option_row sim_run_options[] = {
      .letter = 'f', .repeat = OPTION_LAST},
     {"csv", "FILE", "Also write all rows to a CSV file", option_text, AT(csv_path),
      .repeat = OPTION_LAST},
+    {"table-csv", "FILE", "Also write the printed table to a small CSV file", option_text,
+     AT(table_path), .later = true, .repeat = OPTION_LAST},
     {"each", "FILE", "Write the value of each repetition to a CSV file", option_text, AT(each_path),
      .repeat = OPTION_LAST},
     {"report", "FILE", "Also write an HTML report with charts", option_text, AT(report_path),
@@ -276,12 +283,14 @@ static void help_write(struct buffer *out)
         "Compares placement schemes: how evenly they spread keys and load, how much data moves "
         "when "
         "the cluster grows, how long requests queue, and how stale reads can be.\vQuestions (the "
-        "default is balance; all selects every question except drift and loss):\n");
+        "default is balance; all selects every question except drift, loss and ranges):\n");
     for (size_t i = 0; questions[i].name; i++)
         add_entry(out, questions[i].name, questions[i].text);
     buffer_add_format(out, "\nSchemes:\n");
     for (size_t i = 0; scheme_kinds[i]; i++)
         add_entry(out, scheme_kinds[i]->name, scheme_kinds[i]->text);
+    for (size_t i = 0; scheme_key_kinds[i]; i++)
+        add_entry(out, scheme_key_kinds[i]->name, scheme_key_kinds[i]->text);
     buffer_add_format(out,
                       "\n" HELP_DELAY
                       "\n\nExit status: 0 success; 2 usage error; 8 a file could not be written.");

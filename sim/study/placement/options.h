@@ -14,8 +14,8 @@
 #include "sim/study/scheme/custom.h"
 
 enum {
-    QUESTIONS_MAX = 8,
-    SCHEMES_MAX = 16,
+    QUESTIONS_MAX = 9,
+    SCHEMES_MAX = 18,
     WORKLOADS_MAX = 8,
     EVENTS_MAX = 16,
     LEGS_MAX = 8,
@@ -59,6 +59,7 @@ struct options {
     enum workload_kind workloads[WORKLOADS_MAX];
     unsigned workload_count;
     double outage;
+    uint32_t scan_keys;
     double hot_operations, hot_keys;
     uint32_t bytes_min, bytes_max;
     const char *trace_path, *trace_columns, *trace_layout;
@@ -85,6 +86,7 @@ struct options {
     unsigned threads;
     enum output_format format;
     const char *csv_path;    // NULL: none
+    const char *table_path;  // NULL: none
     const char *each_path;   // NULL: none
     const char *report_path; // NULL: none
     const char *charts_path; // folder for SVG files; NULL: none

@@ -108,6 +108,9 @@ int deliver_check(const struct options *options, const char *program)
     err = options->each_path ? file_savable(options->each_path) : 0;
     if (err)
         return complain(program, "cannot write the repetitions", options->each_path, err);
+    err = options->table_path ? file_savable(options->table_path) : 0;
+    if (err)
+        return complain(program, "cannot write the table", options->table_path, err);
     if (!options->charts_path)
         return 0;
     if (mkdir(options->charts_path, 0777) && errno != EEXIST)
@@ -176,33 +179,28 @@ static void save_chart(void *context, const char *name, struct slice svg)
     buffer_done(&path);
 }
 
-static int save_rows(const struct options *options, const char *program,
-                     const struct run_result *result)
+static int save_csv_files(const struct options *options, const char *program,
+                          const struct run_result *result)
 {
-    struct buffer rows = {0};
-    int err;
+    const struct {
+        const char *path, *complaint;
+        void (*write)(const struct run_result *result, struct buffer *out);
+    } files[] = {{options->csv_path, "cannot write the rows", output_csv},
+                 {options->each_path, "cannot write the repetitions", output_each},
+                 {options->table_path, "cannot write the table", output_tables_csv}};
+    int first = 0;
 
-    if (!options->csv_path)
-        return 0;
-    output_csv(result, &rows);
-    err = file_save(options->csv_path, buffer_slice(&rows));
-    buffer_done(&rows);
-    return err ? complain(program, "cannot write the rows", options->csv_path, err) : 0;
-}
+    for (size_t i = 0; i < sizeof files / sizeof *files; i++) {
+        struct buffer text = {0};
+        int code;
 
-static int save_each(const struct options *options, const char *program,
-                     const struct run_result *result)
-{
-    struct buffer rows = {0};
-    int code;
-
-    if (!options->each_path)
-        return 0;
-    output_each(result, &rows);
-    code = deliver_file(program, "cannot write the repetitions", options->each_path,
-                        buffer_slice(&rows));
-    buffer_done(&rows);
-    return code;
+        if (files[i].path)
+            files[i].write(result, &text);
+        code = deliver_file(program, files[i].complaint, files[i].path, buffer_slice(&text));
+        first = first ? first : code;
+        buffer_done(&text);
+    }
+    return first;
 }
 
 static int save_files(const struct options *options, const char *program,
@@ -228,12 +226,10 @@ static int save_files(const struct options *options, const char *program,
 static int deliver(const struct options *options, const char *program,
                    const struct run_result *result)
 {
-    int rows = save_rows(options, program, result); // first: who reads the table may go away
-    int each = save_each(options, program, result);
+    int rows = save_csv_files(options, program, result); // first: who reads the table may go away
     int files = save_files(options, program, result);
     int printed = print_result(options, program, result);
 
-    rows = rows ? rows : each;
     return rows ? rows : files ? files : printed;
 }
 

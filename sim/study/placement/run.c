@@ -56,6 +56,7 @@ static void row_fill(const struct run *run, const struct experiment *experiment,
     row->labels[LABEL_AT] = finding->curve ? number_text(&outcome->texts, finding->at, 9) : "";
     row->unit = finding->unit;
     row->note = finding->note;
+    row->caveat = experiment->caveat;
     row->repetitions = run->setup.repetitions;
     for (uint32_t i = 0; i < run->setup.repetitions; i++)
         column[i] = outcome->values[i][number];

@@ -49,6 +49,12 @@ static void drift_suit(struct options *options)
         options->theta = (struct list){.count = 1, .values = {1.2}};
 }
 
+static void ranges_suit(struct options *options)
+{
+    for (size_t i = 0; scheme_key_kinds[i] && !options_given(options, "scheme"); i++)
+        options->schemes[options->scheme_count++] = scheme_key_kinds[i];
+}
+
 void steps_suit(struct options *options)
 {
     bool alone = options->asked_count == 1 && options->asked[0]->uses & QUESTION_USES_STEPS;
@@ -56,6 +62,8 @@ void steps_suit(struct options *options)
 
     if (options->asked_count == 1 && options->asked[0]->uses & QUESTION_USES_CHANGES)
         drift_suit(options);
+    if (options->asked_count == 1 && options->asked[0]->uses & QUESTION_USES_SCAN)
+        ranges_suit(options);
     if (!alone)
         return;
     if (!(options->given & GIVEN_REPLICAS) && fewest > 0 && fewest < options->replicas.values[0])

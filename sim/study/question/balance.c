@@ -6,6 +6,7 @@
 //   drawn      a walk for keys and bytes, then so many operations drawn one by one
 #include "base/check.h"
 #include "sim/study/question/question.h"
+#include "sim/study/question/replay.h"
 #include "sim/study/question/tally.h"
 
 #include <stdlib.h>
@@ -27,17 +28,6 @@ static void fill_endless(struct tally *tally)
         tally->node[COPIES_ONE][i].keys = share;
         tally->node[COPIES_ALL][i].keys = share * scheme->setup.replicas;
     }
-}
-
-static void fill_walk(struct tally *tally, uint64_t seed)
-{
-    struct key_walk *walk = key_walk_new(tally->trial, tally->scheme, seed);
-
-    while (key_walk_next(walk)) {
-        for (uint32_t i = 0; i < walk->keys.count; i++)
-            tally_key(tally, walk, i);
-    }
-    key_walk_free(walk);
 }
 
 // ---- telling --------------------------------------------------------------------------------
@@ -177,18 +167,21 @@ static void tell(const struct tally *tally, struct findings *out)
 
 void question_balance(const struct trial *trial, uint64_t seed, struct findings *out)
 {
-    struct scheme *scheme = trial_scheme(trial, seed);
+    double moved;
+    struct scheme *scheme = replay_scheme(trial, seed, &moved);
     struct tally tally;
 
     tally_init(&tally, trial, scheme);
     if (trial->endless)
         fill_endless(&tally);
     else
-        fill_walk(&tally, seed);
+        tally_walk(&tally, seed);
     if (trial->operations > 0 && !trial->endless)
         tally_draw(&tally, seed);
     tally_fold(&tally);
     tell(&tally, out);
+    if (workload_setup(trial->workload)->is_window)
+        finding_add(out, (struct finding){.subject = "keys", .copies = "all"}, "moved", moved);
     tally_done(&tally);
     scheme_free(scheme);
 }

@@ -4,6 +4,7 @@
 #include "sim/study/question/drifting.h"
 
 #include "base/check.h"
+#include "sim/study/question/replay.h"
 #include "sim/study/scheme/pick.h"
 
 #include <stdlib.h>
@@ -174,8 +175,13 @@ static void rate_ask(const struct trial *trial, const struct keys *keys, uint64_
 
 void question_drift(const struct trial *trial, uint64_t seed, struct findings *out)
 {
-    struct keys keys = keys_of(trial, seed);
+    struct keys keys;
 
+    if (workload_setup(trial->workload)->is_window) {
+        question_replay(trial, seed, out);
+        return;
+    }
+    keys = keys_of(trial, seed);
     check(keys.count <= DRIFTING_KEYS_MAX);
     for (size_t i = 0; i < trial->drifting->count; i++)
         rate_ask(trial, &keys, seed, trial->drifting->values[i], out);

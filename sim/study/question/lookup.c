@@ -45,7 +45,7 @@ static void lookup_keys(struct lookup *lookup, const uint64_t *keys, uint32_t co
 
     check(count <= SCHEME_BATCH_MAX);
     for (uint32_t i = 0; i < count; i++)
-        hash[i] = workload_key_hash(lookup->trial->workload, lookup->seed, keys[i]);
+        hash[i] = trial_position(lookup->trial, lookup->seed, keys[i]);
     if (!lookup->remember) {
         scheme_locate(lookup->scheme, &batch, &places);
         return;

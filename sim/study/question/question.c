@@ -4,6 +4,7 @@
 #include "sim/study/question/drifting.h"
 #include "sim/study/question/growth.h"
 #include "sim/study/question/latency.h"
+#include "sim/study/question/replay.h"
 #include "sim/study/question/staleness.h"
 
 const struct question questions[] = {
@@ -28,5 +29,8 @@ const struct question questions[] = {
      question_drift},
     {"loss", "how likely simultaneous failures are to destroy data, and how much",
      QUESTION_USES_SCHEME | QUESTION_USES_OUTAGE, question_loss},
+    {"ranges", "key ranges against hashing on a trace: load, data moved and nodes per range scan",
+     QUESTION_USES_SCHEME | QUESTION_USES_WORKLOAD | QUESTION_USES_R | QUESTION_USES_SCAN,
+     question_ranges},
     {0},
 };

@@ -17,7 +17,9 @@ enum {
     QUESTION_USES_STEPS = 64,
     QUESTION_USES_CHANGES = 128,
     QUESTION_USES_OUTAGE = 256,
-    QUESTION_NOT_IN_ALL = QUESTION_USES_CHANGES | QUESTION_USES_OUTAGE
+    QUESTION_USES_SCAN = 512,
+    QUESTION_REPLAYS = QUESTION_USES_CHANGES | QUESTION_USES_SCAN, // all windows in one experiment
+    QUESTION_NOT_IN_ALL = QUESTION_USES_CHANGES | QUESTION_USES_OUTAGE | QUESTION_USES_SCAN
 };
 
 struct question {
@@ -40,7 +42,7 @@ extern const struct question questions[];
 // "shard-keys", "shard-load": the same over shards (ranges, partitions), without "share". Subject
 // "hot-shard", metric "share" at rank 1..5: the hottest shards' shares of load, 0 where there are
 // not so many; the note names the shard and its nodes. "reads" and "writes" only when the workload
-// has such. With endless keys: subject "keys" only.
+// has such. With endless keys: subject "keys" only. On a window of a trace: "moved" (replay.h).
 void question_balance(const struct trial *trial, uint64_t seed, struct findings *out);
 
 // What a change of nodes moves. Events: "add[:K]", "remove[:K]", "fail[:K]", "reweigh[:F]" (the

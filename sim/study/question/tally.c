@@ -70,6 +70,17 @@ struct amount tally_key(struct tally *tally, const struct key_walk *walk, uint32
     return amount;
 }
 
+void tally_walk(struct tally *tally, uint64_t seed)
+{
+    struct key_walk *walk = key_walk_new(tally->trial, tally->scheme, seed);
+
+    while (key_walk_next(walk)) {
+        for (uint32_t i = 0; i < walk->keys.count; i++)
+            tally_key(tally, walk, i);
+    }
+    key_walk_free(walk);
+}
+
 void tally_draw(struct tally *tally, uint64_t seed)
 {
     const struct workload *workload = tally->trial->workload;
@@ -85,7 +96,7 @@ void tally_draw(struct tally *tally, uint64_t seed)
         for (uint32_t i = 0; i < requests.count; i++) {
             const struct operation *operation = &requests.operations[i];
             struct amount amount = {0};
-            uint64_t hash = ranges ? workload_key_hash(workload, seed, operation->key) : 0;
+            uint64_t hash = ranges ? trial_position(tally->trial, seed, operation->key) : 0;
 
             if (operation->write)
                 amount.writes = 1 / ((1 - read_share) * all);

@@ -47,6 +47,9 @@ void tally_add(struct tally *tally, const struct amount *amount, const uint16_t 
 // and writes. Returns what the key is worth.
 struct amount tally_key(struct tally *tally, const struct key_walk *walk, uint32_t number);
 
+// Adds every key of the trial's workload in that way.
+void tally_walk(struct tally *tally, uint64_t seed);
+
 // Adds trial->operations operations that are drawn one by one, each as its share of all reads or of
 // all writes, where a walk over the keys gives the expected load. Keys and bytes are added before.
 void tally_draw(struct tally *tally, uint64_t seed);

@@ -4,6 +4,7 @@
 #include "base/array.h"
 #include "base/check.h"
 #include "sim/common/number/summary.h"
+#include "sim/common/workload/order.h"
 
 #include <stdlib.h>
 
@@ -27,6 +28,21 @@ double trial_load(const struct trial *trial, double reads, double writes)
     double read_share = workload_setup(trial->workload)->read_share;
 
     return reads * read_share + writes * (1 - read_share);
+}
+
+static bool is_by_key(const struct trial *trial)
+{
+    return trial->kind && trial->kind->uses & SCHEME_BY_KEY;
+}
+
+uint64_t trial_position(const struct trial *trial, uint64_t seed, uint64_t key)
+{
+    const struct key_place *place;
+
+    if (!is_by_key(trial))
+        return workload_key_hash(trial->workload, seed, key);
+    place = &workload_setup(trial->workload)->trace->places[key];
+    return trial->kind->uses & SCHEME_BY_RANK ? place->rank : place->alphabet;
 }
 
 struct key_walk *key_walk_new(const struct trial *trial, struct scheme *scheme, uint64_t seed)
@@ -63,7 +79,12 @@ bool key_walk_next(struct key_walk *walk)
     if (left == 0)
         return false;
     keys->count = left < WORKLOAD_CHUNK ? (uint32_t)left : WORKLOAD_CHUNK;
-    workload_hash(walk->trial->workload, walk->seed, keys);
+    if (is_by_key(walk->trial)) {
+        for (uint32_t i = 0; i < keys->count; i++)
+            keys->hash[i] = trial_position(walk->trial, walk->seed, keys->from + i);
+    } else {
+        workload_hash(walk->trial->workload, walk->seed, keys);
+    }
     workload_expect(walk->trial->workload, keys);
     if (walk->trial->drift)
         drift_apply(walk->trial->drift, walk->trial->workload, keys);
@@ -125,15 +146,6 @@ struct scheme *trial_scheme_fresh(const struct trial *trial, uint64_t seed)
     return scheme;
 }
 
-struct scheme *trial_scheme(const struct trial *trial, uint64_t seed)
-{
-    struct scheme *scheme = trial_scheme_fresh(trial, seed);
-
-    if (trial->kind->uses & SCHEME_LEARNS && !trial->endless)
-        trial_learn(trial, scheme, seed);
-    return scheme;
-}
-
 // ---------------------------------------------------------------- finding
 
 void findings_done(struct findings *findings)
@@ -177,6 +189,8 @@ void times_find(struct findings *out, struct finding like, double *times, size_t
     numbers_sort(times, count);
     finding_add(out, like, "mean", mean_of(times, count));
     for (size_t i = 0; i < sizeof tails / sizeof *tails; i++) {
+        like.note =
+            count && percentile_is_rough((double)count, tails[i].share) ? NOTE_FEW_SAMPLES : "";
         if (i != 1 || p95)
             finding_add(out, like, tails[i].metric,
                         count ? percentile_of_sorted(times, count, tails[i].share)

@@ -33,6 +33,7 @@ struct trial {
     uint32_t event_count;
     uint32_t r;                // replicas that answer a read
     uint32_t w;                // and that confirm a write
+    uint32_t scan_keys;        // of ranges: the length of a range scan
     double outage;             // of loss: the share of the nodes that fail at once
     const struct drift *drift; // how popularity has changed; NULL: not at all
     const struct growth_setup *growth;
@@ -48,12 +49,16 @@ struct trial {
 // The node of that number in a repetition: a random id, weight and zone as the trial says.
 struct scheme_node trial_node(const struct trial *trial, uint64_t seed, uint32_t number);
 
-// A scheme for a repetition, which has learned the load of the keys if it wants to.
+// A scheme for a repetition, which has learned the load of the keys if it wants to. On a window of
+// a trace, it has learned only from earlier windows (replay.c).
 struct scheme *trial_scheme(const struct trial *trial, uint64_t seed);
 
 // The same that has not, and what it learns when it is to.
 struct scheme *trial_scheme_fresh(const struct trial *trial, uint64_t seed);
 void trial_learn(const struct trial *trial, struct scheme *scheme, uint64_t seed);
+
+// What the trial's scheme places a key by: its hash, or its place among the keys.
+uint64_t trial_position(const struct trial *trial, uint64_t seed, uint64_t key);
 
 // The share of all requests, given those of all reads and of all writes.
 double trial_load(const struct trial *trial, double reads, double writes);
@@ -115,6 +120,7 @@ void finding_add(struct findings *out, struct finding like, const char *metric, 
 
 // How long something took, many times over, as findings like that: "mean", "p50", "p99" and "p99.9"
 // in ms, and "p95" where it is wanted. Sorts the times. Not a number when there are none.
+// A percentile with too few samples gets the note NOTE_FEW_SAMPLES.
 void times_find(struct findings *out, struct finding like, double *times, size_t count, bool p95);
 
 #endif

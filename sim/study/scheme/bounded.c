@@ -8,10 +8,23 @@
 // the first N nodes with room in distinct zones. Near the end of a pass fewer than N nodes may have
 // room; then the least full of the others step in, beyond their bound. Copies on distinct nodes and
 // zones come first, since they are what a copy is for.
+//
+// On the windows of a trace, each pass first places the keys of the previous window by their load
+// in that window. They keep those owners, and every other key counts as having no load.
+#include "base/array.h"
 #include "base/check.h"
+#include "base/table.h"
 #include "sim/study/scheme/kinds.h"
 #include "sim/study/scheme/pick.h"
 #include "sim/study/scheme/tokens.h"
+
+#include <stdlib.h>
+
+struct past_key {
+    uint64_t hash;
+    double load;
+    uint16_t owners[SCHEME_REPLICAS_MAX];
+};
 
 struct bounded {
     struct tokens tokens;
@@ -24,6 +37,10 @@ struct bounded {
     // Of the walk for one key: nodes that were met have its number.
     uint64_t key;
     uint64_t met[SCHEME_NODES_MAX];
+
+    struct past_key *past;
+    size_t past_count, past_capacity;
+    struct table planned; // hash -> struct past_key
 };
 
 static void bounded_clear(struct scheme *scheme)
@@ -43,14 +60,6 @@ static void rooms_set(struct scheme *scheme)
     for (uint32_t i = 0; i < scheme->setup.node_count; i++)
         bounded->room[i] = scheme->setup.bound * bounded->pass * scheme_fair(scheme, i);
     bounded->open = scheme->present;
-}
-
-static void bounded_begin(struct scheme *scheme, uint64_t keys)
-{
-    struct bounded *bounded = scheme->state;
-
-    bounded->pass = scheme->setup.replicas * (scheme->setup.bound_keys ? (double)keys : 1.0);
-    rooms_set(scheme);
 }
 
 // A pass that was going on begins anew, with as many keys.
@@ -127,6 +136,32 @@ static void node_hold(struct bounded *bounded, uint16_t node, double amount)
         bounded->open -= 1;
 }
 
+static void key_place(struct scheme *scheme, uint64_t hash, double load, uint16_t *owners)
+{
+    struct bounded *bounded = scheme->state;
+    struct pick pick;
+
+    pick_init(&pick, scheme, owners, scheme->setup.replicas, bounded->zone_cap);
+    if (!ring_walk(bounded, hash, &pick))
+        others_offer(bounded, scheme, &pick);
+    for (uint32_t copy = 0; copy < scheme->setup.replicas; copy++)
+        node_hold(bounded, owners[copy], scheme->setup.bound_keys ? 1 : load);
+}
+
+static void bounded_begin(struct scheme *scheme, uint64_t keys)
+{
+    struct bounded *bounded = scheme->state;
+
+    bounded->pass = scheme->setup.replicas * (scheme->setup.bound_keys ? (double)keys : 1.0);
+    rooms_set(scheme);
+    for (size_t i = 0; i < bounded->past_count; i++) {
+        struct past_key *key = &bounded->past[i];
+
+        key_place(scheme, key->hash, key->load, key->owners);
+        table_set(&bounded->planned, key->hash, key);
+    }
+}
+
 static void bounded_locate(struct scheme *scheme, const struct scheme_batch *batch,
                            struct scheme_places *out)
 {
@@ -136,14 +171,42 @@ static void bounded_locate(struct scheme *scheme, const struct scheme_batch *bat
     check(bounded->pass > 0); // scheme_begin was called
     for (uint32_t i = 0; i < batch->count; i++) {
         uint16_t *owners = out->owners + (size_t)i * replicas;
-        struct pick pick;
+        const struct past_key *past = table_find(&bounded->planned, batch->hash[i]);
+        bool has_load = !scheme->is_replayed && !scheme->setup.bound_keys;
 
-        pick_init(&pick, scheme, owners, replicas, bounded->zone_cap);
-        if (!ring_walk(bounded, batch->hash[i], &pick))
-            others_offer(bounded, scheme, &pick);
-        for (uint32_t copy = 0; copy < replicas; copy++)
-            node_hold(bounded, owners[copy], scheme->setup.bound_keys ? 1 : batch->load[i]);
+        if (past)
+            memcpy(owners, past->owners, replicas * sizeof *owners);
+        else
+            key_place(scheme, batch->hash[i], has_load ? batch->load[i] : 0, owners);
     }
+}
+
+static void bounded_observe(struct scheme *scheme, const struct scheme_batch *batch)
+{
+    struct bounded *bounded = scheme->state;
+
+    if (!scheme->is_replayed || scheme->setup.bound_keys || !batch->drawn)
+        return;
+    for (uint32_t i = 0; i < batch->count; i++) {
+        array_reserve(bounded->past, bounded->past_count, bounded->past_capacity, SCHEME_BATCH_MAX);
+        bounded->past[bounded->past_count++] =
+            (struct past_key){.hash = batch->hash[i], .load = batch->load[i]};
+    }
+}
+
+static void bounded_forget(struct scheme *scheme)
+{
+    struct bounded *bounded = scheme->state;
+
+    table_done(&bounded->planned);
+    bounded->past_count = 0;
+}
+
+static void bounded_close(struct scheme *scheme)
+{
+    bounded_forget(scheme);
+    bounded_clear(scheme);
+    free(((struct bounded *)scheme->state)->past);
 }
 
 // Tokens with their nodes, and what each node holds.
@@ -167,5 +230,7 @@ const struct scheme_kind scheme_bounded = {
     .begin = bounded_begin,
     .locate = bounded_locate,
     .metadata = bounded_metadata,
-    .close = bounded_clear,
+    .observe = bounded_observe,
+    .forget = bounded_forget,
+    .close = bounded_close,
 };

@@ -20,6 +20,8 @@ extern const struct scheme_kind scheme_maglev;
 extern const struct scheme_kind scheme_jump;
 extern const struct scheme_kind scheme_rendezvous;
 extern const struct scheme_kind scheme_split;
+extern const struct scheme_kind scheme_key_ranges;
+extern const struct scheme_kind scheme_key_split;
 
 // True when all nodes in the cluster weigh the same; true when none has a zone.
 bool scheme_weights_alike(const struct scheme_setup *setup);

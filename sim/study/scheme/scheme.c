@@ -29,11 +29,17 @@ const struct scheme_kind *const scheme_kinds[] = {
     NULL,
 };
 
+const struct scheme_kind *const scheme_key_kinds[] = {&scheme_key_ranges, &scheme_key_split, NULL};
+
 const struct scheme_kind *scheme_find(const char *name)
 {
     for (uint32_t i = 0; scheme_kinds[i]; i++) {
         if (strcmp(scheme_kinds[i]->name, name) == 0)
             return scheme_kinds[i];
+    }
+    for (uint32_t i = 0; scheme_key_kinds[i]; i++) {
+        if (strcmp(scheme_key_kinds[i]->name, name) == 0)
+            return scheme_key_kinds[i];
     }
     return NULL;
 }
@@ -273,6 +279,7 @@ void scheme_settle(struct scheme *scheme)
 
 void scheme_forget(struct scheme *scheme)
 {
+    scheme->observed_requests = 0;
     if (scheme->kind->forget)
         scheme->kind->forget(scheme);
 }

@@ -48,7 +48,11 @@ enum {
     SCHEME_USES_TABLE = 32,
     SCHEME_LEARNS = 64,   // observe and settle: it goes by the load of the keys
     SCHEME_ORDERED = 128, // what it says of a key depends on the keys before it in the pass
-    SCHEME_DOUBLES = 256  // can have twice the shards, partitions or else tokens
+    SCHEME_DOUBLES = 256, // can have twice the shards, partitions or else tokens
+    // These get a field of struct key_place instead of the hash, so they need a trace.
+    SCHEME_BY_RANK = 512,
+    SCHEME_BY_ALPHABET = 1024,
+    SCHEME_BY_KEY = SCHEME_BY_RANK | SCHEME_BY_ALPHABET
 };
 
 struct owner_tables;
@@ -137,10 +141,16 @@ struct scheme {
     struct ranges *ranges;     // NULL for schemes without
     bool settled;              // observations are complete: build goes by them
     void *state;               // of the kind
+
+    bool is_replayed; // it may use only the load that it has observed, not that of a lookup
+    uint64_t observed_requests; // that the observed load was counted from; 0: it is exact
 };
 
 // All kinds, ending with NULL, in the order in which they are listed to people.
 extern const struct scheme_kind *const scheme_kinds[];
+
+// The same for the kinds with SCHEME_BY_KEY, which are not part of "all".
+extern const struct scheme_kind *const scheme_key_kinds[];
 
 // NULL when there is none of that name.
 const struct scheme_kind *scheme_find(const char *name);

@@ -277,9 +277,25 @@ static void split_close(struct scheme *scheme)
 
 const struct scheme_kind scheme_split = {
     .name = "split",
-    .text = "ranges that split and move by size and load",
+    .text = "ranges of the hash that split and move by size and load",
     .paper = "CockroachDB, Load-Based Splitting; YugabyteDB, Tablet splitting (their manuals)",
     .uses = SCHEME_USES_VNODES | SCHEME_LEARNS,
+    .state = sizeof(struct split),
+    .open = split_open,
+    .build = split_build,
+    .observe = split_observe,
+    .forget = split_forget,
+    .metadata = split_metadata,
+    .close = split_close,
+};
+
+// The cells are runs of keys in their order. Keys that are not stored yet leave their cells empty,
+// and no range is cut for an empty cell.
+const struct scheme_kind scheme_key_split = {
+    .name = "key-split",
+    .text = "ranges of the key that split and move by size and load (traces only)",
+    .paper = "CockroachDB, Load-Based Splitting (its manual)",
+    .uses = SCHEME_USES_VNODES | SCHEME_LEARNS | SCHEME_BY_RANK,
     .state = sizeof(struct split),
     .open = split_open,
     .build = split_build,

@@ -451,6 +451,16 @@ static uint32_t count_draw(struct rng *rng, double mean)
     return count > 0 ? (uint32_t)count : 0;
 }
 
+// The planner judges the noise by the counts, so a short window must not look like a long one.
+static uint32_t count_sample(struct scheme *scheme, double load, double total)
+{
+    struct balanced *balanced = scheme->state;
+
+    if (scheme->observed_requests && scheme->observed_requests <= SAMPLE_REQUESTS)
+        return (uint32_t)((double)scheme->observed_requests * load / total + 0.5);
+    return count_draw(&balanced->rng, SAMPLE_REQUESTS * load / total);
+}
+
 static void balanced_sample(struct scheme *scheme)
 {
     struct balanced *balanced = scheme->state;
@@ -461,8 +471,7 @@ static void balanced_sample(struct scheme *scheme)
     for (uint32_t i = 0; i < scheme->setup.shards; i++)
         total += shards[i].load;
     for (uint32_t i = 0; total > 0 && i < scheme->setup.shards; i++)
-        loads[shards[i].shard] =
-            count_draw(&balanced->rng, SAMPLE_REQUESTS * shards[i].load / total);
+        loads[shards[i].shard] = count_sample(scheme, shards[i].load, total);
     next_set_loads(balanced->topology, loads, 0);
     free(loads);
     free(shards);

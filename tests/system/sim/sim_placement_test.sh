@@ -25,15 +25,16 @@ cmp -s first.csv other.csv && fail 'another seed gives the same'
 
 # ---- the default comparison begins with its answer, which follows the figures
 said=$("$sim" placement --keys 10k --repetitions 8 | head -n 7 | tr -s ' \n' ' ')
-[[ $said = *'uniform load 1.0'?' 1.'??' Zipfian'*'uniform load, static sharding is more even'*'not significant'* ]] ||
+[[ $said = *'uniform load 1.0'?' ± 0.0'?' 1.'??' ± 0.0'?' Zipfian'*'uniform load, static sharding is more even'*'not significant'* ]] ||
     fail "the answer: $said"
 said=$("$sim" placement --keys 10k --repetitions 8 --nodes 12 --shards 16 --replicas 1 | head -n 7)
 [[ $said = *'uniform load, consistent hashing is more even'* ]] || fail "with few shards: $said"
 "$sim" placement --keys 10k --repetitions 4 --scheme static,ring,static-balanced --theta 0,0.99,1.2 \
     --report three.html >out
-grep -qE '^Zipfian load \(theta 1.2\) +1\.[4-9]. +1\.[4-9]. +1\.0.$' out || fail "three schemes: $(cat out)"
+grep -qE '^Zipfian load \(theta 1.2\) +(1\.[4-9]. ± 0\... +){2}1\.0. ± 0\.00$' out ||
+    fail "three schemes: $(cat out)"
 grep -q 'balanced sharding is the most even' three.html || fail 'the report lacks the answer'
-[ "$(wc -l <out)" -le 12 ] || fail "the answer is not short: $(cat out)"
+[ "$(wc -l <out)" -le 16 ] || fail "the answer is not short: $(cat out)"
 "$sim" placement "${small[@]}" --details | grep -q gini || fail '--details'
 
 # ---- copysets: 16 of the 220 groups of three nodes have data
@@ -83,10 +84,12 @@ grep -q 'N=2' out || fail 'more copies than nodes'
 cmp one.csv five.csv || fail 'threads change a history'
 
 # ---- balancing pays while the hot keys outlast the timer, and only moves data once they do not
-"$sim" placement drift --keys 2000 --changes 0.1,4 --repetitions 4 --details >out || fail drift
-awk '/^0.1 changes/ { slow = $5 > 1.4 && $7 == "0%" && $8 < 1.15 && $9 > 1.4 && $10 + 0 > 1 }
-     /^4 changes/ { fast = $8 > $5 - 0.05 && $10 + 0 > 0 }
-     END { exit !(slow && fast) }' out || fail "drift: $(cat out)"
+"$sim" placement drift --keys 2000 --changes 0.1,4 --repetitions 4 --details --table-csv drift.csv >out ||
+    fail drift
+awk -F , '/static/ { plain = $3; moved = $7; next }
+     /^0.1 changes/ { slow = plain > 1.4 && moved == "0%" && $3 < 1.15 && $5 > 1.4 && $7 + 0 > 1 }
+     /^4 changes/ { fast = $3 > plain - 0.05 && $7 + 0 > 0 }
+     END { exit !(slow && fast) }' drift.csv || fail "drift: $(cat out)"
 refused 2 --keys -- drift --keys inf
 refused 2 2000000 -- drift --keys 3M
 

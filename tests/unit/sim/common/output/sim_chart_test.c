@@ -375,7 +375,7 @@ static void report_shows_all_numbers(void **state)
     *end = 0;
     // 16 schemes, 3 nodes, 3 thetas, 2 kinds of copies.
     assert_int_equal(count_of(begin, "<tr><th scope=\"row\">"), 16 * 3 * 3 * 2);
-    assert_int_equal(count_of(begin, "ring-token-equal V=128</th></tr>"), 1);
+    assert_int_equal(count_of(begin, "ring-token-equal 128 vnodes</th></tr>"), 1);
     buffer_done(&out);
     sim_rows_done(&rows);
 }

@@ -282,17 +282,18 @@ static void table_text(void **state)
         "\n"
         "Static sharding is more even than consistent hashing.\n"
         "\n"
-        "Setup: 10 nodes, N=3, S=256, V=128, zipf, theta 0.99, 1,000,000 keys; 100 repetitions.\n"
+        "Setup: 10 nodes, N=3, 256 shards, 128 vnodes, zipf, theta 0.99, 1,000,000 keys; 100 "
+        "repetitions.\n"
         "\n"
         "balance: details, as mean [p5-p95]\n"
-        "scheme        peak/avg              efficiency\n"
+        "scheme             peak/avg              efficiency\n"
         "Load of nodes, first replica\n"
-        "static S=256     1.591 [1.52-1.68]       0.629\n"
-        "ring V=128       1.598 [1.53-1.69]       0.626\n"
+        "static 256 shards     1.591 [1.52-1.68]       0.629\n"
+        "ring 128 vnodes       1.598 [1.53-1.69]       0.626\n"
         "\n"
         "Load of nodes, all replicas\n"
-        "static S=256     1.209 [1.14-1.3]        0.827\n"
-        "ring V=128       1.244 [1.17-1.33]       0.804\n");
+        "static 256 shards     1.209 [1.14-1.3]        0.827\n"
+        "ring 128 vnodes       1.244 [1.17-1.33]       0.804\n");
     buffer_done(&out);
     sim_rows_done(&rows);
 }
@@ -385,8 +386,8 @@ static void table_loses_no_case(void **state)
     staleness = strstr((const char *)out.data, "\nstaleness: ");
     assert_true(latency && staleness);
     // 9 contexts: 4 blocks of balance, 3 events.
-    assert_int_equal(count_of((const char *)out.data, " ring V=16 ") -
-                         count_of(latency, " ring V=16 "),
+    assert_int_equal(count_of((const char *)out.data, " ring 16 vnodes ") -
+                         count_of(latency, " ring 16 vnodes "),
                      9 * (4 + 3));
     // 5 loads, and the highest load.
     assert_int_equal(count_of(latency, " rendezvous ") - count_of(staleness, " rendezvous "),
@@ -554,7 +555,7 @@ static void more_copies_of_one_show(void **state)
     add_one(&rows, "static-boost", "all", 1.25);
     write_table(&rows, 100, false, &out);
     says((const char *)out.data, "Load of nodes, all replicas");
-    says((const char *)out.data, "Static-boost is more even than static sharding.");
+    says((const char *)out.data, "Boosted sharding is more even than static sharding.");
     buffer_done(&out);
     sim_rows_done(&rows);
 }

@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+// The order of a trace's keys, for range scans and for schemes that do not hash.
+//
+// If all keys are a common prefix and a whole number, they sort by that number. Other keys sort as
+// in a dictionary: by their bytes, ignoring ASCII case.
+#ifndef SIM_COMMON_WORKLOAD_ORDER_H
+#define SIM_COMMON_WORKLOAD_ORDER_H
+
+#include "sim/common/workload/traces.h"
+
+// Both are fractions of 2^64, so a scheme can use either in place of a hash.
+struct key_place {
+    uint64_t rank; // among the distinct keys of all windows
+    // Ignores how many keys are nearby. Numbers are scaled from the smallest to the largest. For
+    // text, each character that follows the common prefix in some key gets an equal part.
+    uint64_t alphabet;
+};
+
+// Fills the `places` of every window.
+void traces_order(struct traces *traces);
+
+#endif

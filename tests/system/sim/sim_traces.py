@@ -1,0 +1,219 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Runs quorate-sim on generated traces, and compares its answers with independent calculations."""
+import csv
+import itertools
+import json
+import os
+import pathlib
+import random
+import re
+import string
+import subprocess
+import unittest
+
+SIM = os.path.join(os.environ["QUORATE_BIN"], "quorate-sim")
+FOLDER = pathlib.Path(os.environ["TMPDIR"])
+WINDOWS = "--columns time,key,count --every 1h "
+
+
+def run(command, text="", status=0):
+    done = subprocess.run([SIM, *command.split()], input=text, capture_output=True,
+                          encoding="utf-8", cwd=FOLDER, check=False)
+    assert done.returncode == status, done.stderr
+    return done.stderr if status else done.stdout
+
+
+def lines_of(records):
+    return "".join(",".join(map(str, record)) + "\n" for record in records)
+
+
+def study(options, records):
+    """Returns a function that selects means by their labels."""
+    rows = json.loads(run("placement --trace - -f json " + options, lines_of(records)))["rows"]
+    return lambda **labels: [row["mean"] for row in rows if labels.items() <= row.items()]
+
+
+def peaks(find, scheme, **labels):
+    return find(scheme=scheme, subject="load", copies="all", metric="peak/average", **labels)
+
+
+def zipf_hours(is_changing, hours=21):
+    dice, keys = random.Random(1), [f"k{i}" for i in range(1000)]
+    for hour in range(hours):
+        if is_changing:
+            dice.shuffle(keys)
+        for rank, key in enumerate(keys, 1):
+            yield 3600 * hour, key, round(20000 * rank ** -1.2)
+
+
+class Windows(unittest.TestCase):
+    PLANNERS = ["static-balanced", "static-boost", "split", "bounded", "key-split"]
+    OPTIONS = WINDOWS + "--r 1 --vnodes 16 --bound 1.05 -s static," + ",".join(PLANNERS)
+
+    def test_only_stable_hot_keys_reward_a_plan(self):
+        stable, changing = (study("drift --repetitions 1 " + self.OPTIONS, zipf_hours(change))
+                            for change in (False, True))
+        for scheme in self.PLANNERS:
+            with self.subTest(scheme):
+                self.assertLess(peaks(stable, scheme)[0], peaks(stable, "static")[0] - 0.25)
+                self.assertGreater(peaks(changing, scheme)[0], peaks(changing, "static")[0] - 0.15)
+                self.assertLess(changing(scheme=scheme, metric="hindsight")[0], 1.45)
+                self.assertGreater(changing(scheme=scheme, metric="moved")[0],
+                                   2 * stable(scheme=scheme, metric="moved")[0])
+        self.assertEqual(changing(scheme="static", metric="moved"), [0])
+
+    def test_each_window_agrees_with_the_replay(self):
+        find = study("balance drift --repetitions 1 " + self.OPTIONS, zipf_hours(True, hours=3))
+        for scheme in self.PLANNERS:
+            for *windows, replayed in peaks(find, scheme), find(scheme=scheme, metric="moved"):
+                self.assertAlmostEqual(sum(windows[1:]) / 2, replayed, places=6, msg=scheme)
+        self.assertEqual(peaks(find, "static-balanced")[0], peaks(find, "static")[0])
+
+    def test_a_short_last_window_is_left_out(self):
+        whole = [(second, second % 97, 1) for second in range(0, 7200, 10)]
+        plain, longer = (study(WINDOWS + "drift -s static", whole + more)
+                         for more in ([], [(7200, 1, 1)]))
+        self.assertEqual(peaks(plain, "static"), peaks(longer, "static"))
+
+    def test_queues_do_not_see_the_future(self):
+        options = WINDOWS + "latency --requests 100 --repetitions 3 -s static-balanced"
+        stable, changing = (study(options, zipf_hours(change, hours=2))(metric="max-load")[1]
+                            for change in (False, True))
+        self.assertGreater(stable, 0.9)
+        self.assertLess(changing, 0.75)
+
+    def test_one_window_is_called_a_best_case(self):
+        text = lines_of(zipf_hours(True, hours=2))
+        for question in "balance", "drift --changes 1", "ranges":
+            command = f"placement {question} --trace - -s static-balanced --repetitions 1 "
+            self.assertRegex(run(command + "--columns time,key,count", text), r"best\s+case")
+            self.assertNotRegex(run(command + WINDOWS, text), r"best\s+case")
+
+
+def random_words():
+    """Pairs of a word and its requests, in dictionary order. Late initials are more common."""
+    dice = random.Random(2)
+    words = {dice.choices(string.ascii_letters, [*range(3, 29)] * 2)[0] +
+             "".join(dice.choices(string.ascii_lowercase, k=6)) for _ in range(1501)}
+    return [(word, dice.randrange(1, 100000)) for word in sorted(words, key=str.lower)]
+
+
+def split(loads, most_load, most_keys):
+    """Halves a range by whichever limit it exceeds more, until it exceeds neither."""
+    by_load, by_keys = sum(loads) / most_load, len(loads) / most_keys
+    if max(by_load, by_keys) <= 1:
+        return [loads]
+    sums = [0, *itertools.accumulate(loads if by_load > by_keys else [1] * len(loads))]
+    cut = min(range(len(sums)), key=lambda at: (abs(2 * sums[at] - sums[-1]), -at))
+    return split(loads[:cut], most_load, most_keys) + split(loads[cut:], most_load, most_keys)
+
+
+def nodes_per_scan(owners, length):
+    scans = [len(set(owners[at:at + length])) for at in range(len(owners) - length + 1)]
+    return sum(scans) / len(scans)
+
+
+class KeyRanges(unittest.TestCase):
+    OPTIONS = "ranges balance --columns key,count --repetitions 1 --scan 50 "
+
+    def check_fixed(self, records, places):
+        find = study(self.OPTIONS + "-s key-ranges --nodes 5 --replicas 2", reversed(records))
+        before, after = ([[(int(place * nodes) + i) % nodes for i in range(2)] for place in places]
+                         for nodes in (5, 6))
+        loads = [sum(count for (_, count), owners in zip(records, before) if node in owners)
+                 for node in range(5)]
+        moved = sum(len(set(new) - set(old)) for old, new in zip(before, after))
+        for question in "ranges", "balance":
+            self.assertAlmostEqual(peaks(find, "key-ranges", question=question)[0],
+                                   5 * max(loads) / sum(loads))
+        self.assertAlmostEqual(find(metric="join-moved")[0], moved / 2 / len(records))
+        self.assertAlmostEqual(find(metric="scan-nodes")[0],
+                               nodes_per_scan([first for first, _ in before], 50))
+
+    def test_fixed_ranges_of_words(self):
+        words = random_words()
+        self.check_fixed(words, [(ord(word.lower()[0]) - ord("a") + 0.5) / 26 for word, _ in words])
+
+    def test_fixed_ranges_of_numbers(self):
+        numbers = [i * i for i in range(1, 201)]
+        self.check_fixed([(f"order:{number}", 1 + number % 7) for number in numbers],
+                         [(number - 0.5) / 40000 for number in numbers])
+
+    def test_splitting_ranges(self):
+        words = random_words()
+        loads = [count for _, count in words]
+        ranges = split(loads, sum(loads) / 6, len(loads) / 6)
+        find = study(self.OPTIONS + "-s key-split -n 2 -N 1 --vnodes 3", reversed(words))
+        hottest = sorted((sum(one) / sum(loads) for one in ranges), reverse=True)
+        for rank in range(5):
+            self.assertAlmostEqual(find(subject="hot-shard")[rank], hottest[rank])
+        # The peak is that of some assignment of these ranges, and is close to the best one.
+        possible = [2 * sum(itertools.compress(hottest, chosen))
+                    for chosen in itertools.product((0, 1), repeat=len(ranges))]
+        peak = peaks(find, "key-split", question="balance")[0]
+        self.assertAlmostEqual(min(abs(peak - one) for one in possible), 0)
+        self.assertLess(peak, min(one for one in possible if one >= 1) + 0.02)
+        # Each border between two nodes makes 49 of the scans read both.
+        borders = (find(metric="scan-nodes")[0] - 1) * (len(words) - 49) / 49
+        self.assertIn(round(borders, 4), range(1, len(ranges)))
+
+    def test_keys_in_time_order_all_go_to_the_last_range(self):
+        find = study(WINDOWS + "ranges --repetitions 1 --vnodes 16 --scan 10",
+                     ((second, second, 1) for second in range(0, 36000, 4)))
+        self.assertAlmostEqual(peaks(find, "key-ranges")[0], 10 / 3)
+        self.assertAlmostEqual(peaks(find, "key-split")[0], 10 / 3)
+        self.assertLess(peaks(find, "static")[0], 1.15)
+        self.assertAlmostEqual(find(scheme="static", metric="scan-nodes")[0],
+                               10 * (1 - 0.9 ** 10), delta=0.1)
+
+    def test_ranges_need_real_keys(self):
+        for command in "placement ranges", "placement -s key-split", "cluster -s key-ranges":
+            self.assertIn("--trace FILE", run(command, status=2))
+        self.assertIn("hashes", run("cluster -s key-ranges --trace -", "a\nb\n", status=2))
+
+
+class Files(unittest.TestCase):
+    def test_untidy_traces_give_the_clean_result(self):
+        clean = "ts,key,op\n" + lines_of((i, f"k{i * i % 37}", "get") for i in range(300))
+        untidy = [clean + ",,\n,,\n", clean.replace("\n", "\n,,\n"), ",,\n" + clean,
+                  clean.replace(",", ", "), clean.replace(",", " ; ") + " ; ;\r\n",
+                  clean.replace(",get", ',"get"').replace(",", ", ") + '"","",""\n']
+        for columns in "key=key,time=ts", "time,key,op":
+            command = f"placement --trace - --repetitions 1 -f csv --columns {columns}"
+            expected = run(command, clean)
+            for text in untidy:
+                self.assertTrue(run(command, text) == expected, text[:40])
+
+    def test_quoted_blanks_and_punctuation_are_keys(self):
+        command = "placement --trace - --repetitions 1"
+        self.assertIn(" 2 keys", run(command + " --columns time,key", '1, a\n2, " a"\n3,a\n'))
+        self.assertIn(" 3 keys", run(command, "yes\n,\nno\n"))
+
+    def test_the_small_csv_is_the_printed_table(self):
+        text = run("placement -s static,static-boost --boost-copies 1,4 --boost-shards 1 "
+                   "--theta 1.2 --keys 2k --repetitions 5 --table-csv table.csv --csv all.csv")
+        head, *table = csv.reader((FOLDER / "table.csv").read_text().splitlines())
+        errors = [float(row["error"])
+                  for row in csv.DictReader((FOLDER / "all.csv").read_text().splitlines())
+                  if [row["subject"], row["copies"], row["metric"]] ==
+                  ["load", "all", "peak/average"]]
+        self.assertEqual(head, ["case", "busiest node", "busiest node (standard error)"])
+        self.assertEqual(table, [*map(list, re.findall(r"(.*?) +([\d.]+) ± ([\d.]+)", text))])
+        self.assertEqual([row[2] for row in table], [f"{error:.2f}" for error in errors])
+        self.assertEqual(table[2][0], "boosted sharding (+4 replicas of 1 shard)")
+
+    def test_quorum_sweeps_say_what_they_leave_out(self):
+        command = ("cluster -s static -n 3 --shards 4 --theta 0 --keys 50 --rate 1300 --r 1 "
+                   "--w 1,2 --probes 20 --t 0 --repetitions 2 --table-csv sweep.csv --charts .")
+        self.assertRegex(" ".join(run(command).split()), "leave out.*--disk-us.*--client-leg")
+        text = run(command + " --disk-us 500 --client-leg const:0.25")
+        first = next(csv.DictReader((FOLDER / "sweep.csv").read_text().splitlines()))
+        self.assertNotRegex(text, r"leave\s+out")
+        self.assertGreater(float(first["write, ms: p50"]), 0.5 + 2 * 0.25)
+        self.assertIn("~" + first["write, ms: p99"], text)
+        self.assertEqual([name for name in first if "few" in name],
+                         ["write, ms: p99 (too few samples)"])
+        self.assertIn('class="whisker"', (FOLDER / "cluster-quorums.svg").read_text())
+
+
+unittest.main()
