@@ -76,7 +76,8 @@ BEGIN {
     public("node/data/pacing", "passes")
     public("node/data/feed", "cursor feed feed_ask feed_text patch")
     public("node/store", "engine")
-    public("node/store/tree", "tree tree_lmdb tree_memory cache cache_memory lmdb_fault lmdb_version")
+    public("node/store/tree", "tree tree_lmdb tree_memory cache cache_memory lmdb_fault lmdb_version " \
+           "lmdb_commit")
     public("node/store/wal", "disk disk_file disk_memory log record")
     public("node/store/read", "absence count dictionaries fetch lookup recount sums walk")
     public("node/store/index", "index")

@@ -187,7 +187,8 @@ int explore_main(int argc, char **argv)
     const struct option_line line = {
         .program = PROGRAM,
         .text = "Serves an interactive page, and prints its address. The page runs the node's code "
-                "in virtual time, with lessons on sharding, quorums, siblings, repair and gossip. "
+                "in virtual time, with lessons on sharding, quorums, siblings, repair, gossip and "
+                "storage. "
                 "It also compares placement schemes."
                 "\vExit status: 2 usage error; 8 the port could not be opened, or a file could not "
                 "be written.",

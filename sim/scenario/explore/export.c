@@ -3,7 +3,6 @@
 // body of each query to its answer, and the page offers only the settings that it finds there.
 #include "sim/scenario/explore/export.h"
 
-#include "base/check.h"
 #include "base/json.h"
 #include "sim/scenario/explore/site.h"
 #include "sim/study/placement/placement.h"
@@ -13,16 +12,18 @@
 #include <sys/stat.h>
 
 // Every combination is exported. The maps include each step of the first lesson (page/map.js).
-static const char maps[] =
-    "nodes=4&shards=8&vnodes={1,8}&replicas={1,3}&theta={0,1.2}&changes={,j,d,jd,dj,jdj}&key=";
+static const char maps[] = "nodes=4&shards=8&vnodes={1,8}&replicas={1,3}&theta={0,1.2}&changes={,j,"
+                           "d,jd,dj,jdj,b,jb,db}&key=";
 static const char comparisons[] =
     "nodes={5,10,20}&shards=256&vnodes=128&replicas=3&theta={0,0.99,1.2}";
 
-static void answer_add(const char *path, const char *body, struct buffer *out)
+// A query that fails leaves its reason in `why`.
+static void answer_add(const char *path, const char *body, struct buffer *out, struct buffer *why)
 {
     struct buffer answer = {0};
 
-    check(site_query_at(slice_of_text(path))(slice_of_text(body), &answer));
+    if (!site_query_at(slice_of_text(path))(slice_of_text(body), &answer) && !why->size)
+        buffer_add_slice(why, buffer_slice(&answer));
     json_name_given(out, slice_of_text(body));
     buffer_add_slice(out, buffer_slice(&answer));
     buffer_done(&answer);
@@ -50,20 +51,21 @@ static bool form_expand(const char *pattern, unsigned number, struct buffer *out
     return number == 0;
 }
 
-static void forms_answer(const char *path, const char *pattern, struct buffer *out)
+static void forms_answer(const char *path, const char *pattern, struct buffer *out,
+                         struct buffer *why)
 {
     struct buffer form = {0};
 
     json_open(out, path + 1, '{');
     for (unsigned number = 0; form_expand(pattern, number, &form); number++) {
-        answer_add(path, (const char *)form.data, out);
+        answer_add(path, (const char *)form.data, out, why);
         form.size = 0;
     }
     json_close(out, '}');
     buffer_done(&form);
 }
 
-static void script_write(struct buffer *out)
+static void script_write(struct buffer *out, struct buffer *why)
 {
     struct buffer answers = {0};
 
@@ -71,11 +73,13 @@ static void script_write(struct buffer *out)
     json_open(&answers, "run", '{');
     for (const struct site_file *file = site_files; file->name; file++) {
         if (site_file_is(file, ".txt"))
-            answer_add("/run", file->text, &answers);
+            answer_add("/run", file->text, &answers, why);
     }
     json_close(&answers, '}');
-    forms_answer("/map", maps, &answers);
-    forms_answer("/comparison", comparisons, &answers);
+    forms_answer("/map", maps, &answers, why);
+    forms_answer("/comparison", comparisons, &answers, why);
+    forms_answer("/ranges", "", &answers, why);
+    forms_answer("/storage", "", &answers, why);
     json_close(&answers, '}');
     site_script(buffer_slice(&answers), out);
     buffer_done(&answers);
@@ -84,12 +88,17 @@ static void script_write(struct buffer *out)
 int explore_export(const char *program, const char *folder)
 {
     struct arena arena = {0};
-    struct buffer script = {0};
+    struct buffer script = {0}, why = {0};
     int code = 0;
 
     if (mkdir(folder, 0777) && errno != EEXIST) {
         (void)fprintf(stderr, "%s: cannot create %s: %s\n", program, folder, strerror(errno));
         return err_exit(ERR_IO);
+    }
+    script_write(&script, &why);
+    if (why.size) {
+        (void)fprintf(stderr, "%s: %.*s\n", program, (int)why.size, (const char *)why.data);
+        code = err_exit(ERR_IO);
     }
     for (const struct site_file *file = site_files; file->name && !code; file++) {
         if (!site_file_is(file, ".txt"))
@@ -97,14 +106,13 @@ int explore_export(const char *program, const char *folder)
                                 arena_text(&arena, "%s%s", folder, file->name),
                                 slice_of_text(file->text));
     }
-    if (!code) {
-        script_write(&script);
+    if (!code)
         code = deliver_file(program, "cannot write", arena_text(&arena, "%s/site.js", folder),
                             buffer_slice(&script));
-    }
     if (!code)
         code = deliver_text(program, slice_of_text(arena_text(&arena, "%s/index.html\n", folder)));
     buffer_done(&script);
+    buffer_done(&why);
     arena_done(&arena);
     return code;
 }

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/json.h"
+#include "node/data/planner/sample.h"
 #include "sim/common/output/show.h"
 #include "sim/common/workload/zipf.h"
 #include "sim/scenario/story/stage.h"
@@ -14,7 +15,9 @@ enum {
     KEYS_MAX = STORED_KEYS + 1,
     ROWS_MAX = MAP_NODES_MAX * MAP_VNODES_MAX,
     BITS_SHOWN = 8,
-    RING_SEED = 1
+    RING_SEED = 1,
+    CHANGES_MAX = 16,
+    SAMPLE_REQUESTS = 100000
 };
 
 enum map_scheme { MAP_MODULO, MAP_RING, MAP_STATIC, MAP_SCHEMES };
@@ -130,6 +133,22 @@ static void moment_take(struct map *map, struct moment *out)
     }
 }
 
+// The share of all requests that goes to a row. A few dozen keys would misstate a uniform load.
+static double row_share(const struct map *map, enum map_scheme which, uint32_t row)
+{
+    const struct assignment *rows = &map->now.schemes[which];
+    double share = 0;
+
+    if (map->setup->theta == 0 &&
+        which == MAP_RING) // the difference wraps around for the first arc
+        return (double)(rows->ends[row] - rows->ends[(row ? row : rows->row_count) - 1]) / 0x1p64;
+    if (map->setup->theta == 0)
+        return 1.0 / rows->row_count;
+    for (uint32_t i = 0; i < STORED_KEYS; i++)
+        share += rows->row_of[i] == row ? map->shares[i] : 0;
+    return share;
+}
+
 // ---- running the cluster
 
 // The setup has been validated and nothing fails, so every command must succeed.
@@ -160,7 +179,8 @@ static void cluster_create(struct map *map)
     struct zipf zipf;
 
     scenario_extend(map,
-                    arena_text(&map->arena, "cluster nodes=%d founders=%u replicas=%u shards=%u\n",
+                    arena_text(&map->arena,
+                               "cluster nodes=%d founders=%u replicas=%u shards=%u finalized\n",
                                MAP_NODES_MAX, setup->nodes, setup->replicas, setup->shards));
     zipf_init(&zipf, STORED_KEYS, setup->theta);
     for (uint32_t i = 0; i < STORED_KEYS; i++) {
@@ -174,12 +194,27 @@ static void cluster_create(struct map *map)
         key_add(map, setup->key);
 }
 
+static void cluster_balance(struct map *map)
+{
+    uint32_t loads[MAP_SHARDS_MAX];
+    struct buffer step = {0};
+
+    for (uint32_t shard = 0; shard < map->stage->topology->shards; shard++)
+        loads[shard] = (uint32_t)(SAMPLE_REQUESTS * row_share(map, MAP_STATIC, shard));
+    sample_write_step(&(struct load_sample){.loads = loads}, map->stage->topology, &step);
+    scenario_extend(
+        map, arena_text(&map->arena, "plan %.*s\n", (int)step.size, (const char *)step.data));
+    buffer_done(&step);
+}
+
 static void cluster_change(struct map *map, uint8_t change)
 {
     if (change == 'j') {
         map->nodes += 1;
         scenario_extend(map, arena_text(&map->arena, "start n%u\npass 1s\nplan join n%u\n",
                                         map->nodes, map->nodes));
+    } else if (change == 'b') {
+        cluster_balance(map);
     } else {
         scenario_extend(map, "plan double\n");
     }
@@ -246,17 +281,18 @@ static void shard_write(const struct map *map, uint32_t shard, struct buffer *ou
     json_close(out, ']');
 }
 
-static void rows_write(const struct map *map, enum map_scheme which, struct buffer *out)
+static void rows_write(const struct map *map, const struct moment *moment, enum map_scheme which,
+                       struct buffer *out)
 {
-    const struct assignment *now = &map->now.schemes[which];
+    const struct assignment *now = &moment->schemes[which];
 
-    json_open(out, "rows", '[');
+    json_open(out, moment == &map->now ? "rows" : "former", '[');
     for (uint32_t row = 0; row < now->row_count; row++) {
         json_open(out, NULL, '{');
         owners_write(map, "owners", now->owners[row], out);
         if (which == MAP_RING)
             show_json_number(out, "end", (double)now->ends[row] / 0x1p64);
-        if (which == MAP_STATIC)
+        if (which == MAP_STATIC && moment == &map->now)
             shard_write(map, row, out);
         json_close(out, '}');
     }
@@ -270,17 +306,16 @@ static void scheme_write(const struct map *map, enum map_scheme which, struct bu
     double loads[MAP_NODES_MAX] = {0};
 
     json_open(out, scheme_names[which], '{');
-    rows_write(map, which, out);
+    rows_write(map, &map->now, which, out);
+    rows_write(map, &map->before, which, out);
     json_open(out, "keys", '[');
     for (uint32_t i = 0; i < map->key_count; i++) {
         const uint16_t *owners = now->owners[now->row_of[i]];
         const uint16_t *previous = before->owners[before->row_of[i]];
         bool has_moved = false;
 
-        for (uint32_t rank = 0; rank < replicas; rank++) {
+        for (uint32_t rank = 0; rank < replicas; rank++)
             has_moved |= !row_has(previous, replicas, owners[rank]);
-            loads[owners[rank]] += map->shares[i] * map->nodes / replicas;
-        }
         json_open(out, NULL, '{');
         json_number(out, "row", now->row_of[i]);
         owners_write(map, "before", previous, out);
@@ -288,6 +323,10 @@ static void scheme_write(const struct map *map, enum map_scheme which, struct bu
         json_close(out, '}');
     }
     json_close(out, ']');
+    for (uint32_t row = 0; row < now->row_count; row++) {
+        for (uint32_t rank = 0; rank < replicas; rank++)
+            loads[now->owners[row][rank]] += row_share(map, which, row) * map->nodes / replicas;
+    }
     json_open(out, "loads", '[');
     for (uint32_t node = 0; node < map->nodes; node++) {
         json_comma(out);
@@ -303,6 +342,8 @@ static const char *refusal_of(const struct map_setup *setup)
 
     if (shards & (shards - 1))
         return "the number of shards must be a power of two";
+    if (setup->changes.size > CHANGES_MAX)
+        return "this view shows at most 16 changes";
     if (setup->key.size > KEY_SIZE_MAX)
         return "a key has at most 2048 bytes";
     for (size_t i = 0; i < setup->changes.size; i++) {
@@ -310,8 +351,8 @@ static const char *refusal_of(const struct map_setup *setup)
             nodes += 1;
         else if (setup->changes.data[i] == 'd')
             shards *= 2;
-        else
-            return "each change must be j (join) or d (double)";
+        else if (setup->changes.data[i] != 'b')
+            return "each change must be j (join), d (double) or b (balance)";
         if (nodes > MAP_NODES_MAX || shards > MAP_SHARDS_MAX)
             return "this view shows at most 8 nodes and 16 shards";
     }
@@ -340,6 +381,7 @@ bool map_write(const struct map_setup *setup, struct buffer *out)
     buffer_add_u8(out, '{');
     json_number(out, "nodes", map.nodes);
     json_number(out, "shards", map.stage->topology->shards);
+    json_id(out, "seed", map.stage->topology->seed);
     json_string(out, "scenario", buffer_slice(&map.scenario));
     keys_write(&map, out);
     for (enum map_scheme which = 0; which < MAP_SCHEMES; which++)

@@ -8,6 +8,8 @@
 #include "sim/common/number/number.h"
 #include "sim/scenario/explore/compare.h"
 #include "sim/scenario/explore/map.h"
+#include "sim/scenario/explore/ranges.h"
+#include "sim/scenario/explore/storage.h"
 #include "sim/scenario/story/scenario.h"
 
 // ---- files
@@ -134,6 +136,27 @@ static bool placement_query(struct slice form, struct buffer *out)
     return compare(COMPARE_SAMPLE, form, out);
 }
 
+// The lessons themselves are the sample of English.
+static bool ranges_query(struct slice form, struct buffer *out)
+{
+    struct buffer text = {0};
+
+    (void)form;
+    for (const struct site_file *file = site_files; file->name; file++) {
+        if (site_file_is(file, ".txt"))
+            buffer_add_format(&text, "%s", file->text);
+    }
+    ranges_lesson_write(buffer_slice(&text), out);
+    buffer_done(&text);
+    return true;
+}
+
+static bool storage_query(struct slice form, struct buffer *out)
+{
+    (void)form;
+    return storage_lesson_write(out);
+}
+
 site_query *site_query_at(struct slice path)
 {
     if (slice_is(path, "/run"))
@@ -142,5 +165,9 @@ site_query *site_query_at(struct slice path)
         return map_query;
     if (slice_is(path, "/comparison"))
         return comparison_query;
+    if (slice_is(path, "/ranges"))
+        return ranges_query;
+    if (slice_is(path, "/storage"))
+        return storage_query;
     return slice_is(path, "/placement") ? placement_query : NULL;
 }

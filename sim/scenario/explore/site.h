@@ -27,6 +27,8 @@ typedef bool site_query(struct slice body, struct buffer *out);
 //   /map         nodes=4&shards=8&vnodes=4&replicas=1&theta=0&changes=jd&key=cart; see map.h
 //   /comparison  nodes=10&shards=256&vnodes=128&replicas=3&theta=0.99; see compare.h
 //   /placement   the same and &seed=1, for programs that want one sample
+//   /ranges      no fields; see ranges.h
+//   /storage     no fields; see storage.h
 site_query *site_query_at(struct slice path);
 
 #endif

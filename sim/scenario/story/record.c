@@ -32,6 +32,12 @@ static const char *name_at(const struct stage *stage, uint32_t member)
 
 // ---- plan ---------------------------------------------------------------------------------------
 
+// The argument of these steps has equals signs, and would otherwise be taken for an option.
+static bool takes_pairs(const char *step)
+{
+    return strcmp(step, "copies") == 0 || strcmp(step, "balance") == 0;
+}
+
 // plan via=n1 join n4, double: the steps as people type them, committed at once.
 void scene_plan(struct stage *stage, struct phrase *words)
 {
@@ -42,7 +48,7 @@ void scene_plan(struct stage *stage, struct phrase *words)
 
     (void)phrase_flag(words, "async");
     (void)phrase_flag(words, "unsettled");
-    while ((word = strcmp(word, "copies") ? phrase_next(words) : phrase_after(words, word))) {
+    while ((word = takes_pairs(word) ? phrase_after(words, word) : phrase_next(words))) {
         size_t size = strlen(word);
         bool last = word[size - 1] == ',';
 

@@ -10,6 +10,7 @@ const {execFileSync} = require('child_process');
 const fs = require('fs');
 const http = require('http');
 const path = require('path');
+const {figureTests} = require('./explore_figures.js');
 const {placementTests} = require('./explore_placement.js');
 const {Explorer} = require('../../lib/explorer.js');
 
@@ -131,7 +132,7 @@ async function lessonsMatchStory() {
         }, 0);
         await page.click('next');
     }
-    assert.strictEqual(await page.evaluate('address.lesson'), 'free');
+    assert.strictEqual(await page.evaluate('address.lesson'), 'storage');
 }
 
 async function press(key, code) {
@@ -331,7 +332,7 @@ async function runsSurviveNavigation() {
 // Goes through every lesson, and returns what each step shows.
 async function tour() {
     const steps = [], seen = () => page.texts('#prose, #error, .column:not([hidden], #guide) ' +
-        ':is(#map-schemes, #narration, #replicas)');
+        ':is(#map-schemes, #drawing, #narration, #replicas)');
 
     while (await page.evaluate('!$("next").hidden && $("next").textContent !== "Free play"')) {
         await page.click('next');
@@ -339,6 +340,19 @@ async function tour() {
     }
     await page.click('show-comparison');
     return [...steps, await page.text('results')];
+}
+
+// The lengths are on both sides of each case of the hash function.
+async function typedKeys() {
+    const text = 'apple, <pear> & 7 plums in a wicker bowl', seen = [];
+
+    for (const key of [...[1, 2, 6, 7, 14, 15, 30, 31].map((size) => text.slice(0, size)),
+        'user:9', 'äö€'.repeat(10), '€語'.repeat(20)]) {
+        await page.choose('map-key', key);
+        assert.strictEqual(await page.text('error'), '');
+        seen.push(await page.texts('#map-hash, .route, tr.chosen'));
+    }
+    return seen;
 }
 
 async function exportNeedsNoServer() {
@@ -362,9 +376,11 @@ async function exportNeedsNoServer() {
     await new Promise((resolve) => host.listen(0, '127.0.0.1', resolve));
     await page.load(`http://127.0.0.1:${host.address().port}/site/index.html#step=3&key=user:7`);
     assert.match(await page.text('map-static'), /purges/);
-    await page.choose('map-key', 'cart');
-    assert.match(await page.text('error'), /knows only user:1 to user:60/);
+    const exported = await typedKeys();
+
     host.close();
+    await page.load(`${page.url}#step=3`);
+    assert.deepStrictEqual(exported, await typedKeys());
 }
 
 async function save(button, name) {
@@ -435,7 +451,8 @@ async function serverLimitsRuns() {
 }
 
 async function main() {
-    const tests = [...placementTests, lessonsMatchStory, playbackIsAnimated, keyboardSuffices,
+    const tests = [...placementTests, ...figureTests,
+        lessonsMatchStory, playbackIsAnimated, keyboardSuffices,
         actionsInterruptRequests, freePlayMatchesStory, twoClientsMakeSiblings, textStaysAsTyped,
         messagesOpen, runsSurviveNavigation, releasedScenariosOpen, savedRunsReplay,
         freePlayRunsGossip, exportNeedsNoServer, serverLimitsRuns];

@@ -43,23 +43,41 @@ async function routesFollowHash(page) {
         (await page.texts('#map-static tr.chosen td'))[0]), shard);
 }
 
+// Under uniform load, a bar is the node's part of the rows, or of the ring's circumference.
+async function barsAreShares(page) {
+    const map = await page.evaluate('shownMap');
+
+    for (const name of ['modulo', 'ring', 'static']) {
+        const {rows} = map[name], bars = await page.texts(`#map-${name} .shares div`);
+        const shares = Array(map.nodes).fill(0);
+
+        rows.forEach(({owners: [node], end}, i) => shares[node - 1] +=
+            name === 'ring' ? (end - rows.at(i - 1).end + 1) % 1 : 1 / rows.length);
+        shares.forEach((share, i) => assert.ok(
+            Math.abs(parseFloat(bars[i]) - share * map.nodes) < 0.006, `${name}: ${bars}`));
+    }
+}
+
 async function shardingLessonHolds(page, simulator) {
     const numbers = async (selector) => (await page.texts(selector)).map(parseFloat);
     const steps = [];
 
-    for (let step = 1; step <= 7; step++) {
-        assert.strictEqual(await page.text('progress'), `${step} of 7`);
+    for (let step = 1; step <= 8; step++) {
+        assert.strictEqual(await page.text('progress'), `${step} of 8`);
         await routesFollowHash(page);
+        if (step <= 5)
+            await barsAreShares(page);
         await page.look(`sharding-${step}`);
         steps.push({table: await ownersMatchNodes(page, simulator),
             moved: await numbers('.movement b'),
             purged: (await page.texts('#map-static td small')).filter(Boolean),
             owners: await page.texts('#map-static td .node'),
+            bars: await numbers('#map-static .shares div'),
             peaks: await Promise.all(['modulo', 'ring', 'static'].map(
                 async (name) => Math.max(...await numbers(`#map-${name} .shares div`))))});
         await page.click('next');
     }
-    const [plain, virtual, joined, doubled, grown, hot] = steps;
+    const [plain, virtual, joined, doubled, grown, hot, balanced, replicated] = steps;
     const moved = Object.keys(plain.table).filter((key) => joined.table[key].moved);
 
     assert.ok(virtual.peaks[1] < plain.peaks[1]);
@@ -73,6 +91,21 @@ async function shardingLessonHolds(page, simulator) {
     }
     assert.match(grown.owners.sort().join(''), /^((n\d)\2{1,2}(?!\2)){6}$/);
     assert.ok(hot.peaks.every((peak) => peak >= 1.2)); // the hottest key alone has 29.5%
+    assert.deepStrictEqual(virtual.bars, [1, 1, 1, 1]);
+    assert.ok(grown.peaks[2] < joined.peaks[2]);
+    assert.ok(Math.min(...grown.bars) > Math.min(...joined.bars));
+    assert.ok(steps.slice(0, 5).every(({peaks: [, ring, table]}) => table < ring));
+    assert.deepStrictEqual(balanced.peaks.slice(0, 2), hot.peaks.slice(0, 2));
+    assert.ok(balanced.peaks[2] < hot.peaks[2] - 0.3 && balanced.moved[2] > 0);
+    assert.ok(Math.abs(balanced.peaks[2] - 4 * 0.295) < 0.03);
+    assert.ok(replicated.peaks.every((peak, i) => peak < hot.peaks[i]));
+    await page.load(`${page.url}#step=6`);
+    await page.click('map-double');
+    await page.click('map-balance');
+    assert.deepStrictEqual(await numbers('#map-static .shares div'), balanced.bars);
+    await page.click('map-watch');
+    await page.click('next');
+    assert.match(await page.text('log'), /commits a change: balance/);
 }
 
 async function typedKeysAreFollowed(page, simulator) {

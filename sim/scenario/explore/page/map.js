@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The Placement view and its lesson. It draws what the server has computed (../map.h).
-/* global $, element, shape, update, enable, countOf, typedOptions */
+/* global $, element, shape, update, enable, countOf, typedOptions, hashOf */
 /* global ANSWERS, address, ask, attempt, go, amend, offered, drawGuide, nextLesson */
 /* eslint no-unused-vars: ["error", {"varsIgnorePattern": "^(mapView|connectMap)"}] */
 'use strict';
@@ -29,19 +29,24 @@ const MAP_LESSON = {name: 'sharding', title: 'Where a key lives', steps: [
         'One more bit of the hash, marked in yellow, splits each shard in two. Both halves stay ' +
         'with their owner, so no key moves.'],
     [{changes: 'jdj'},
-        'n6 has joined. With smaller shards, every node gets nearly the same share: two or three ' +
-        'shards each. A node purges only the shards that it hands over.',
-        'A real cluster starts with 256 shards.'],
+        'n6 has joined. With smaller shards, the shares are closer: every node has two or three ' +
+        'of the sixteen. A node purges only the shards that it hands over.',
+        'A real cluster starts with 256 shards, which six nodes share to within 2%.'],
     [{theta: 1.2, changes: ''},
         'Here are the first four nodes again. Real load is skewed: under this Zipfian load, a ' +
         'few keys get most of the requests.',
         'No hash helps here: whichever node owns the hottest key is overloaded, under all three ' +
-        'rules. But a table can be edited, so quorate can move that node\'s other shards away.'],
-    [{replicas: 3},
+        'rules. But a table can be edited.'],
+    [{changes: 'db'},
+        'The operator has doubled the shards again, and run a balance. quorate\'s planner took ' +
+        'the load of each shard, and moved shards away from the overloaded node.',
+        'The peak has fallen, but not to 1, because the hottest key alone is more than a ' +
+        'node\'s fair share. The gain lasts only while the same keys stay hot.'],
+    [{replicas: 3, changes: ''},
         'Normally each key has three owners, which share its reads. They are the next three ' +
         'distinct nodes on the ring, or three entries in the table.',
-        'These few keys are only one sample. The Comparison view averages over many, and says ' +
-        'which differences are real.'],
+        'This ring and these hot keys are one sample. The Comparison view averages over many, ' +
+        'and says which differences are real.'],
 ]};
 
 const MAP_FIELDS = [['nodes', 'Initial nodes', [3, 4, 5, 6, 7, 8]],
@@ -63,6 +68,10 @@ function mapSettings() {
 
 // ---- parts of all three schemes
 
+function mayMove({change}) {
+    return change === 'j' || change === 'b';
+}
+
 function nodeChips(numbers) {
     return numbers.map((number) => element('b', {class: `node n${number}`}, `n${number}`));
 }
@@ -71,7 +80,7 @@ function nodeChips(numbers) {
 function keyDot(map, scheme, i) {
     const {name, share} = map.keys[i], {row, moved} = scheme.keys[i];
     const style = [`key n${scheme.rows[row].owners[0]}`, i === map.chosen && 'chosen',
-        map.change === 'j' && (moved && share ? 'moved' : 'stayed')];
+        mayMove(map) && (moved && share ? 'moved' : 'stayed')];
 
     return [{class: style.filter(Boolean).join(' '), 'data-key': name},
         share ? Math.min(2 + 20 * Math.sqrt(share), 13) : 4.5];
@@ -167,12 +176,12 @@ function ringPicture(map) {
 function loadBars(loads, scale) {
     return element('div', {class: 'shares'}, ...loads.map((load, i) => element('div',
         {class: `n${i + 1}`, title: `n${i + 1} has ${load.toFixed(2)} times the average load`},
-        load.toFixed(1), element('i', {style: `--height: ${load / scale}`}), `n${i + 1}`)));
+        load.toFixed(2), element('i', {style: `--height: ${load / scale}`}), `n${i + 1}`)));
 }
 
 function mapPanel(map, name, title, route, picture) {
     const {rows, keys, loads} = map[name], {row, before} = keys[map.chosen], {owners} = rows[row];
-    const stored = keys.filter((_, i) => map.keys[i].share);
+    const stored = keys.filter((_, i) => map.keys[i]?.share);
     const former = before.filter((node) => !owners.includes(node));
     const count = element('b', {}, stored.filter((key) => key.moved).length);
 
@@ -191,7 +200,8 @@ function drawMap(map) {
 
     update('map-hash', '→ hash ', element('code', {}, key.hash), ', in binary ',
         element('code', {}, `…${key.bits.slice(0, -bits.length)}`), shardBits(map, bits),
-        element('small', {}, key.share ? `${percent(key.share)} of the requests` : ''));
+        element('small', {},
+            key.share && map.isSkewed ? `${percent(key.share)} of the requests` : ''));
     update('map-schemes',
         mapPanel(map, 'modulo', 'Hash modulo nodes',
             [`mod ${map.nodes} = ${map.modulo.keys[map.chosen].row}`], moduloTable(map)),
@@ -200,8 +210,9 @@ function drawMap(map) {
         mapPanel(map, 'static', 'Static shards (quorate)',
             [shardBits(map, bits), ` = shard ${shard}`], shardTable(map)));
     update('map-legend', 'A dot is a key, sized by its requests and coloured by its first owner. ' +
-        (map.change === 'j' ? 'Pale keys did not move. ' : '') +
-        'Bars show each node\'s load; 1 is average.');
+        (mayMove(map) ? 'Pale keys did not move. ' : '') +
+        `Bars: each node's share of ${map.isSkewed ? 'these requests' : 'all possible keys'}; ` +
+        '1 is even.');
 }
 
 function drawMapControls(map, settings) {
@@ -211,6 +222,7 @@ function drawMapControls(map, settings) {
     MAP_FIELDS.forEach(([name]) => $(`map-${name}`).value = settings[name]);
     enable('map-join', map.nodes < MAP_LIMITS.nodes && isOffered('j'));
     enable('map-double', map.shards < MAP_LIMITS.shards && isOffered('d'));
+    enable('map-balance', map.isSkewed && map.change !== 'b' && isOffered('b'));
     if (address.map) {
         drawGuide([`The cluster now has ${map.nodes} nodes and ${map.shards} shards. The ` +
             'browser\'s Back button undoes a change.'], 'Back to the lesson');
@@ -220,22 +232,37 @@ function drawMapControls(map, settings) {
     }
 }
 
+// Adds a typed key to an exported answer, as the server would.
+function withKey(map, name) {
+    const hash = hashOf(name, BigInt(`0x${map.seed}`)), position = Number(hash) / 2 ** 64;
+    const rowOf = (rows) => 'end' in rows[0]
+        ? Math.max(rows.findIndex(({end}) => end >= position), 0)
+        : Number(hash % BigInt(rows.length));
+    const locate = (scheme) => ({...scheme, keys: [...scheme.keys,
+        {row: rowOf(scheme.rows), before: scheme.former[rowOf(scheme.former)].owners}]});
+    const key = {name, position, share: 0, hash: hash.toString(16).padStart(16, '0'),
+        bits: (hash & 255n).toString(2).padStart(8, '0')};
+
+    return {...map, keys: [...map.keys, key],
+        modulo: locate(map.modulo), ring: locate(map.ring), static: locate(map.static)};
+}
+
 async function showMap() {
     const settings = mapSettings(), key = address.key ?? '';
     const form = String(new URLSearchParams({...settings, key: ANSWERS ? '' : key}));
-    const map = shownMap?.form === form ? shownMap : await ask('map', form);
+    const answer = !ANSWERS && shownMap?.form === form ? shownMap : await ask('map', form);
+    const map = ANSWERS && key ? withKey(answer, key) : answer;
     const found = map.keys.findIndex(({name}) => name === key);
     // A typed key comes last, and may repeat a stored one.
     const keys = map.keys.filter(({share}, i) => share || i === found);
 
-    shownMap = {...map, form, keys, change: settings.changes.at(-1), chosen: Math.max(found, 0)};
+    shownMap = {...map, form, keys, change: settings.changes.at(-1), chosen: Math.max(found, 0),
+        isSkewed: settings.theta > 0};
     if (document.activeElement !== $('map-key'))
         $('map-key').value = key || keys[0].name;
     drawMap(shownMap);
     drawMapControls(shownMap, settings);
     $('map').classList.toggle('stale', $('map-key').value !== keys[shownMap.chosen].name);
-    if (key && found < 0)
-        throw new Error(`An exported page knows only ${keys[0].name} to ${keys.at(-1).name}.`);
 }
 
 function changeMap(changes) {
@@ -265,6 +292,7 @@ function connectMap() {
         ...offered('map', name, values).map((value) => new Option(value))))));
     $('map-join').onclick = () => changeMap({changes: `${mapSettings().changes}j`});
     $('map-double').onclick = () => changeMap({changes: `${mapSettings().changes}d`});
+    $('map-balance').onclick = () => changeMap({changes: `${mapSettings().changes}b`});
     $('map-watch').onclick = watchMap;
     $('map-key').oninput = () => followKey($('map-key').value);
     $('map-schemes').onclick = ({target}) => target.dataset.key && followKey(target.dataset.key);

@@ -7,15 +7,17 @@
 //   lesson          its name, "free" or "file"
 //   run, at, left   a scenario that differs from the lesson, the frame on display, and the frame at
 //                   which the user left the lesson
-//   step, map, key  the Placement view
+//   step, map, key  the Placement view; a lesson with a figure also has a step
 //   sliders         the Comparison view
 /* global $, element, update, capitalized, state, connectPlayback, connectActions, connectMap */
 /* global LESSONS, ANSWERS, MAP_LESSON, mapView, clusterView, comparisonView */
+/* global RANGES_LESSON, STORAGE_LESSON, figureLesson, figureView */
 /* eslint no-unused-vars: ["error", {"varsIgnorePattern": "^(ask|amend|offered|draw|next)"}] */
 'use strict';
 
 const AMEND_MS = 350; // browsers limit how often a page may change its address
-const VIEWS = {placement: mapView, cluster: clusterView, comparison: comparisonView};
+const TABS = {placement: mapView, cluster: clusterView, comparison: comparisonView};
+const VIEWS = {...TABS, figure: figureView};
 
 // The page is served, or was exported with ANSWERS, or was saved with one recording.
 const SAVED = JSON.parse($('saved').textContent || 'null');
@@ -81,9 +83,9 @@ function remember(next) {
 }
 
 function viewName() {
-    if (Object.hasOwn(VIEWS, address.view))
+    if (Object.hasOwn(TABS, address.view))
         return address.view;
-    return address.lesson === MAP_LESSON.name ? 'placement' : 'cluster';
+    return address.lesson === MAP_LESSON.name ? 'placement' : figureLesson() ? 'figure' : 'cluster';
 }
 
 async function show() {
@@ -92,7 +94,7 @@ async function show() {
     stop();
     for (const part of document.querySelectorAll('[data-view]'))
         part.hidden = !part.dataset.view.includes(name);
-    for (const view of Object.keys(VIEWS))
+    for (const view of Object.keys(TABS))
         $(`show-${view}`).setAttribute('aria-pressed', view === name);
     $('lesson').value = name === 'placement' ? MAP_LESSON.name : address.lesson;
     $('setup').hidden = true;
@@ -121,9 +123,10 @@ function followAddress() {
 
 // The other views keep their state.
 function switchView(view) {
-    const needsRun = view === 'cluster' && address.lesson === MAP_LESSON.name;
+    const from = figureLesson() ? {lesson: MAP_LESSON.name} : address;
+    const needsRun = view === 'cluster' && from.lesson === MAP_LESSON.name;
 
-    go({...address, view, lesson: needsRun ? LESSONS[0].name : address.lesson});
+    go({...from, view, lesson: needsRun ? LESSONS[0].name : from.lesson});
 }
 
 // ---- lessons
@@ -148,8 +151,8 @@ function drawGuide(paragraphs, action, progress = '') {
 }
 
 function listLessons() {
-    const lessons = [MAP_LESSON, ...LESSONS.map(
-        ({name, text}) => ({name, title: text.slice(2, text.indexOf('\n'))}))];
+    const lessons = [MAP_LESSON, RANGES_LESSON, ...LESSONS.map(
+        ({name, text}) => ({name, title: text.slice(2, text.indexOf('\n'))})), STORAGE_LESSON];
 
     $('lesson').append(
         ...lessons.map(({name, title}, i) => new Option(`${i + 1}. ${title}`, name)),
@@ -213,8 +216,9 @@ function connectPage() {
     };
 
     Object.entries(clicks).forEach(([id, action]) => $(id).onclick = () => void action());
-    Object.keys(VIEWS).forEach((view) => $(`show-${view}`).onclick = () => switchView(view));
+    Object.keys(TABS).forEach((view) => $(`show-${view}`).onclick = () => switchView(view));
     $('lesson').onchange = () => go({lesson: $('lesson').value});
+    $('scan-from').oninput = () => attempt(show);
     $('file').onchange = () => attempt(openFile);
     document.addEventListener('click', (event) => {
         if (event.target.matches('[aria-disabled=true]'))

@@ -90,12 +90,14 @@ static void maps_are_limited(void **state)
         {"nodes=8&shards=8&vnodes=1&replicas=1&theta=0&changes=j&key=", "at most 8 nodes"},
         {"nodes=4&shards=8&vnodes=1&replicas=1&theta=0&changes=dd&key=", "16 shards"},
         {"nodes=4&shards=8&vnodes=1&replicas=1&theta=0&changes=x&key=", "j (join)"},
+        {"nodes=4&shards=8&vnodes=1&replicas=1&theta=0&changes=bbbbbbbbbbbbbbbbb&key=",
+         "16 changes"},
         {"nodes=4&shards=8&vnodes=1&replicas=1&theta=0&changes=&key=%", "percent-encoded"},
     };
-    json_t *largest =
-        json_loads(answer(200, "POST /map", OWN,
-                          "nodes=3&shards=2&vnodes=32&replicas=3&theta=2&changes=jdjdjdjj&key=%ff"),
-                   0, NULL);
+    json_t *largest = json_loads(
+        answer(200, "POST /map", OWN,
+               "nodes=3&shards=2&vnodes=32&replicas=3&theta=2&changes=bjdjbdjdbjjb&key=%ff"),
+        0, NULL);
 
     (void)state;
     assert_int_equal(json_integer_value(json_object_get(largest, "nodes")), 8);
