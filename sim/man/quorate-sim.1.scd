@@ -37,7 +37,8 @@ reads can be. It hashes keys and assigns static shards with the same code as
 
 Each combination of the given values is one experiment, which is repeated with
 different seeds. Repetition k has the same seed in every experiment, so all schemes
-see the same keys. The output is the answer: a small table of means, and a sentence.
+see the same keys. The output is the answer: a small table of means with their standard
+errors, and a sentence. A ~ marks a percentile with fewer than ten samples above it in a repetition.
 *--details* adds the other metrics, with the 5th and 95th percentiles over the
 repetitions. *--format* csv or json gives all results.
 
@@ -67,8 +68,9 @@ network, and checks that the guarantees to clients hold. See *CHECK* below.
 
 *--port* _PORT_, *--bind* _ADDRESS_
 	Listen on this port (0, which takes a free one) and IPv4 address (127.0.0.1). The
-	server has no login. It answers only its own page, at an IP address or localhost,
-	and reads and writes no files. It exits with 8 if it cannot listen.
+	server has no login. It answers only its own page, at an IP address or localhost.
+	Its only files are those of the storage lesson, which it creates in $TMPDIR and removes
+	at once. It exits with 8 if it cannot listen.
 
 *--export* _FOLDER_
 	Write index.html and its scripts, replacing files of the same names, and exit.
@@ -147,6 +149,18 @@ real gossip code; the others use a model of membership.
 	with the timer. A repetition covers at least eight changes and eight intervals. The
 	load excludes the copying of replicas.
 
+	With *--trace* and *--every*, it replays the trace's windows instead (see *TRACES*), and
+	gives means from the second window on. _moved_ is per window, and _hindsight_ is the
+	peak if each plan had served the window that it was made from. A last window that is
+	less than half as long as the one before is skipped.
+
+*ranges*
+	Compares ranges of the key with hashing, on a trace. It replays the windows as *drift*
+	does. It then gives the mean number of first owners of *--scan* consecutive keys
+	(_scan-nodes_), and the replicas that move when a node joins (_join-moved_). Keys that are
+	all one prefix and a whole number sort by that number. Others sort by their bytes,
+	ignoring ASCII case.
+
 *loss*
 	The chance that an outage of random nodes destroys all replicas of some data:
 	sampled (_p-loss_), and by the formula of Cidon et al., USENIX ATC 2013
@@ -159,12 +173,12 @@ real gossip code; the others use a model of membership.
 	_takeover_ the largest part of a failed node's reads that one of them gets.
 
 *all*
-	All of these except *drift* and *loss*.
+	All of these except *drift*, *ranges* and *loss*.
 
 # SCHEMES
 
 A scheme maps a key to N distinct nodes, in distinct zones where possible. All except
-*modulo*, *multi-probe* and *jump* support weights. A new node receives about its
+*modulo*, *multi-probe*, *jump* and *key-ranges* support weights. A new node receives about its
 share of the data, and little else moves, except where noted.
 
 *static*
@@ -216,7 +230,17 @@ share of the data, and little else moves, except where noted.
 	and Schomaker (2005) and Resch (2015). A lookup visits every node.
 
 *split*
-	Ranges that split and move by size and load, as in CockroachDB.
+	Ranges of the hash that split and move by size and load. A range splits if it has more
+	than one part in *--vnodes* x nodes of the keys or of the load. Ranges never merge.
+
+*key-split*
+	The same for ranges of the key itself, as in CockroachDB. This scheme and the next need
+	a trace, and are not part of *all*.
+
+*key-ranges*
+	One fixed range of keys for each node. It divides the initial characters that occur
+	after the keys' common prefix, or the numbers from the smallest to the largest, into
+	equal parts. A join divides them again.
 
 *custom*
 	Your own table of owners, which *--owners* _FILE_ adds to the comparison. See
@@ -310,6 +334,11 @@ standard error. The following options need more explanation.
 *--csv* _FILE_
 	Also write all rows to a CSV file.
 
+*--table-csv* _FILE_
+	Also write the printed table as CSV, with the errors and marks in columns of their own.
+	An empty line separates the tables of several questions. Programs should use *--csv*,
+	whose columns are stable.
+
 *--report* _FILE_
 	Write a self-contained HTML page with charts and their data. The file is written
 	atomically.
@@ -331,7 +360,8 @@ That is the theta at which two random requests hit the same key as often as in t
 trace. It reflects the hottest keys, and can differ from a log-log fit.
 
 The separator is the first of tab, comma, semicolon, | and space that splits the first
-lines consistently. Fields may be quoted. Blank lines, leading comments, a title and
+lines consistently. Fields may be quoted, and blanks outside the quotes are dropped.
+Blank lines, a spreadsheet's empty rows, leading comments, a title and
 Excel's sep= line are skipped. Binary data and bare carriage returns are refused. So
 is a table whose key column is unknown, because whole lines would look like uniform
 load. *--layout lines* turns these rules off.
@@ -367,6 +397,12 @@ key text, 2^32 - 1 requests and 1000 windows. For a longer trace, pipe in a pref
 	requested in that window. The column from_s gives the start of the window, in
 	seconds since the first request. Each window's key count and read share appear in
 	the summary, not in the columns. The file must be sorted by time, to within one window.
+
+	Schemes that place by load plan from the previous window, and the moves take no time.
+	*static-balanced* gets that window's real counts, up to 300,000 requests. *balance* adds
+	_moved_, a share of the replicas of the keys that have been replayed. *drift* and *ranges*
+	replay all windows, and other questions only the two before each window. With one window,
+	a scheme plans from the load that it is measured on, which is a best case.
 
 The trace determines each key's reads, writes and value size. *--read-share* and
 *--value-bytes* override it. *cluster* first writes every key, and then samples keys by
@@ -419,7 +455,7 @@ same as above, and each combination of values is one experiment. All experiments
 run the same node code. A scheme other than *static* is approximated by many small
 shards, each assigned to the owners of its range's midpoint, so only the owner
 table differs. Traces are limited to 2,000,000 keys. Schemes that place keys by
-load (*static-boost*, *static-balanced*, *bounded*, *split*) are not supported, but a
+load (*static-boost*, *static-balanced*, *bounded*, *split*) or by key ranges are not supported, but a
 script can balance static shards with the event *balance*.
 
 *--rate* _LIST_, *--clients* _LIST_
@@ -447,6 +483,11 @@ script can balance static shards with the event *balance*.
 	Message delays, sampled independently for each message. Leg W carries a write to
 	a replica, A its acknowledgement, R a read or a forwarded request, and S its
 	response. *--ordered* delivers the messages between two nodes in order.
+
+*--disk-us* _US_
+	The cost of a disk sync, which takes from this many microseconds to twice as many. It
+	and *--client-leg* are 0 by default, so a write at W=1 then costs almost nothing. The W leg
+	of a named latency model already includes the remote replica's write.
 
 *--service-us* _LIST_
 	The time that a node needs per message or request. It handles one at a time, so
