@@ -261,7 +261,7 @@ static void on_read(uv_stream_t *handle, ssize_t size, const uv_buf_t *buffer)
     take_read(stream, (size_t)size, buffer);
     stream->is_stale = false;
     if (is_stale)
-        stream->stale_input = stream->input.size;
+        stream->stale_input = stream->input.size + stream->late.size;
 }
 
 void stream_read_on(struct stream *stream)

@@ -96,7 +96,7 @@ void stream_note_read(struct stream *stream, size_t size, bool is_full)
 
 void stream_mark_stale(struct stream *stream)
 {
-    stream->stale_input = stream->input.size;
+    stream->stale_input = stream->input.size + stream->late.size;
     stream->stale_unread = socket_unread(stream);
 }
 

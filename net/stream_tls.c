@@ -105,6 +105,8 @@ void hub_shake_hands(struct hub *hub)
             continue;
         open_sealed(stream, buffer_slice(&stream->late), true);
         buffer_done(&stream->late);
+        if (stream->stale_input) // it has counted the encrypted bytes
+            stream->stale_input = stream->input.size;
         stream_read_on(stream);
     }
     hub->dirty |= !TAILQ_EMPTY(&hub->shaking);

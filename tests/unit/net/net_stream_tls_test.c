@@ -24,6 +24,7 @@ struct end {
     const char *greeting; // said as soon as it is connected
     char why[TLS_WHY_SIZE];
     bool connected, ended, closed;
+    bool was_stale; // the last input
 };
 
 struct pair {
@@ -41,6 +42,7 @@ struct place {
 static size_t take(struct stream *stream, struct slice bytes)
 {
     buffer_add_slice(&((struct end *)stream)->got, bytes);
+    ((struct end *)stream)->was_stale = stream->is_stale;
     return bytes.size;
 }
 
@@ -322,6 +324,50 @@ static void handshakes_take_turns(void **state)
     place_done(&place);
 }
 
+// Leaves the end of the client's handshake and its first request unread in the server's socket.
+static void request_with_handshake(struct place *place, struct pair *pair)
+{
+    open_pair(place, pair, "127.0.0.1");
+    pair->a.greeting = "put";
+    pair->b.stream.wait.is_measured = true;
+    TURN_UNTIL(place, pair->b.stream.tls);
+    stream_pause(&pair->b.stream);
+    TURN_UNTIL(place, pair->a.connected && !stream_unsent(&pair->a.stream));
+    stream_resume(&pair->b.stream);
+    (void)hub_resume(&place->hub);
+}
+
+static void a_request_ages_in_the_handshake_queue(void **state)
+{
+    enum { NO_PAUSE, PAUSE_IN_SOCKET, PAUSE_IN_QUEUE, WAIT_MS = 50 };
+    struct place place;
+
+    (void)state;
+    place_init(&place);
+    place.hub.shakes_max = 1;
+    place.hub.pause_ms = UINT32_MAX;
+    for (int pause = NO_PAUSE; pause <= PAUSE_IN_QUEUE; pause++) {
+        struct pair *pair = &place.pairs[pause];
+
+        request_with_handshake(&place, pair);
+        if (pause == PAUSE_IN_SOCKET)
+            place.hub.running_ms -= place.hub.pause_ms;
+        place.hub.shakes = place.hub.shakes_max;
+        while (!pair->b.stream.is_shaking)
+            uv_run(&place.loop, UV_RUN_ONCE);
+        if (pause == PAUSE_IN_QUEUE)
+            place.hub.running_ms -= place.hub.pause_ms;
+        uv_sleep(WAIT_MS);
+        TURN_UNTIL(&place, heard(&pair->b, "put"));
+        assert_true(pair->b.stream.wait.ms >= WAIT_MS);
+        assert_int_equal(pair->b.was_stale, pause != NO_PAUSE);
+        say(&pair->a, " again");
+        TURN_UNTIL(&place, heard(&pair->b, "put again"));
+        assert_false(pair->b.was_stale);
+    }
+    place_done(&place);
+}
+
 static int group_begin(void **state)
 {
     (void)state;
@@ -347,6 +393,7 @@ int main(void)
         cmocka_unit_test(last_words_wait_for_the_first_byte),
         cmocka_unit_test(who_does_not_speak_is_cut),
         cmocka_unit_test(handshakes_take_turns),
+        cmocka_unit_test(a_request_ages_in_the_handshake_queue),
     };
 
     return cmocka_run_group_tests(tests, group_begin, group_end);
