@@ -202,12 +202,14 @@ static int read_ca(struct slice certificates, struct slice key, X509 **out, EVP_
 static const char *host_text(const GENERAL_NAME *name, struct arena *arena)
 {
     char text[INET6_ADDRSTRLEN];
+    int size = name->type == GEN_IPADD ? ASN1_STRING_length(name->d.ip) : 0;
 
     if (name->type == GEN_DNS)
-        return arena_text(arena, "%.*s", name->d.dNSName->length, name->d.dNSName->data);
-    if (name->type != GEN_IPADD || (name->d.ip->length != 4 && name->d.ip->length != 16))
+        return arena_text(arena, "%.*s", ASN1_STRING_length(name->d.dNSName),
+                          ASN1_STRING_get0_data(name->d.dNSName));
+    if (size != 4 && size != 16)
         return NULL;
-    check(inet_ntop(name->d.ip->length == 4 ? AF_INET : AF_INET6, name->d.ip->data, text,
+    check(inet_ntop(size == 4 ? AF_INET : AF_INET6, ASN1_STRING_get0_data(name->d.ip), text,
                     sizeof text));
     return arena_text(arena, "%s", text);
 }
@@ -270,7 +272,7 @@ int certificate_make(const struct certificate_wish *wish, struct slice ca, struc
 
     if (err) {
         buffer_add_format(why, "the CA files do not contain a CA certificate and its private key");
-    } else if (X509_cmp_current_time(X509_get0_notAfter(issuer)) < 0) {
+    } else if (ASN1_TIME_cmp_time_t(X509_get0_notAfter(issuer), time(NULL)) <= 0) {
         buffer_add_format(why, "the CA has expired, so no certificate was issued; man quorate-node "
                                "explains how to replace it");
         err = ERR_INVALID;
@@ -297,6 +299,29 @@ int certificate_make(const struct certificate_wish *wish, struct slice ca, struc
 
 // ---- revocation lists ---------------------------------------------------------------------------
 
+// A verifier reads only the newest list of a CA, so that one needs the entries of both. Returns the
+// list with the higher number, and frees the other.
+static X509_CRL *crl_merge(X509_CRL *first, X509_CRL *second)
+{
+    ASN1_INTEGER *numbers[] = {X509_CRL_get_ext_d2i(first, NID_crl_number, NULL, NULL),
+                               X509_CRL_get_ext_d2i(second, NID_crl_number, NULL, NULL)};
+    bool keeps_first = !numbers[1] || (numbers[0] && ASN1_INTEGER_cmp(numbers[0], numbers[1]) > 0);
+    X509_CRL *kept = keeps_first ? first : second, *other = keeps_first ? second : first;
+
+    for (int i = 0; i < sk_X509_REVOKED_num(X509_CRL_get_REVOKED(other)); i++) {
+        X509_REVOKED *entry = sk_X509_REVOKED_value(X509_CRL_get_REVOKED(other), i);
+
+        if (X509_CRL_get0_by_serial(kept, NULL, X509_REVOKED_get0_serialNumber(entry)))
+            continue;
+        entry = X509_REVOKED_dup(entry);
+        check(entry && X509_CRL_add0_revoked(kept, entry));
+    }
+    ASN1_INTEGER_free(numbers[0]);
+    ASN1_INTEGER_free(numbers[1]);
+    X509_CRL_free(other);
+    return kept;
+}
+
 // Returns the CA's own list, and appends those of other CAs to `others`. NULL: `old` is malformed.
 static X509_CRL *crl_begin(struct slice old, X509 *issuer, struct buffer *others)
 {
@@ -304,8 +329,8 @@ static X509_CRL *crl_begin(struct slice old, X509 *issuer, struct buffer *others
     X509_CRL *own = NULL, *crl;
 
     while ((crl = PEM_read_bio_X509_CRL(bio, NULL, no_passphrase, NULL))) {
-        if (!own && X509_CRL_verify(crl, X509_get0_pubkey(issuer)) == 1) {
-            own = crl;
+        if (X509_CRL_verify(crl, X509_get0_pubkey(issuer)) == 1) {
+            own = own ? crl_merge(own, crl) : crl;
             continue;
         }
         check(rest && PEM_write_bio_X509_CRL(rest, crl));

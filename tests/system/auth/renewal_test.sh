@@ -42,6 +42,17 @@ done
 out=$(openssl crl -in s/ca/ca.crl -noout -crlnumber -text)
 has 'crlNumber=0x02'
 has 'Authority Key Identifier'
+
+# An outdated list of the same CA comes first.
+cat ca.crl s/ca/ca.crl >both.crl && mv both.crl s/ca/ca.crl
+says 0 cert client third --dir s/ca
+says 0 cert revoke s/ca/third.pem --dir s/ca
+for client in old new third; do
+    out=$(openssl verify -crl_check -CAfile s/ca/ca.crt -CRLfile s/ca/ca.crl s/ca/$client.pem 2>&1)
+    has 'certificate revoked'
+done
+out=$(openssl crl -in s/ca/ca.crl -noout -crlnumber)
+has 'crlNumber=0x03'
 head -n 3 old.crl >>s/ca/ca.crl
 says 2 cert revoke s/ca/new.pem --dir s/ca
 
