@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """The clients of proxies_test.sh. Arguments: the nodes' pids, and each proxy's two ports."""
+import base64
 import contextlib
 import http.client
+import json
 import os
 import signal
 import socket
@@ -39,6 +41,14 @@ def web(port, *request):
             return reply.status, reply.read()
         except ConnectionError:
             return 502, b""
+
+
+def long_context(port, path):
+    """Returns a context of the key that is as long as one after 300 restarts."""
+    head = base64.urlsafe_b64decode(json.loads(
+        web(port, "GET", path, None, {"Accept": "application/json"})[1])["context"][:8])[:5]
+    actors = b"".join(actor.to_bytes(8, "little") + b"\1\0" for actor in range(1, 301))
+    return base64.urlsafe_b64encode(head + b"\xac\2" + actors).rstrip(b"=")
 
 
 def block_send(port, key, amount=1):
@@ -98,6 +108,10 @@ def progress():
 for front in HTTP:
     until(lambda port=front: web(port, "PUT", "/kv/b/a//b?timeout=30s", bytes(2 << 20))[0] == 204)
     assert web(front, "GET", "/kv/b/a/b?timeout=30s")[0] == 404
+    old = "/kv/b/old?timeout=30s"
+    assert web(front, "PUT", old, "v")[0] == 204
+    answer = web(front, "PUT", old, "v", {"Quorate-Context": long_context(front, old)})
+    assert answer[0] == 204, answer
 
 # n1 probes the half-closed connections of these blocks, because they wait for the other nodes.
 with paused(PIDS[1:]):
