@@ -101,7 +101,7 @@ static int read_blind(const char *text, void *out)
     return *blind == BLIND_SIBLINGS || strcmp(text, "overwrite") == 0 ? 0 : ERR_INVALID;
 }
 
-// The amount may be given several times, if it is the same.
+// The body may repeat an amount, but not contradict it.
 static int amount_read(struct reading *reading, struct slice text, bool negates)
 {
     int64_t amount;
@@ -118,6 +118,7 @@ static int amount_read(struct reading *reading, struct slice text, bool negates)
 
 static int read_add(const char *text, void *out)
 {
+    ((struct reading *)out)->has_amount = false; // the last value of a repeated parameter counts
     return amount_read(out, slice_of_text(text), false);
 }
 
@@ -138,7 +139,7 @@ static const char key_wants[] = "at most 2048 bytes, percent-encoded";
 static const struct param params[] = {
     {"r", GETS | LISTS, read_level, level_wants, AT(request.r)},
     {"pr", GETS, read_level, level_wants, AT(request.pr)},
-    {"add", ADDS, read_add, "an integer, such as 5 or -5, and only one amount", 0},
+    {"add", ADDS, read_add, "an integer, such as 5 or -5", 0},
     {"w", WRITES | ADDS, read_level, level_wants, AT(request.w)},
     {"pw", WRITES | ADDS, read_level, level_wants, AT(request.pw)},
     {"latest", GETS, read_flag, "true or false", AT(request.latest)},
@@ -280,6 +281,8 @@ static int body_read(struct reading *reading, struct slice body)
     if (looks_numeric(body)) {
         err = amount_read(reading, body, false);
     } else if (body.size <= JSON_SIZE_MAX && json_read(reading->arena, body, &json) == 0) {
+        if (!json->first && looks_numeric(json->text)) // a number in quotes
+            err = amount_read(reading, json->text, false);
         for (const struct json *field = json->first; field && !err; field = field->next)
             err = field_read(reading, field->name, field->text);
     } else {

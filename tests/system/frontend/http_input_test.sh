@@ -88,7 +88,8 @@ done <<'END'
 1 & {}
 3 &add=3 hello
 none &add=1 5
-none &add=1&add=2
+2 &add=1&add=2
+5 & "5"
 none & 1.5
 none & 99999999999999999999
 none & {"add": null}
