@@ -78,18 +78,40 @@ enum login_state port_conn_login(struct port_conn *conn, struct slice name, stru
     return logins_ask(conn->port->logins, &question, out, &conn->login);
 }
 
+// A bulk client can have minutes of work in its socket. If it has named no timeout, only the time
+// since its pipeline last advanced counts.
+static uint64_t waited_ms(const struct port_conn *conn, uint32_t timeout_ms)
+{
+    uint64_t stopped_ms = conn->stream.hub->running_ms - conn->served_ms;
+
+    return !timeout_ms && stopped_ms < conn->stream.wait.ms ? stopped_ms : conn->stream.wait.ms;
+}
+
+bool port_conn_is_late(const struct port_conn *conn, uint32_t timeout_ms)
+{
+    uint32_t limit_ms = timeout_ms ? timeout_ms : TIMEOUT_MS_DEFAULT;
+
+    return conn->stream.is_stale || waited_ms(conn, timeout_ms) >= limit_ms - limit_ms / 4;
+}
+
+bool port_conn_is_denied(const struct port_conn *conn, const struct request *request)
+{
+    struct identity who = login_identity(&conn->user);
+    const char *why;
+
+    return node_refusal(conn->port->loop->turn.node, &who, request, &why) == ERR_DENIED;
+}
+
 bool port_conn_deduct_wait(const struct port_conn *conn, struct request *request)
 {
     uint32_t timeout_ms = request->timeout_ms ? request->timeout_ms : TIMEOUT_MS_DEFAULT;
-    struct identity who = login_identity(&conn->user);
-    const char *why;
 
     if (!method_writes(request->method))
         return true;
     // A wrong password always takes a second, and its client must hear DENIED instead of "retry".
-    if (port_conn_is_late(conn, timeout_ms))
-        return node_refusal(conn->port->loop->turn.node, &who, request, &why) == ERR_DENIED;
-    request->timeout_ms = timeout_ms - (uint32_t)conn->stream.wait.ms;
+    if (port_conn_is_late(conn, request->timeout_ms))
+        return port_conn_is_denied(conn, request);
+    request->timeout_ms = timeout_ms - (uint32_t)waited_ms(conn, request->timeout_ms);
     return true;
 }
 
@@ -123,6 +145,8 @@ void port_conn_get(struct port_conn *conn, struct quick_get *gets, uint32_t coun
             gets[i].ticket = tickets_add(tickets, &conn->tickets, conn, gets[i].id);
     }
     loop_step(conn->port->loop, &event);
+    if (count && gets->is_answered)
+        conn->served_ms = conn->stream.hub->running_ms;
     for (uint32_t i = 0; i < count; i++) {
         if (gets[i].ticket && !gets[i].is_held)
             tickets_remove(tickets, &conn->tickets, tickets_find(tickets, gets[i].ticket));
@@ -324,6 +348,8 @@ static void on_answer(void *holder, struct ticket *ticket, const struct reply *r
 {
     struct port_conn *conn = holder;
 
+    if (reply->err != ERR_TIMEOUT && reply->err != ERR_UNAVAILABLE)
+        conn->served_ms = conn->stream.hub->running_ms;
     if (reply->slow_client)
         on_slow_answer(conn, ticket, reply);
     else

@@ -26,6 +26,7 @@ struct port_conn {
     uint64_t cool_until_ms;        // see port_conn_cool; 0: not cooling down
     struct loop_due turn;          // a heavy connection waits for it before its input is taken
     uint64_t period, period_bytes; // of input that was taken while the node was contended
+    uint64_t served_ms;            // when a request last ended without a timeout or outage
     bool has_turn;
     bool has_awaited_login; // since its input was last offered
     bool has_ended;         // the client has closed or half-closed while its input waited
@@ -116,10 +117,11 @@ enum login_state port_conn_login(struct port_conn *conn, struct slice name, stru
 
 // During `take`: whether a write with this timeout has waited too long to begin. Its client may
 // have given up and written again. With a small rest of its time, it would only time out.
-static inline bool port_conn_is_late(const struct port_conn *conn, uint32_t timeout_ms)
-{
-    return conn->stream.is_stale || conn->stream.wait.ms >= timeout_ms - timeout_ms / 4;
-}
+// 0 means the default timeout, which does not run while earlier requests are being served.
+bool port_conn_is_late(const struct port_conn *conn, uint32_t timeout_ms);
+
+// Whether the state machine would answer the request with DENIED.
+bool port_conn_is_denied(const struct port_conn *conn, const struct request *request);
 
 // During `take`: makes the timeout of a write count from its arrival. False: the write is late.
 // A late read does no harm, and keeps its whole timeout.

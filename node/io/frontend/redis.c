@@ -441,9 +441,8 @@ static size_t take(struct stream *stream, struct slice bytes)
     conn->base.is_taking = true;
     // A pipeline may take any time. An upload that waited for memory has no earlier reply that
     // could tell a close from a half-close.
-    conn->session.is_stale =
-        stream->is_stale || (stream->uploaded && conn->base.has_ended &&
-                             port_conn_is_late(&conn->base, TIMEOUT_MS_DEFAULT));
+    conn->session.is_stale = stream->is_stale || (stream->uploaded && conn->base.has_ended &&
+                                                  port_conn_is_late(&conn->base, 0));
     size = session_take(&conn->session, bytes);
     conn->base.is_taking = false;
     if (!may_read(&conn->base))

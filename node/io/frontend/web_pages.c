@@ -59,7 +59,7 @@ static void kv_open(struct web_conn *conn, const struct http_request *http)
                    STALE_REQUEST_TEXT);
     else if (request.method == METHOD_KEYS)
         web_keys_serve(conn, &request);
-    else if (conn->kv_form & KV_TAGS)
+    else if (conn->kv_form & KV_TAGS && !port_conn_is_denied(&conn->base, &request))
         web_conditions_serve(conn, http, &request);
     else
         web_ask(conn, &request, web_kv_finish);

@@ -18,6 +18,8 @@ PORTS = dict(re.findall(r"(\w+)=.*:(\d+)", Path(sys.argv[1]).read_text()))
 NODE, PEER = map(int, sys.argv[2:])
 LATE = b"waited too long"
 MIB = 1 << 20
+PUT_ITEM = "X-Amz-Target: DynamoDB_20120810.PutItem\r\n"
+LARGE_SET = b"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$150000\r\n%b\r\n" % bytes(150000)
 
 
 def cli(*words):
@@ -108,6 +110,20 @@ class Backpressure(Waits):
         time.sleep(0.5)
         self.assertNotIn(b"second", replies(send("redis", b"GET gone\r\n")))
 
+    def test_a_moving_pipeline_keeps_the_default_timeout(self):
+        replies(send("http", http("PUT /kv/b/wide?timeout=30s", bytes(MIB))))
+        replies(send("redis", LARGE_SET))
+        web = send("http", http("GET /kv/b/wide") * 20 + http("DELETE /kv/b/k") + LATE_HTTP)
+        rpc = send("client",
+                   native("get", "b", "wide") * 20 + native("delete", "b", "k") + LATE_NATIVE)
+        redis = send("redis", b"GET k\r\n" * 100 + LARGE_SET)
+        time.sleep(1.8)
+        self.assertEqual([replies(link).count(LATE) for link in (web, rpc, redis)], [1, 1, 0])
+
+    def test_a_stopped_pipeline_does_not(self):
+        with paused(PEER, 0):
+            self.assert_late(send("http", http("PUT /kv/b/first", b"v") + http("PUT /kv/b/late")))
+
     def test_behind_unread_replies(self):
         replies(send("http", http("PUT /kv/b/large?timeout=30s", bytes(MIB))))
         link = send("http", http("GET /kv/b/large") * 20 + LATE_HTTP)
@@ -137,12 +153,14 @@ class Backpressure(Waits):
                             replies(send("http", http("GET /metrics")))):
             time.sleep(0.05)
         link = upload(http("PUT /kv/b/late?timeout=200ms", bytes(6 * MIB)))
-        redis = send("redis", b"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$150000\r\n%b\r\n" % bytes(150000))
+        redis = send("redis", LARGE_SET)
         redis.shutdown(socket.SHUT_WR)
-        time.sleep(2.5)
+        # This body is too short for an upload, but its JSON tree needs 3 MB.
+        item = send("http", http("POST /", b"[%b0]" % (b"0," * 30000), header=PUT_ITEM))
+        time.sleep(7.5)
         hog.close()
-        self.assertIn(LATE, redis.recv(4096))
-        self.assertIn(LATE, link.recv(4096))
+        for waiting in redis, link, item:
+            self.assertIn(LATE, waiting.recv(4096))
 
 
 class Logins(Waits):
@@ -192,14 +210,14 @@ class Logins(Waits):
         self.assertLess(cost(users * 3, b" 204 "), 2 * cost(["stranger"], b" 401 "))
 
     def test_refusals_are_not_hidden(self):
-        link = send("http", http("PUT /kv/b/late?timeout=20ms", b"v", "stranger"))
-        self.assertIn(b" 401 ", link.recv(4096))
+        for header in "", 'If-Match: "abc"\r\n':
+            link = send("http", http("PUT /kv/b/late?timeout=20ms", b"v", "stranger", header))
+            self.assertIn(b" 401 ", link.recv(4096))
 
     def test_slow_logins(self):
         ahead = [send("redis", b"AUTH orders wrong\r\n") for _ in range(4)]
         redis = send("redis", b"AUTH orders open-sesame\r\nSET slow v\r\n")
-        item = send("http", http("POST /", b"{}", "orders",
-                                 "X-Amz-Target: DynamoDB_20120810.PutItem\r\n"))
+        item = send("http", http("POST /", b"{}", "orders", PUT_ITEM))
         replies(send("client", native("ping")))
         for _ in range(5):  # each pause is too short to make the input stale
             with paused(NODE, 1.4):

@@ -14,7 +14,7 @@
 
 #include <cmocka.h>
 
-enum { HEAVY_REQUESTS = 1000, PIPELINE_BYTES = 20000 };
+enum { HEAVY_REQUESTS = 1000, PIPELINE_BYTES = 20000, WRITE_TIMEOUT_MS = 100 };
 
 static struct node *node_of(struct world *world)
 {
@@ -130,11 +130,18 @@ struct client {
     struct port_conn conn;
     int socket; // the client's end
     size_t taken;
+    bool was_late; // for a write in the last input
 };
 
 static size_t take(struct stream *stream, struct slice bytes)
 {
-    ((struct client *)stream)->taken += bytes.size;
+    struct client *client = (struct client *)stream;
+    struct request put;
+
+    request_init(&put, METHOD_PUT);
+    put.timeout_ms = WRITE_TIMEOUT_MS;
+    client->was_late = !port_conn_deduct_wait(&client->conn, &put);
+    client->taken += bytes.size;
     return bytes.size;
 }
 
@@ -196,6 +203,19 @@ static void order_check(struct client *heavy, struct client *light, bool is_cont
     assert_int_equal(heavy->taken, PIPELINE_BYTES);
 }
 
+static void late_turn_check(struct client *heavy)
+{
+    uv_loop_t *uv = &heavy->conn.port->loop->uv;
+
+    client_send(heavy, PIPELINE_BYTES);
+    uv_run(uv, UV_RUN_NOWAIT);
+    assert_true(heavy->conn.turn.is_waiting);
+    uv_sleep(WRITE_TIMEOUT_MS);
+    uv_run(uv, UV_RUN_NOWAIT);
+    assert_int_equal(heavy->taken, PIPELINE_BYTES);
+    assert_true(heavy->was_late);
+}
+
 static void a_pipeline_waits_only_on_a_contended_node(void **state)
 {
     static const struct protocol protocol = {.api = "test",
@@ -225,6 +245,7 @@ static void a_pipeline_waits_only_on_a_contended_node(void **state)
     assert_true(requests_arrive(*state, "light", 1));
     order_check(heavy, light, true);
     order_check(heavy, light, true);
+    late_turn_check(heavy);
     port_close(&port);
     assert_int_equal(loop_done(&loop), 0);
     settings_done(&settings);
