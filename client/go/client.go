@@ -63,6 +63,7 @@ type Client struct {
 	slots     chan struct{} // one element for each request in flight
 	budget    retryBudget
 	transport *http.Transport
+	expiry    time.Time // of the client certificate, if there is one
 }
 
 // New checks the configuration. It does not connect yet.
@@ -102,6 +103,7 @@ func New(config Config) (*Client, error) {
 	}}
 	client.slots = make(chan struct{}, config.MaxConnections)
 	client.budget.add(10)
+	client.expiry = certificateExpiry(config.TLS)
 	for i, endpoint := range config.Endpoints {
 		base, ok := baseURL(endpoint, config.TLS != nil)
 		if !ok { // The endpoint is not quoted, because it may contain a password.
@@ -129,6 +131,15 @@ func loadSecrets(directory string) (*tls.Config, error) {
 	}
 	config.Certificates = []tls.Certificate{certificate}
 	return config, err
+}
+
+func certificateExpiry(config *tls.Config) time.Time {
+	if config != nil && len(config.Certificates) > 0 && len(config.Certificates[0].Certificate) > 0 {
+		if leaf, err := x509.ParseCertificate(config.Certificates[0].Certificate[0]); err == nil {
+			return leaf.NotAfter
+		}
+	}
+	return time.Time{}
 }
 
 func baseURL(endpoint string, secure bool) (base string, ok bool) {
@@ -177,6 +188,13 @@ func (r *response) isFallbackOnly() bool {
 // Release 0.6 refuses that without writing anything.
 func (c *Client) attempt(ctx context.Context, n *node, req request) (*response, *Error) {
 	start, state := time.Now(), n.load()
+	// A write can miss the alert that rejects its certificate, so a read finds that out first.
+	if req.method != http.MethodGet && !c.expiry.IsZero() && start.After(c.expiry) {
+		_, failure := c.send(ctx, n, (&ReadOptions{}).request("/healthz"), false)
+		if failure != nil && failure.cause != nil {
+			return nil, failure
+		}
+	}
 	asPost := (req.method == http.MethodPut || req.method == http.MethodDelete) &&
 		time.Since(state.legacyAt) > legacyInterval
 	res, failure := c.send(ctx, n, req, asPost)
