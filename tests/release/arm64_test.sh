@@ -34,6 +34,7 @@ PKG_CONFIG_LIBDIR=$lib/pkgconfig PKG_CONFIG_SYSROOT_DIR=$root \
     make -C "$root/src" -j"${JOBS:-$(nproc)}" WERROR=yes LTO= CC="aarch64-linux-gnu-gcc --sysroot=$root" \
     AR=aarch64-linux-gnu-ar LD=aarch64-linux-gnu-ld OBJCOPY=aarch64-linux-gnu-objcopy \
     CPPFLAGS=-D_FORTIFY_SOURCE=3 LDFLAGS="-B$lib -L$lib"
+"$root/src/tests/check/purity.sh"
 
 # run MACHINE PROGRAM ARGUMENT...: replaces the calling shell.
 run() {
