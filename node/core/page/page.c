@@ -6,6 +6,8 @@
 #include "node/core/quorum/poll_reply.h"
 #include "node/core/quorum/pool.h"
 #include "node/core/read/get_reply.h"
+#include "node/core/relay/relay.h"
+#include "node/core/repair/api.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
@@ -200,7 +202,7 @@ void page_read_all(struct node *node, const struct key *key, const struct range 
 
 // ---- a key's type -------------------------------------------------------------------------------
 
-enum { TYPE_ITEMS_FIRST = 4, TYPE_ITEMS_NEXT = 256 };
+enum { TYPE_ITEMS_FIRST = 4, TYPE_ITEMS_NEXT = 256, TYPE_PAUSE_US = 10000 };
 
 // The local page need not be durable or count towards the quorum. It only names the stale records.
 static void type_complete(struct node *node, struct get *get)
@@ -216,13 +218,21 @@ static void type_complete(struct node *node, struct get *get)
         answer_ok(node, poll, (uint32_t)own);
         err = range_repair_type(node, poll);
     }
+    if (err == ERR_DAMAGED)
+        damaged_rebuild_group(node, poll->key.low);
+    // If round numbers were reused, a late page could be merged with those of another range.
+    if (err && poll->op.round == UINT8_MAX)
+        err = ERR_TIMEOUT;
     if (err == ERR_AGAIN) {
         poll->range.items_max = TYPE_ITEMS_NEXT;
         get_restart(node, &poll->op);
-        return;
+    } else if (err == ERR_DAMAGED || err == ERR_OVERLOADED) {
+        get->state = GET_AWAITING_TIME; // it restarts until the rebuild or the checkpoint has ended
+        op_look_at(node, &poll->op, node->now_us + TYPE_PAUSE_US);
+    } else {
+        all_report(node, get, err);
+        poll_end(node, poll);
     }
-    all_report(node, get, err);
-    poll_end(node, poll);
 }
 
 static const struct get_kind type_kind = {.complete = type_complete,
@@ -230,12 +240,15 @@ static const struct get_kind type_kind = {.complete = type_complete,
                                           .query = page_query,
                                           .read_local = page_read_local};
 
-static void type_gather(struct node *node, struct get *get, get_fetched *fetched)
+// Asks a majority, but no more than `r_max` replicas.
+static void type_gather(struct node *node, struct get *get, uint32_t r_max, get_fetched *fetched)
 {
+    uint32_t majority = replicas_count(node) / 2 + 1;
+
     get->internal.fetched = fetched;
     get->poll.range =
         (struct range){.items_max = TYPE_ITEMS_FIRST, .omits = cluster_runs(node, RELEASE_0_6)};
-    get_gather(node, get, replicas_count(node) / 2 + 1, 0);
+    get_gather(node, get, majority < r_max ? majority : r_max, 0);
 }
 
 void page_repair_type(struct node *node, const struct key *key, const struct internal_read *read)
@@ -243,10 +256,11 @@ void page_repair_type(struct node *node, const struct key *key, const struct int
     struct get *get = get_new(node, &type_kind, NULL, key, read->timeout_ms);
 
     get->poll.levels[0] = read->is_local ? LEVEL_LOCAL : LEVEL_QUORUM;
-    type_gather(node, get, read->fetched);
+    type_gather(node, get, REPLICAS_MAX, read->fetched);
 }
 
-// Outside a strict database, the get answers as well as it can even if the repair has failed.
+// Outside a strict database, the get answers as well as it can even if the repair has failed. In a
+// strict one, an owner whose disk cannot take the repair leaves the get to another owner.
 static void get_repeat(struct node *node, const struct poll *poll, int err,
                        const struct object *merged)
 {
@@ -256,11 +270,6 @@ static void get_repeat(struct node *node, const struct poll *poll, int err,
     struct request request;
 
     (void)merged;
-    if (err && poll->properties.strict) {
-        reply_error(node, &origin, METHOD_GET, ERR_UNAVAILABLE,
-                    "get: could not read the key's type from a majority of its replicas; retry");
-        return;
-    }
     request_init(&request, METHOD_GET);
     request.r = poll->levels[0];
     request.pr = poll->levels[1];
@@ -268,8 +277,14 @@ static void get_repeat(struct node *node, const struct poll *poll, int err,
     request.timeout_ms =
         (uint32_t)((op_left_us(node, &poll->op) + poll->op.deadline.item.key - poll->begun_us) /
                    1000);
-    key.bucket = arena_copy(&node->arena, key.bucket);
-    key.key = arena_copy(&node->arena, key.key);
+    request.bucket = key.bucket = arena_copy(&node->arena, key.bucket);
+    request.key = key.key = arena_copy(&node->arena, key.key);
+    if (err && poll->properties.strict) {
+        if (!forward_refused(node, &origin, &request, &key, err))
+            reply_error(node, &origin, METHOD_GET, refusal_is_of_node(err) ? err : ERR_UNAVAILABLE,
+                        "get: could not repair the key's type from its other replicas; retry");
+        return;
+    }
     origin.has_read = true;
     poll_levels(node, poll, options.wanted);
     get_start(node, &origin, &request, &key, &options);
@@ -283,5 +298,5 @@ void page_recheck(struct node *node, const struct poll *doubted)
 
     memcpy(get->poll.levels, doubted->levels, sizeof doubted->levels);
     get->poll.properties = doubted->properties;
-    type_gather(node, get, get_repeat);
+    type_gather(node, get, doubted->quorum.needed, get_repeat);
 }

@@ -239,7 +239,10 @@ static void type_repaired(struct node *node, const struct poll *poll, int err,
     struct line *line = line_of_poll(node, poll);
 
     (void)merged;
-    line->has_majority = !err || !line->is_strict;
+    if (line->is_strict && refusal_is_of_node(err))
+        line->repair_err = err; // another owner takes the write
+    else
+        line->has_majority = !err || !line->is_strict;
     line_end(node, line, &poll->key, &line->seen);
 }
 

@@ -7,7 +7,7 @@
 
 enum get_state {
     GET_GATHERING,     // fewer than R replicas have answered
-    GET_AWAITING_TIME, // the node cannot tell yet whether the result has expired
+    GET_AWAITING_TIME, // it cannot tell yet what has expired, or its kind pauses before a restart
     GET_REPAIRING      // the result has been delivered, and late answers are awaited
 };
 

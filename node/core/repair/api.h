@@ -10,6 +10,11 @@
 // `status` has the store's totals already.
 void repair_status(struct node *node, struct status *status);
 
+// ---- damaged.c ----------------------------------------------------------------------------------
+
+// Starts to rebuild the first corrupt records of a group, without waiting for the next turn.
+void damaged_rebuild_group(struct node *node, uint64_t low);
+
 // ---- pull.c -------------------------------------------------------------------------------------
 
 // The part of node->memory that is charged for pages that wait for room in the store.

@@ -10,7 +10,4 @@ void damaged_named(struct node *node, uint64_t from, const struct message *messa
 void damaged_turn(struct node *node);
 void damaged_continue(struct node *node); // refills the window between turns
 
-// Starts to rebuild the first corrupt records of a group, without waiting for the next turn.
-void damaged_rebuild_group(struct node *node, uint64_t low);
-
 #endif
