@@ -268,7 +268,7 @@ static void write_owners(const struct report *report, struct buffer *out)
     if (report->short_shards)
         buffer_add_format(out, "%" PRIu64 " shard%s without a quorum of owners%s; ",
                           report->short_shards, plural(report->short_shards),
-                          report->diagnosis.side_count > 1 ? " on one side" : "");
+                          report->diagnosis.side_count > 1 ? " on the best side" : "");
     if (report->absent)
         buffer_add_format(out, "%" PRIu64 " owner%s down; ", report->absent,
                           plural(report->absent));

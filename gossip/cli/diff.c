@@ -318,8 +318,11 @@ void diff_write(const struct diff *diff, const struct report *report, const stru
     if (look->is_terminal)
         matrix_write(&report->diagnosis, look, out);
     // During a fault, the views differ in so many details that the list would bury the matrix.
-    if (look->is_terminal && report->diagnosis.faults)
+    if (look->is_terminal && report->diagnosis.faults) {
+        if (diff_count(diff, report))
+            buffer_add_format(out, "add --format plain to list where the views differ\n");
         return;
+    }
     for (size_t i = 0; i < sizeof columns / sizeof columns[0]; i++)
         sheet_column(&writing.sheet, &columns[i]);
     if (walk(diff, report, write_found, &writing) > 0)

@@ -135,17 +135,21 @@ static void count_epoch(struct report *report, const struct row *row, const stru
         report->digests_differ = true;
 }
 
-// Each side of a partition counts the owners on the other sides as down.
-static void correct_absent(struct report *report)
+// Each side of a partition counts the owners on the other sides as down. Like cluster status,
+// report the owners that are not running, and the shards that lack a quorum on the best side.
+static void count_across_sides(struct report *report)
 {
-    const struct diagnosis *diagnosis = &report->diagnosis;
-
-    if (!faults_include(diagnosis->faults, FAULT_PARTITION))
-        return;
     report->absent = 0;
-    for (size_t i = 0; i < report->count; i++)
-        report->absent += report->rows[i].meta.shards && diagnosis->members[i].name &&
-                          !diagnosis->members[i].is_running;
+    for (size_t i = 0; i < report->count; i++) {
+        const struct diagnosed_member *member = &report->diagnosis.members[i];
+        const struct row *row = &report->rows[i];
+
+        if (!member->name || !row->meta.shards)
+            continue;
+        report->absent += !member->is_running;
+        if (row->load && row->load->short_shards < report->short_shards)
+            report->short_shards = row->load->short_shards;
+    }
 }
 
 static void count_rows(struct report *report)
@@ -262,7 +266,11 @@ void report_make(struct report *report, const struct survey *survey, const struc
     make_rows(report);
     report_diagnose(report);
     report->text = diagnosis_describe(&report->diagnosis);
-    correct_absent(report);
+    if (report->diagnosis.side_count > 1)
+        count_across_sides(report);
+    // The members count by gossip alone, but the diagnosis also knows the peer links.
+    if (report->diagnosis.faults && report->diagnosis.shards)
+        report->short_shards = report->diagnosis.short_count;
     count_rows(report);
     choose_rows(report, filter);
 }

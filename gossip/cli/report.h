@@ -48,8 +48,8 @@ struct report {
     bool digests_differ; // two topologies with one epoch
     uint64_t epoch_min;  // of the alive
     uint64_t epoch_max;
-    uint64_t absent;       // members that own shards and are away, by who misses most
-    uint64_t short_shards; // the same: of which half of the owners or more are away
+    uint64_t absent;       // members that own shards and are down
+    uint64_t short_shards; // without a quorum; in a partition, on the side that has the fewest
     bool healthy;
     struct arena arena;
     struct diagnosis diagnosis; // by row

@@ -131,7 +131,8 @@ dropped from the end of this list. Without a terminal, the width is COLUMNS, or
 The summary
 	_healthy_; the addresses _asked_ and _answered_; the numbers of members _count_, _alive_, _suspect_,
 	_dead_, _left_, _observers_, _disputed_ and _absent_ (owners that are down); _short_shards_ (without a
-	majority); _epoch_min_, _epoch_max_, and _digests_differ_ (two topologies have one epoch).
+	majority; in a partition, on the side that has the fewest, as in *quorate cluster status*);
+	_epoch_min_, _epoch_max_, and _digests_differ_ (two topologies have one epoch).
 
 _tellers_
 	Each queried _address_, with _name_, _rtt_us_, and _error_ or _answer_us_.
@@ -145,8 +146,8 @@ _members_
 _diagnosis_
 	The _summary_, which is empty without a fault. _faults_, each with its _members_ and a _kind_: partition,
 	down, silent (down or cut off), unreachable, stopped, starting, peer_port, lost_link, one_way_link, certificate or,
-	in *quorate cluster status*, no_answer. During a fault, the _sides_ whose _members_ can serve requests
-	together, each with its number of shards _without_quorum_, if known. _notes_, each with a _label_ and a _text_.
+	in *quorate cluster status*, no_answer. During a fault, the _sides_ that can serve requests
+	separately, each with its _members_ that answered and its number of shards _without_quorum_, if known. _notes_, each with a _label_ and a _text_.
 
 _differences_
 	With *--diff*: _id_, _member_, _cell_ and _values_, each with a _value_ or null, and its _tellers_.

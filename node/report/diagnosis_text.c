@@ -66,8 +66,9 @@ static bool is_selected(const struct diagnosed_member *member, enum selector by,
 {
     if (by == WITH_FAULT)
         return faults_include(member->faults, value);
+    // A member that did not answer may reach more than the rest of its side does.
     return by == IN_PART ? member->part == value
-                         : member->side == value && diagnosed_is_serving(member);
+                         : member->side == value && member->contact == CONTACT_ANSWERED;
 }
 
 static struct name_list names_of(const struct diagnosis *diagnosis, enum selector by,
@@ -166,6 +167,33 @@ static void quorums_describe(const struct diagnosis *diagnosis, struct diagnosis
                  "requests may fail or miss writes");
 }
 
+// A member that lacks enough links may miss a quorum that the rest of its side has.
+static void weak_links_describe(const struct diagnosis *diagnosis, struct diagnosis_text *text)
+{
+    struct name_list names = {0};
+
+    for (uint32_t i = 0; i < diagnosis->sorted_count; i++) {
+        uint32_t index = diagnosis->sorted[i], down = 0;
+        const struct diagnosed_member *member = &diagnosis->members[index];
+        bool is_within_side = false;
+
+        for (uint32_t k = 0; k < diagnosis->count && member->is_running; k++) {
+            const struct diagnosed_member *other = &diagnosis->members[k];
+            bool is_down = reach_is_down(member->reach[k]) || reach_is_down(other->reach[index]);
+
+            down += is_down && other->name;
+            is_within_side |= is_down && other->side == member->side;
+        }
+        if (is_within_side && 2 * down >= diagnosis->replicas)
+            name_list_add(&names, member->name);
+    }
+    if (names.count)
+        note_add(text, "impact",
+                 arena_text(diagnosis->arena,
+                            "requests through %s may fail even on shards that have a quorum",
+                            names.text));
+}
+
 const char *certificate_time_left(uint64_t end_ms, uint64_t now_ms, struct arena *arena)
 {
     if (end_ms <= now_ms || end_ms - now_ms > (uint64_t)WARNING_DAYS * DAY_MS)
@@ -201,8 +229,10 @@ struct diagnosis_text diagnosis_describe(const struct diagnosis *diagnosis)
     struct buffer summary = {0};
     bool is_unsettled = false;
 
-    if (diagnosis->shards && diagnosis->faults & ~(1U << FAULT_CERTIFICATE))
+    if (diagnosis->shards && diagnosis->faults & ~(1U << FAULT_CERTIFICATE)) {
         quorums_describe(diagnosis, &text);
+        weak_links_describe(diagnosis, &text);
+    }
     if (faults_include(diagnosis->faults, FAULT_CERTIFICATE))
         note_add(&text, "impact", "new TLS connections to a node with an expired certificate fail");
     for (enum fault_kind kind = 0; kind < FAULT_KINDS; kind++) {

@@ -107,7 +107,10 @@ impact=$(grep -o 'clients of n3, n4, n5: .*' <<<"$out") || fail "no impact: $out
 await 0 "*\"summary\":\"n1, n2 are unreachable\"*$impact*" page 3
 await 3 'degraded: partitioned: n1, n2 | n3, n4, n5; *5 alive; one epoch*' piped 10.77.0.1 10.77.0.3
 await 3 'degraded: n3, n4, n5 are unreachable; *3 dead*' piped 10.77.0.1
-await 3 '*"alive":5,*"absent":0,*"kind":"partition"*' piped --all --format json 10.77.0.1
+short="\"short_shards\":$(cut -d ' ' -f 6 <<<"$impact"),"
+await 3 '*"alive":5,*"absent":0,'"$short"'*"kind":"partition"*' piped --all --format json 10.77.0.1
+await 3 "*$short*" cluster status --format json
+await 0 "*$short*" page 3
 for n in 1 3; do
     await 3 'no: *partitioned: *' cluster can-stop n$n
 done

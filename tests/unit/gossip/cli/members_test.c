@@ -472,8 +472,11 @@ static void test_partition_by_gossip(void **state)
     for (unsigned node = 2; node <= 3; node++)
         TAKE(&survey, node,
              {{2, MEMBER_ALIVE, 1, "a", 7, NULL}, {3, MEMBER_ALIVE, 1, "a", 7, NULL}});
+    for (size_t i = 0; i < survey.count; i++)
+        survey.tellers[i].load.short_shards = i ? 1 : 3;
     make(&survey, NULL, &report);
     assert_string_equal(report.text.summary, "partitioned: n1 | n2, n3");
+    assert_int_equal(report.short_shards, 1);
     assert_int_equal(report.counts[MEMBER_ALIVE], 3);
     matrix_write(&report.diagnosis, &(struct grid_look){.width = 80}, &out);
     buffer_add_u8(&out, 0);
@@ -503,6 +506,7 @@ static void test_malformed_owners_are_ignored(void **state)
         make(&survey, NULL, &report);
         assert_string_equal(report.text.summary, "n2 is unreachable");
         assert_int_equal(report.diagnosis.shards, cases[i].shards);
+        assert_int_equal(report.short_shards, cases[i].shards);
         drop(&survey, &report);
     }
 }

@@ -235,6 +235,31 @@ static void a_restart_is_no_network_fault(void **state)
     arena_done(&arena);
 }
 
+// n2 and n3 are a quorum of the first shard, but n1 reaches neither.
+static void the_impact_depends_on_the_node_of_the_client(void **state)
+{
+    struct truth truth = {.count = 5, .is_cut = {{false, true, true}, {true}, {true}}};
+    struct arena arena = {0};
+    struct diagnosis diagnosis;
+
+    (void)state;
+    for (uint32_t i = 0; i < SHARDS * REPLICAS; i++)
+        truth.owners[i] = (uint16_t)(i < REPLICAS ? i : 2 + i % REPLICAS);
+    diagnosis = observe(&truth, 1, &arena);
+    diagnose(&diagnosis);
+    assert_string_equal(diagnosis_describe(&diagnosis).notes[0].text,
+                        "clients of n1: 1 of 32 shards without a quorum");
+    diagnosis = observe(&truth, UINT64_MAX, &arena);
+    diagnose(&diagnosis);
+    assert_non_null(
+        strstr(diagnosis_describe(&diagnosis).notes[1].text, "requests through n1 may fail"));
+    truth.is_cut[0][2] = truth.is_cut[2][0] = false;
+    diagnosis = observe(&truth, UINT64_MAX, &arena);
+    diagnose(&diagnosis);
+    assert_string_equal(diagnosis_describe(&diagnosis).notes[1].label, "action");
+    arena_done(&arena);
+}
+
 static void long_lists_are_shortened(void **state)
 {
     struct truth truth = {.count = NODES_MAX, .part = {[19] = 1, 2, 3, 4, 5}};
@@ -273,6 +298,7 @@ int main(void)
         cmocka_unit_test(some_answers_never_contradict_the_truth),
         cmocka_unit_test(processes_count_as_one_node),
         cmocka_unit_test(a_restart_is_no_network_fault),
+        cmocka_unit_test(the_impact_depends_on_the_node_of_the_client),
         cmocka_unit_test(long_lists_are_shortened),
         cmocka_unit_test(certificates_warn_for_thirty_days_and_then_fail),
     };
