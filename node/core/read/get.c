@@ -13,7 +13,7 @@
 //        │  ▲  │                                         │  ▲
 //        │  │  └─ too many fail ──▶ UNAVAILABLE          └──┘ a late answer: merge, repair
 //        ▼  │     the time is up ──▶ TIMEOUT
-//    AWAITING_TIME (rare)
+//    AWAITING_TIME: rarely, a node cannot tell yet whether the TTL of a value has ended
 //
 // Unlike Dynamo, a get asks only R replicas, and then one more for each that fails or is late. When
 // no owner is left, a sloppy get asks fallback nodes. They count towards R, but not towards PR.

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// The state of a merged read, and the hooks of the reads that build on it. get.c explains both.
+// The state of a merged read, and the hooks of the reads that build on it.
 #ifndef NODE_CORE_READ_GET_OP_H
 #define NODE_CORE_READ_GET_OP_H
 
 #include "node/core/quorum/poll.h"
 
 enum get_state {
-    GET_GATHERING,     // fewer than R replicas have answered
+    GET_GATHERING,     // the answers do not suffice yet
     GET_AWAITING_TIME, // it cannot tell yet what has expired, or its kind pauses before a restart
     GET_REPAIRING      // the result has been delivered, and late answers are awaited
 };

@@ -259,7 +259,7 @@ void put_fail(struct node *node, struct put *put, int err, const char *text)
 {
     struct reply *reply = reply_failure(node, &put->poll, err, text);
 
-    // An applied write is never rolled back, so its only failure is an unknown outcome.
+    // A failure does not undo an applied write, so its outcome is then unknown.
     check(put->state == PUT_PREPARING || err == ERR_TIMEOUT);
     if (method_rows[reply->method].result == RESULT_KV) {
         reply->kv.dot = put->dot;
