@@ -223,6 +223,7 @@ outage_begin() {
         for (i = 9; i <= NF; i++)
             if ((ends = split($i, range, "-")) && range[1] <= slot && slot <= range[ends]) print substr($2, 9, 1)
     }')
+    seeds=10.77.0.$((absent % 3 + 1)):7001,10.77.0.$(((absent + 1) % 3 + 1)):7001
     host_stop "$absent" "${OUTAGE_SIGNAL:-TERM}"
     seq -f 'SET backlog:%.0f value' "${BACKLOG:-1000000}" |
         operate net_in c redis-cli -h "10.77.0.$((absent % 3 + 1))" -p 7001 --pipe || exit
@@ -240,14 +241,14 @@ event_plant() {
 }
 
 measure() {
-    local log=$bench_dir/$system-$event.log options=() client
+    local log=$bench_dir/$system-$event.log options=() client seeds=10.77.0.1:7001,10.77.0.2:7001,10.77.0.3:7001
     step "$system: $event"
     [ "$system" != valkey ] || options=(-waitaof)
     [ "$event" != outage ] || outage_begin
     # shellcheck disable=SC2086
     ip netns exec "${net_prefix}c" "$generator" "${options[@]}" -prefix "$event" -keys "$keys" -players "$players" \
         -users $((rate * deadline)) -connections $((4 * rate * deadline)) -interval "${deadline}s" \
-        -timeout "${deadline}s" 10.77.0.1:7001,10.77.0.2:7001,10.77.0.3:7001 $apps >"$bench_dir/lines" 2>"$log" &
+        -timeout "${deadline}s" "$seeds" $apps >"$bench_dir/lines" 2>"$log" &
     client=$! bench_pids+=("$!")
     bench_await grep -q measuring "$log" || bench_fail 'the applications do not start' "$log"
     sleep 2
