@@ -255,17 +255,20 @@ static int field_read(struct reading *reading, struct slice name, struct slice v
 }
 
 // Also true for numbers that are no integers. A sign comes first, or begins an exponent.
+// Text with several points is an address, a version or a date.
 static bool looks_numeric(struct slice text)
 {
     bool has_digit = false;
+    size_t points = 0;
 
     for (size_t i = 0; i < text.size; i++) {
+        points += text.data[i] == '.';
         if (text.data[i] >= '0' && text.data[i] <= '9')
             has_digit = true;
         else if (!memchr(i && (text.data[i - 1] | 32) != 'e' ? ".,eE" : ".,+-", text.data[i], 4))
             return false;
     }
-    return has_digit;
+    return has_digit && points <= 1;
 }
 
 // A number, a form or a JSON object can state the amount. Any other body is ignored.

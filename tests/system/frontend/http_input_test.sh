@@ -86,6 +86,7 @@ done <<'END'
 -5 & {"decrement": 5}
 5 &add=5 5
 1 & {}
+1 & 0.6.0
 3 &add=3 hello
 none &add=1 5
 2 &add=1&add=2
