@@ -27,7 +27,8 @@ names() {
 # Short runs of a small cluster with many watchers.
 feed_knobs() {
     local steady=moves-ms=0,fold-ms=0 intact=rot=0,hide=0,rollback=0 log=feed-kib=16384
-    printf watchers=6,old=0,nodes=3,replicas=3,processes=0,seconds=8,think-us=20000,fighters=0,counting=0,
+    printf watchers=6,old=0,nodes=3,replicas=3,processes=0,seconds=8,fighters=0,counting=0,
+    [[ $1 == feed-torn-* ]] || printf think-us=20000,
     case $1 in
     feed-unnamed-skipped) echo "$steady,keys=300,feed-kib=1" ;;
     feed-corrupt-deleted)
@@ -43,6 +44,10 @@ reads=60,deletes=50,open=2,roam=100,disk-us=50,empty=100"
         ;;
     feed-both-halves) echo "moves-ms=100,bury=0,fold-ms=0,$log,shards=1,keys=100,fault-ms=3600000" ;;
     feed-fold-taken) echo "moves-ms=0,fold-ms=500,$log,keys=100,fault-ms=3600000" ;;
+    feed-torn-*) # lost messages leave commits to anti-entropy and read repair
+        echo "$steady,$log,$intact,redis=1,redis-tags=1,finalized=1,shards=1,loss=100000,\
+fault-ms=3600000,delay-us=200,disk-us=200"
+        ;;
     feed-unsynced) echo "$steady,keys=30,disk-us=5000,delay-us=50" ;;
     *) echo "$steady,$log,$intact,keys=30,loss=200000,empty=0" ;;
     esac

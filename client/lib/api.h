@@ -18,6 +18,10 @@ int ask_wait(struct quorate_client *client, struct ask ask, struct quorate_resul
 // The request of quorate_cluster_init_regions.
 struct ask ask_cluster_init(const struct quorate_cluster_options *options, const char *counts);
 
+// The request of quorate_changes.
+struct quorate_changes_options;
+struct ask ask_changes(const struct quorate_changes_options *options);
+
 // Lets the client serve only the cluster `*cluster`, which the first endpoint sets if it is 0.
 void client_pin(struct quorate_client *client, uint64_t *cluster);
 

@@ -4,7 +4,7 @@
 #include "client/lib/api.h"
 #include "client/quorate_changes.h"
 
-static struct ask ask_changes(const struct quorate_changes_options *options)
+struct ask ask_changes(const struct quorate_changes_options *options)
 {
     static const struct quorate_changes_options defaults;
     const struct quorate_changes_options *from = options ? options : &defaults;

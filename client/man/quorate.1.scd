@@ -180,7 +180,8 @@ context, which tables label _token_ and options call TOKEN. Colour and progress 
 *backup* DIR [*--full*] [*--follow*] [*--interval* TIME] [*--file-size* SIZE]
 	Adds a restore point to the backup in DIR. The first run copies all data, bucket properties and
 	users; later runs copy only changes, and an interrupted run continues where it stopped. With
-	*--follow*, it keeps running and adds a point every *--interval* (1s). A file is finished after
+	*--follow*, it keeps running and adds a point every *--interval* (1s), and waits out outages of the
+	cluster and of S3. A file is finished after
 	*--file-size* (256M) of uncompressed data. With *--full*, and when the chain of files is long or
 	damaged, all data is copied again. Requires the backup permission. The files contain password
 	hashes and API secrets.
@@ -209,7 +210,8 @@ context, which tables label _token_ and options call TOKEN. Colour and progress 
 	the data is loaded; *--user* must then name an admin. *--cluster-key* FILE decrypts the old API
 	keys; without it, encrypted keys are listed and left out.
 
-	*--atomic* selects the newest point that has only whole DynamoDB transactions.
+	*--atomic* selects the newest point that has only whole DynamoDB transactions. If a point is not
+	known to have only whole Redis commits (_whole_commits_ in *backup list*), the command prints a warning.
 
 	*--bucket* NAME, *--prefix* TEXT or *--table* NAME restores one bucket, some of its keys, or one
 	DynamoDB table into a live cluster, and does not touch users. *--to* NAME gives the bucket or table a new
@@ -846,7 +848,7 @@ _field_encoding_ for buckets and fields.
 	concatenated. A failed dump can leave an empty file, which loads without an error.
 
 *backup*
-	_point_, _time_, _time_ms_, _complete_ms_, _records_, _bytes_, _atomic_.
+	_point_, _time_, _time_ms_, _complete_ms_, _records_, _bytes_, _atomic_, _whole_commits_.
 
 *compact*
 	One object per node: _address_, _state_ (done or failed), _error_ (a code, or empty), _message_,

@@ -75,6 +75,7 @@ static const struct option options[] = {
     {FIELD_WORDS("from", ENUM, request, feed.start, feed_start_names), M(CHANGES), 0},
     OPTION("resync", BOOL, feed.resync, 0, M(CHANGES)),
     OPTION("raw", BOOL, feed.raw, 0, M(CHANGES)),
+    OPTION("whole", BOOL, feed.whole, 0, M(CHANGES)),
     OPTION("limit", U32, feed.limit, SCAN_ITEMS_MAX, M(CHANGES)),
     OPTION("wait_ms", U32, feed.wait_ms, FEED_WAIT_MS_MAX, M(CHANGES)),
     OPTION("mark_ms", U32, feed.mark_ms, FEED_MARK_MS_MAX, M(CHANGES)),

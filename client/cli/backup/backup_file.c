@@ -63,6 +63,7 @@ static void label_encode(const struct backup_label *label, struct buffer *out)
     json_number(out, "from_ms", label->from_ms);
     json_number(out, "until_ms", label->until_ms);
     json_bool(out, "atomic", label->is_atomic);
+    json_bool(out, "whole_commits", label->is_whole);
     base64_write(out, "users", &label->users);
     base64_write(out, "cursor", &label->cursor);
     if (label->key.size)
@@ -89,6 +90,7 @@ static int label_decode(const struct json *root, struct backup_label *out)
     if (version != FORMAT_VERSION)
         return ERR_STALE;
     out->is_atomic = json_is(json_find(root, "atomic"), JSON_TRUE);
+    out->is_whole = json_is(json_find(root, "whole_commits"), JSON_TRUE);
     if (!number_read(root, "number", &out->number) ||
         !number_read(root, "records", &out->records) ||
         !number_read(root, "from_ms", &out->from_ms) ||

@@ -27,6 +27,7 @@ struct backup_label {
     // that began after until_ms. If from_ms is 0, the file is not a restore point.
     uint64_t from_ms, until_ms;
     bool is_atomic;      // the DynamoDB tables are known to contain only whole transactions
+    bool is_whole;       // the Redis keys are known to contain only whole commits
     struct buffer users; // see node/data/security/access.h
     struct buffer cursor;
     struct buffer key;         // of the lines; empty unless the file is encrypted

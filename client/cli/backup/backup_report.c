@@ -25,13 +25,15 @@ void backup_report_point(struct cli *cli, const struct backup_entry *point)
         json_number(&text, "records", point->records);
         json_number(&text, "bytes", point->size);
         json_bool(&text, "atomic", point->is_atomic);
+        json_bool(&text, "whole_commits", point->is_whole);
         output_object(&cli->output, &text);
     } else {
         text_add_bytes(&text, point->size);
-        output_format(&cli->output, "point %" PRIu64 " at %s, complete to %s: %s, %.*s%s\n",
+        output_format(&cli->output, "point %" PRIu64 " at %s, complete to %s: %s, %.*s%s%s\n",
                       point->number, until.text, from.text, count_of(point->records, "record").text,
                       (int)text.size, (const char *)text.data,
-                      point->is_atomic ? "" : ", tables changing");
+                      point->is_atomic ? "" : ", tables changing",
+                      point->is_whole ? "" : ", Redis commits may be partial");
         buffer_done(&text);
     }
     output_write(&cli->output);

@@ -25,7 +25,7 @@ struct backup_entry {
     bool is_unreadable; // the store refuses the file, whose contents may be intact
     bool is_intact;     // neither it nor a file that it needs has a fault
     bool is_point;      // an intact restore point that no base has replaced
-    bool is_atomic;
+    bool is_atomic, is_whole;
     const char *fault; // NULL: none
     uint64_t id, records, from_ms, until_ms;
 };

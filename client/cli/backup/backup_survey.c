@@ -41,6 +41,7 @@ static int file_survey(struct backup_set *set, size_t index, bool reads_lines)
     file->is_intact = !file->fault && (file->is_base || file[-1].is_intact);
     file->is_point = file->is_intact && label.from_ms && !is_replaced;
     file->is_atomic = label.is_atomic;
+    file->is_whole = label.is_whole;
     file->id = err ? 0 : label.id;
     file->records = label.records;
     file->from_ms = label.from_ms;

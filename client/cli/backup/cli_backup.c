@@ -3,7 +3,8 @@
 //
 // A round reads the feed up to the next mark. A restore point takes one or more rounds. If no
 // DynamoDB item changes during a whole round, the backup holds the tables as they were at the
-// moment of its mark, so it has no part of a transaction without the rest.
+// moment of its mark, so it has no part of a transaction without the rest. If Redis keys have
+// changed, the last round asks for a mark that divides no commit.
 #include "client/cli/backup/cli_backup.h"
 
 #include "client/cli/backup/backup_chain.h"
@@ -26,6 +27,8 @@ enum {
     STOP_MS = 5000,      // to finish a restore point after a signal
     FILE_MS = 30000,     // the most work that a killed backup repeats
     IDLE_MS = 60000,     // between the restore points of an idle cluster
+    WHOLE_MS = 30000,    // to wait for a mark that divides no commit
+    BEHIND_MS = 5000,    // a longer round leaves a backlog
     COPIES_MAX = 4,      // of the whole key space in one round
     BASES_MAX = 3,       // started for one restore point
     CHECK_SHARE = 20,    // --follow spends at most this part of its time on checking the files
@@ -75,10 +78,11 @@ struct backup {
     bool is_resyncing;
     // of the current round
     uint64_t mark_ms;
+    uint64_t whole_end_ms; // until then the mark must divide no commit; 0: it may
     uint64_t reset_hashes;
     bool tables_changed;
     // since the last restore point
-    bool has_transactions;
+    bool has_transactions, has_asked_whole;
     uint64_t records, bytes;
     uint32_t bases;
 };
@@ -124,7 +128,8 @@ static int generation_start(struct backup *backup, const char *cause)
     }
     complain("backup: starting a new base, because %s", cause);
     backup_chain_restart(&backup->chain);
-    backup->records = backup->bytes = backup->reset_hashes = 0;
+    backup->records = backup->bytes = backup->reset_hashes = backup->whole_end_ms = 0;
+    backup->has_asked_whole = false;
     backup->progress_ms = now_ms();
     return 0;
 }
@@ -146,10 +151,14 @@ static void event_note(struct backup *backup, const struct quorate_event *event)
 
     backup->tables_changed |= bucket_is_table(bucket) || event->kind == QUORATE_EVENT_RESET;
     backup->has_transactions |= slice_is(bucket, TRANSACT_BUCKET);
-    if (event->kind == QUORATE_EVENT_MARK)
+    backup->chain.label.is_whole &= !bucket_is_redis(bucket);
+    if (event->kind == QUORATE_EVENT_MARK) {
         backup->mark_ms = event->time_ms;
+        backup->chain.label.is_whole |= backup->whole_end_ms != 0;
+    }
     if (event->kind != QUORATE_EVENT_RESET || strcmp(event->reason, "snapshot") == 0)
         return;
+    backup->chain.label.is_whole = false;
     backup->reset_hashes += event->last - event->first + 1;
     if (!backup->is_resyncing)
         complain("backup: the change log cannot continue for some shards (%s), so they are copied "
@@ -218,7 +227,15 @@ static int failure_handle(struct backup *backup, int err, const char *message)
     return 0;
 }
 
-static int page_read(struct backup *backup)
+// A restore point that may have partial commits is better than none.
+static void whole_give_up(struct backup *backup, const char *cause)
+{
+    complain("backup: this restore point may have parts of Redis commits, because %s", cause);
+    backup->whole_end_ms = 0;
+    backup->progress_ms = now_ms();
+}
+
+static int page_request(struct backup *backup, struct quorate_result **out)
 {
     const struct buffer *cursor = &backup->chain.label.cursor;
     struct quorate_changes_options wanted = {.all_buckets = true,
@@ -229,15 +246,31 @@ static int page_read(struct backup *backup)
                                              .wait_ms = WAIT_MS,
                                              .timeout_ms = backup->timeout_ms,
                                              .mark_ms = 1};
+    struct ask ask = ask_changes(&wanted);
+
+    if (backup->whole_end_ms && now_ms() >= backup->whole_end_ms)
+        whole_give_up(backup, "the writes outpace the backup, or replicas are behind or run "
+                              "release 0.6 (see quorate cluster status)");
+    if (backup->whole_end_ms && backup->stop_ms && now_ms() + STOP_MS / 2 >= backup->stop_ms)
+        whole_give_up(backup, "the backup was interrupted");
+    backup->chain.label.is_whole |= !cursor->size; // a new base has no Redis record yet
+    ask.request.feed.whole = backup->whole_end_ms != 0;
+    return ask_wait(backup->client, ask, out);
+}
+
+static int page_read(struct backup *backup)
+{
     uint64_t asked_ms = now_ms();
     struct quorate_result *result;
-    int err = quorate_changes(backup->client, &wanted, &result);
+    int err = page_request(backup, &result);
     int code = 0;
 
     (void)cli_feed_timeout(backup->cli, result, &backup->timeout_ms);
     if (!err)
         backup->clock_ms = result->changes->time_ms + 2 - asked_ms; // both clocks round down
-    if (err == ERR_INVALID && cursor->size)
+    if (err == ERR_INVALID && backup->whole_end_ms && strstr(result->message, "no option"))
+        whole_give_up(backup, "a node runs a release before 0.7");
+    else if (err == ERR_INVALID && backup->chain.label.cursor.size)
         code = generation_start(backup, "the cluster rejects the saved cursor");
     else if (err)
         code = failure_handle(backup, err, result->message);
@@ -245,10 +278,12 @@ static int page_read(struct backup *backup)
         code = generation_start(backup, "a disk of the cluster was lost or rolled back");
     else if ((err = page_save(backup, result->changes)))
         code = failure_handle(backup, err, "cannot read the outcome of a DynamoDB transaction");
-    else if (now_ms() - backup->progress_ms > PATIENCE_MS)
+    else if (!backup->whole_end_ms && now_ms() - backup->progress_ms > PATIENCE_MS)
         code = failure_handle(backup, ERR_UNAVAILABLE,
                               "too few replicas answer for a restore point (see quorate cluster "
                               "status)");
+    if (err && backup->whole_end_ms) // an outage does not count towards WHOLE_MS
+        backup->whole_end_ms += now_ms() - asked_ms;
     quorate_result_free(result);
     return code;
 }
@@ -316,26 +351,49 @@ static int users_update(struct backup *backup, bool *out_changed)
     return code;
 }
 
+// A mark that divides no commit needs the backup to catch up with the writes. Ordinary rounds
+// therefore come first, for as long as they reduce a backlog.
+static int rounds_run(struct backup *backup)
+{
+    uint64_t previous_ms = UINT64_MAX;
+
+    backup->has_asked_whole = false;
+    backup->whole_end_ms = 0;
+    for (int rounds = 1;; rounds++) {
+        uint64_t started_ms = now_ms();
+        int code = round_run(backup);
+        uint64_t took_ms = now_ms() - started_ms;
+        bool needs_whole = !backup->chain.label.is_whole && !backup->has_asked_whole;
+        bool needs_atomic = backup->tables_changed &&
+                            rounds < (backup->has_transactions && !is_signalled ? ROUNDS_MAX : 2);
+        bool is_gaining = took_ms > BEHIND_MS && took_ms < previous_ms - previous_ms / 8;
+
+        if (code || !(needs_whole || needs_atomic))
+            return code;
+        if (backup->whole_end_ms || (needs_whole && !is_gaining)) {
+            backup->whole_end_ms = now_ms() + WHOLE_MS;
+            backup->has_asked_whole = true;
+        }
+        previous_ms = took_ms;
+    }
+}
+
 // The first mark after an unfinished file may have been requested by an earlier process.
 static int point_write(struct backup *backup)
 {
-    bool users_changed = false;
+    bool users_changed = false, was_whole = backup->chain.label.is_whole;
     int code = backup->chain.label.from_ms ? 0 : round_run(backup);
 
-    for (int rounds = 1; !code; rounds++) {
-        code = round_run(backup);
-        if (!backup->tables_changed || rounds == (backup->has_transactions ? ROUNDS_MAX : 2))
-            break;
-        if (rounds > 1 && is_signalled)
-            break;
-    }
+    if (!code)
+        code = rounds_run(backup);
     if (!code)
         code = users_update(backup, &users_changed);
     if (code)
         return code;
     if (!backup->chain.writer.store && !backup->records && !users_changed && backup->written_ms &&
         now_ms() - backup->written_ms < IDLE_MS && backup->chain.label.from_ms &&
-        backup->chain.label.is_atomic == !backup->tables_changed)
+        backup->chain.label.is_atomic == !backup->tables_changed &&
+        backup->chain.label.is_whole == was_whole)
         return 0;
     backup->chain.label.is_atomic = !backup->tables_changed;
     return file_finish(backup, backup->mark_ms);
@@ -347,6 +405,7 @@ static int point_report(struct backup *backup)
     struct backup_entry point = {.number = label->number,
                                  .size = backup->bytes,
                                  .is_atomic = label->is_atomic,
+                                 .is_whole = label->is_whole,
                                  .records = backup->records,
                                  .from_ms = label->from_ms,
                                  .until_ms = label->until_ms};

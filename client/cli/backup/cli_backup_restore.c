@@ -202,6 +202,10 @@ static int point_find(struct restoration *restoration, size_t *out)
     if (!label->is_atomic && !options.bucket)
         complain("restore: DynamoDB tables were changing at this point, so a transaction between "
                  "these times may be restored in part; --atomic selects an earlier point");
+    if (!label->is_whole && !options.table &&
+        (!options.bucket || bucket_is_redis(slice_of_text(options.bucket))))
+        complain("restore: this point is not known to have only whole commits, so a Redis script, "
+                 "block or command may be restored in part; see quorate backup list");
     return 0;
 }
 

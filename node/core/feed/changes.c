@@ -177,6 +177,9 @@ static void round_begin(struct node *node, struct changes *changes)
     for (uint32_t shard = 0; shard < changes->cursor.shards; shard++) {
         struct steer *steer = &changes->steers[shard];
 
+        // A whole shard pauses until the mark, because busy shards are rarely all whole at once.
+        if (goal_needs_whole(changes) && steer->place->is_whole && !steer->has_gap)
+            continue;
         shard_assign_owner(node, changes, steer, &trouble);
         if (steer->asked)
             table_set(&changes->awaited, steer->asked, changes);
@@ -513,8 +516,10 @@ static void changes_begin(struct node *node, const struct origin *origin,
     int err;
 
     kept.feed.cursor = (struct slice){0};
+    kept.feed.whole &=
+        kept.feed.mark_ms && (!kept.bucket.size || bucket_class_of(kept.bucket)->has_kinds);
     if (!kept.feed.limit || kept.feed.limit > SCAN_ITEMS_MAX)
-        kept.feed.limit = SCAN_ITEMS_MAX;
+        kept.feed.limit = kept.feed.whole ? FEED_WHOLE_LIMIT : SCAN_ITEMS_MAX;
     if (!request->feed.cursor.size) // the client must get its first cursor at once
         kept.feed.wait_ms = 0;
     changes = (struct changes *)op_new(node, &changes_form, origin, METHOD_CHANGES,

@@ -40,12 +40,19 @@ bool goal_has_quorum(const struct node *node, const struct changes *changes)
     return true;
 }
 
+static bool place_is_ready(const struct changes *changes, const struct cursor_place *place)
+{
+    if (place->state && goal_needs_whole(changes) && !place->is_whole)
+        return false;
+    return clock_covers(&place->done, &place->goal);
+}
+
 bool goal_is_met(struct node *node, const struct changes *changes)
 {
     const struct cursor *cursor = &changes->cursor;
 
     for (uint32_t shard = 0; shard < cursor->shards; shard++) {
-        if (!clock_covers(&cursor->places[shard].done, &cursor->places[shard].goal))
+        if (!place_is_ready(changes, &cursor->places[shard]))
             return false;
     }
     return cursor->goal_ms && places_all_have(cursor, CURSOR_LOG) &&
@@ -55,8 +62,10 @@ bool goal_is_met(struct node *node, const struct changes *changes)
 void goal_drop(struct cursor *cursor)
 {
     cursor->goal_ms = 0;
-    for (uint32_t shard = 0; shard < cursor->shards; shard++)
+    for (uint32_t shard = 0; shard < cursor->shards; shard++) {
         cursor->places[shard].goal.count = 0;
+        cursor->places[shard].is_whole = false;
+    }
 }
 
 // An owner that has nothing more, and still lacks the goal after seconds, may be cut off from the
@@ -72,7 +81,7 @@ void goal_review(const struct node *node, struct changes *changes)
         const struct cursor_place *place = &cursor->places[shard];
 
         changes->steers[shard].wants_change =
-            clock_covers(&place->done, &place->shown) && !clock_covers(&place->done, &place->goal);
+            clock_covers(&place->done, &place->shown) && !place_is_ready(changes, place);
         is_stuck |= changes->steers[shard].wants_change;
     }
     if (is_stuck)

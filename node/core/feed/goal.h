@@ -15,6 +15,12 @@ void goal_take(const struct node *node, struct changes *changes, uint64_t from,
 // Whether the goal is complete for every shard.
 bool goal_has_quorum(const struct node *node, const struct changes *changes);
 
+// Whether a mark is pending that must not divide a commit.
+static inline bool goal_needs_whole(const struct changes *changes)
+{
+    return changes->request.feed.whole && changes->cursor.goal_ms;
+}
+
 // Whether the pending mark may be emitted.
 bool goal_is_met(struct node *node, const struct changes *changes);
 

@@ -2,6 +2,7 @@
 #include "node/core/feed/questions.h"
 
 #include "node/core/feed/exchange.h"
+#include "node/core/feed/goal.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
@@ -12,6 +13,7 @@ static void member_ask(struct node *node, struct changes *changes, uint64_t memb
                        struct feed_ask *ask)
 {
     struct message message = {.kind = MESSAGE_FEED, .op = op_asking(&changes->op)};
+    enum feed_outcome wanted = goal_needs_whole(changes) ? FED_MORE : FED_CURRENT;
 
     ask->count = 0;
     node->scratch.size = 0;
@@ -24,7 +26,7 @@ static void member_ask(struct node *node, struct changes *changes, uint64_t memb
             clock_encode(&steer->place->shown, &node->scratch);
         if (!ask->wants_clocks && steer->asked == member)
             ask->list[ask->count++] = (struct feed_shard){
-                shard, steer->only_checks ? FED_REFUSED : FED_CURRENT, *steer->place};
+                shard, steer->only_checks ? FED_REFUSED : wanted, *steer->place};
         else if (ask->wants_clocks && steer->place->state && owner_rank(node, shard, member) >= 0)
             ask->list[ask->count++] = (struct feed_shard){.shard = shard};
     }

@@ -7,6 +7,7 @@
 #include "node/core/feed/follow.h"
 #include "node/core/feed/idle.h"
 #include "node/core/feed/provisional.h"
+#include "node/core/feed/whole.h"
 #include "node/core/runtime/memory.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
@@ -91,6 +92,7 @@ static void place_claim(struct node *node, uint32_t shard, struct cursor_place *
 
     place->actor = life.actor & ERA_LIFE_BITS;
     place->position = life.position;
+    place->is_whole = false;
     if (place->member != node->settings.self.id)
         place->hint = place->due_end = 0;
     place->member = node->settings.self.id;
@@ -250,9 +252,10 @@ static void changes_give(struct giving *giving)
     struct node *node = giving->node;
     struct feed_ask *ask = &giving->ask;
     struct effort effort = {0};
-    bool scans = false;
+    bool scans = false, wants_whole = false;
 
     for (struct feed_shard *shard = ask->list; shard < ask->list + ask->count; shard++) {
+        wants_whole |= shard->outcome == FED_MORE;
         shard->outcome = shard->place.state ? shard_admit(node, ask, shard) : FED_REFUSED;
         if (shard->outcome == FED_CURRENT && shard->place.state == CURSOR_NOW &&
             provisional_give(giving, shard->shard))
@@ -273,6 +276,8 @@ static void changes_give(struct giving *giving)
         if (shard->outcome > FED_UNNAMED)
             shard->place.state = CURSOR_NONE;
     }
+    if (wants_whole && !giving->only_fetches)
+        whole_confirm(giving);
 }
 
 // For a mark: everything that a read of this replica can show.

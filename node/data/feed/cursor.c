@@ -5,6 +5,9 @@
 //
 // CURSOR_LOG has no `after`, and stores `actor` and `position` in its bytes. Release 0.3 preserves
 // those bytes even when it takes over the place, so the actor's spare bits identify the member.
+//
+// `is_whole` is stored as HAS_DUE with an empty clock. Release 0.6 accepts that but does not write
+// it back, so the flag cannot outlive a page that such a node has served.
 #include "node/data/feed/cursor.h"
 
 #include "base/err.h"
@@ -60,9 +63,10 @@ static unsigned flags_of(const struct cursor_place *place)
 
     return (has_after ? HAS_AFTER : 0U) |
            (clock_equal(&place->shown, &place->done) ? 0U : HAS_SHOWN) |
-           (place->due.count ? HAS_DUE : 0U) | (place->stalled_ms ? HAS_STALL : 0U) |
-           (place->goal.count ? HAS_GOAL : 0U) | (place->is_damaged ? DAMAGED : 0U) |
-           (place->unsure ? HAS_UNSURE : 0U) | (place->resent.count ? HAS_RESENT : 0U);
+           (place->due.count || place->is_whole ? HAS_DUE : 0U) |
+           (place->stalled_ms ? HAS_STALL : 0U) | (place->goal.count ? HAS_GOAL : 0U) |
+           (place->is_damaged ? DAMAGED : 0U) | (place->unsure ? HAS_UNSURE : 0U) |
+           (place->resent.count ? HAS_RESENT : 0U);
 }
 
 static void resent_write(const struct cursor_resent *resent, struct buffer *out)
@@ -171,6 +175,7 @@ static void progress_read(struct reader *reader, struct table *previous, struct 
         clock_copy(&out->shown, &out->done);
     if (flags & HAS_DUE) {
         clock_read(reader, &out->due);
+        out->is_whole = !out->due.count;
         out->due_end = reader_varint(reader);
         out->tried = reader_u8(reader);
         out->generation = reader_varint(reader);

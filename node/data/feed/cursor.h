@@ -52,6 +52,7 @@ struct cursor_place {
 
     uint64_t stalled_ms; // since when no owner has continued; 0: one has
     struct clock goal;   // the pending mark is valid once `done` covers these dots
+    bool is_whole;       // the last page reached the goal, and left no commit partly delivered
     struct cursor_resent resent;
 };
 

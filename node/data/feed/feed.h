@@ -11,8 +11,10 @@ enum {
     FEED_WAIT_MS_MAX = 60000,
     FEED_MARK_MS_MAX = 24 * 3600 * 1000,
     FEED_HASH_MAX = SHARDS_MAX - 1,
+    FEED_WHOLE_LIMIT =
+        8192, // the default limit with `whole`, whose marks must catch up with writes
     // A reply has at most `limit` puts and deletes, two other events for each shard, and a mark.
-    FEED_EVENTS_MAX = 1024 + 2 * SHARDS_MAX + 1
+    FEED_EVENTS_MAX = FEED_WHOLE_LIMIT + 2 * SHARDS_MAX + 1
 };
 
 // Where a feed without a cursor begins.
@@ -32,6 +34,7 @@ struct feed_options {
     enum feed_start start;
     bool resync; // sends shards again instead of failing with ERR_GAP
     bool raw;    // records as they are stored; implied for all buckets
+    bool whole;  // a mark waits until the consumer has no partial Redis commit
 };
 
 enum feed_event_kind { FEED_PUT, FEED_DELETE, FEED_RESET, FEED_SWEEP, FEED_MARK };

@@ -20,7 +20,9 @@ enum feed_outcome {
 
 struct feed_shard {
     uint32_t shard;
-    enum feed_outcome outcome; // FED_REFUSED in a question: only check the place's disk
+    // In a question, FED_REFUSED asks only for a check of the place's disk. FED_MORE also asks for
+    // `is_whole`; release 0.6 treats it like FED_CURRENT.
+    enum feed_outcome outcome;
     struct cursor_place place;
 };
 

@@ -60,6 +60,7 @@
     X(CROSSED_ONCE, "a write had to cross the WAN only once")                                      \
     X(FEED_PUT, "a watcher received a put")                                                        \
     X(FEED_DELETE, "a watcher received a delete")                                                  \
+    X(FEED_WHOLE, "a watcher had a whole commit at a mark")                                        \
     X(FEED_MARK, "a watcher received a mark")                                                      \
     X(FEED_SWEEP, "a watcher received a sweep")                                                    \
     X(FEED_GAP, "a watcher was told of a gap")                                                     \

@@ -326,6 +326,8 @@ static void on_message(void *data, uint32_t from, uint32_t to, const struct mess
 
     if (!run->moves.newest)
         return;
+    if (message->kind == MESSAGE_APPLY_ALL)
+        watched_committed(watchers_checker(run->watchers), message->payload);
     deadlines_message(run->users, to, message);
     recorder_message(&run->recorder, from, to, message);
     early_message(&run->early, run->sim, from, message, &run->verdict);

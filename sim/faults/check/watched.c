@@ -8,6 +8,7 @@
 #include "node/data/expiry/lifetime.h"
 #include "node/data/expiry/renewal.h"
 #include "node/data/group.h"
+#include "node/data/hash.h"
 #include "node/data/typed_text.h"
 #include "sim/cluster/world/host.h"
 
@@ -251,6 +252,81 @@ static void key_check(const struct consumer *consumer, const struct mirror_key *
     }
 }
 
+// ---- commits ------------------------------------------------------------------------------------
+
+struct sent_commit {
+    const struct store_write *records;
+    size_t count;
+};
+
+void watched_committed(struct watched *watched, struct slice records)
+{
+    struct buffer list = {0};
+    struct sent_commit commit;
+    struct reader reader;
+
+    if (!watched || table_find(&watched->commit_hashes, hash_64(records)))
+        return;
+    table_set(&watched->commit_hashes, hash_64(records), watched);
+    reader = reader_of(arena_copy(&watched->arena, records));
+    for (struct written at; written_next(&reader, &watched->arena, &at);) {
+        struct store_write record = {.delta = at.delta};
+
+        check(key_make(watched->setup.moves->newest->seed, 1, at.bucket, at.key, &record.key) == 0);
+        buffer_add(&list, &record, sizeof record);
+    }
+    commit.records = memcpy(arena_alloc(&watched->arena, list.size), list.data, list.size);
+    commit.count = list.size / sizeof *commit.records;
+    buffer_add(&watched->commits, &commit, sizeof commit);
+    buffer_done(&list);
+}
+
+static bool is_mirrored(const struct consumer *consumer, const struct store_write *record)
+{
+    const struct mirror_key *entry = mirror_find(&consumer->mirror, &record->key);
+
+    for (uint32_t i = 0; entry && i < entry->object.count; i++) {
+        if (clock_contains(&record->delta.dots, entry->object.versions[i].dot))
+            return true;
+    }
+    return false;
+}
+
+// Deleted and overwritten records are judged by the cursor, which exact_check ties to the mirror.
+static void commit_check(const struct consumer *consumer, const struct sent_commit *commit)
+{
+    const struct clock *done = &place_of(&consumer->progress, &commit->records->key)->done;
+    const struct key *missing = NULL;
+    size_t received = 0;
+
+    for (const struct store_write *at = commit->records; at < commit->records + commit->count;
+         at++) {
+        bool is_shown = is_mirrored(consumer, at);
+
+        if (is_shown || clock_covers(done, &at->delta.dots))
+            received++;
+        else
+            missing = &at->key;
+        if (is_shown && !clock_covers(done, &at->delta.context))
+            report(consumer, &at->key,
+                   "has a commit at a whole mark, but not all that it had seen");
+    }
+    if (received && missing)
+        report(consumer, missing,
+               "is missing at a whole mark, which has %zu of a commit's %zu records", received,
+               commit->count);
+    else if (received)
+        probe_hit(consumer->watched->setup.sim, PROBE_FEED_WHOLE);
+}
+
+static void commits_check(const struct consumer *consumer)
+{
+    const struct buffer *commits = &consumer->watched->commits;
+
+    for (size_t at = 0; at < commits->size; at += sizeof(struct sent_commit))
+        commit_check(consumer, (const void *)(commits->data + at));
+}
+
 // ---- marks --------------------------------------------------------------------------------------
 
 void watched_acknowledged(struct watched *watched, const struct key *key, struct dot dot)
@@ -293,6 +369,8 @@ static void mark_check(struct consumer *consumer, uint64_t time_ms)
                    ack->dot.actor, ack->dot.counter, time_ms - ack->wall_ms);
     }
     consumer->mark_ms_min = consumer->page_ms;
+    if (consumer->request.feed.whole)
+        commits_check(consumer);
 }
 
 // ---- resyncs ------------------------------------------------------------------------------------
@@ -792,5 +870,7 @@ void watched_done(struct watched *watched)
     table_done(&watched->expiring);
     replaced_done(&watched->replaced);
     buffer_done(&watched->acks);
+    buffer_done(&watched->commits);
+    table_done(&watched->commit_hashes);
     arena_done(&watched->arena);
 }

@@ -7,6 +7,8 @@
 //   no gap      A GAP or resync has a cause of the kind that it names.
 //   durable     An event shows no version that a crash can undo.
 //   marks       A mark follows every strict quorum write that was acknowledged before its time.
+//   whole       At a mark with the option `whole`, the consumer has all of a commit or nothing, and
+//               also the writes that the commit had seen.
 //   resync      A resync has every strict quorum write that was acknowledged before it.
 //   no delete   A version leaves the mirror only if a write replaced it, or if no replica has it.
 //               In particular, a corrupt record never becomes a delete.
@@ -35,6 +37,8 @@ struct watched {
     struct replaced replaced;
     struct table expiring; // records to which a renewal has given a deadline
     struct buffer acks;    // acknowledged strict quorum writes, in order
+    struct buffer commits; // of several records
+    struct table commit_hashes;
     bool is_healed;
     struct arena arena;
 };
@@ -65,6 +69,9 @@ void watched_done(struct watched *watched);
 // A store is about to apply a delta; a client is told of a strict quorum write. Both accept NULL.
 void watched_applied(struct watched *watched, const struct key *key, const struct delta *delta);
 void watched_acknowledged(struct watched *watched, const struct key *key, struct dot dot);
+
+// A node sends the encoded records of a commit to a replica. Accepts NULL.
+void watched_committed(struct watched *watched, struct slice records);
 
 // The consumer sends a request.
 void watched_asked(struct consumer *consumer);

@@ -5,6 +5,7 @@
 #include "base/err.h"
 #include "node/data/feed/feed_text.h"
 #include "node/data/feed/patch.h"
+#include "node/data/group.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -221,6 +222,9 @@ static void watcher_init(struct watcher *watcher, const struct watched_setup *se
     watcher->roams = one_in(watcher, 2);
     watcher->stalls = one_in(watcher, 3);
     watcher->sleeps = one_in(watcher, 2);
+    request->feed.whole = at[KNOB_REDIS] && request->feed.mark_ms &&
+                          (!request->bucket.size || bucket_is_redis(request->bucket)) &&
+                          !one_in(watcher, 4);
 }
 
 struct watchers *watchers_new(const struct watched_setup *setup, uint64_t seed)
