@@ -46,7 +46,7 @@ gcc-aarch64-linux-gnu libc6-dev-arm64-cross qemu-user
 golang-github-hashicorp-memberlist-dev python3-redis python3-django-redis python3-flask-limiter python3-botocore
 php-cli php-redis default-jdk-headless maven'
 # Debian lacks these, or has versions that are too old. They come from conda-forge.
-release_tools='seaweedfs terraform terraform-provider-aws go'
+release_tools='minio-server seaweedfs terraform terraform-provider-aws go'
 
 # command:package
 test_tools='redis-cli:redis-tools curl:curl ip:iproute2 openssl:openssl'

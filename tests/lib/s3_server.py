@@ -10,6 +10,7 @@ RULES is read for every request, and has one rule per line:
     denied TEXT     a policy forbids reading such objects
     locked          a policy forbids deletes
     down            every request for an object or a listing fails
+    unavailable     every request gets the status 503
     lost-reply      an upload is stored, but answered with an error
 """
 import hashlib
@@ -96,6 +97,8 @@ class Handler(BaseHTTPRequestHandler):
         key = unquote(url.path)[1:].partition('/')[2]
         if applies('down'):
             self.refuse(403, 'ExpiredToken')
+        elif applies('unavailable'):
+            self.refuse(503, 'ServiceUnavailable')
         elif not key:
             self.list_objects(query.get('prefix', ''))
         elif self.command in ('PUT', 'POST'):

@@ -79,6 +79,14 @@ has '2 files removed'
 rules lost-reply
 says 0 backup $vault
 has 'point 4 '
+background backup $vault --follow
+background_until grep -q '^point' background.log
+rules unavailable
+says 0 put during outage
+background_until grep -q '503.*retrying$' background.log
+rules
+background_until grep -q '^point.*: 1 record' background.log
+background_end TERM || fail "the backup does not end well: $(cat background.log)"
 # Debian 12's rclone cannot use these credentials. Newer ones fail too, because the token is missing.
 AWS_ACCESS_KEY_ID='' AWS_CONTAINER_CREDENTIALS_FULL_URI=$AWS_ENDPOINT_URL/vault/credentials \
     AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE=$TMPDIR/token says 8 backup list $vault

@@ -102,14 +102,26 @@ void backup_chain_close(struct backup_chain *chain)
     backup_set_close(&chain->set);
 }
 
+// MinIO accepts uploads under a prefix that is also the name of an object, but does not list them.
+static int unlisted_report(const struct backup_set *set)
+{
+    complain("%s: the server's listing does not show this backup's files, so they cannot be "
+             "restored; check that no object has the name of the prefix",
+             set->store.location);
+    return err_exit(ERR_IO);
+}
+
 int backup_chain_check(struct backup_chain *chain)
 {
     struct backup_set *set = &chain->set;
     uint64_t expected = set->digest;
+    bool was_empty = !set->count;
     int code = backup_set_list(set);
 
     if (code || set->digest == expected)
         return code;
+    if (set->store.is_remote && was_empty && !set->count)
+        return unlisted_report(set);
     if (set->last_number > chain->label.number) {
         complain("%s: another backup is writing here", set->store.location);
         return err_exit(ERR_PRECONDITION);
@@ -144,6 +156,8 @@ int backup_chain_append(struct backup_chain *chain, uint64_t from_ms, uint64_t u
     label->from_ms = from_ms;
     label->until_ms = until_ms > label->until_ms ? until_ms : label->until_ms + 1;
     code = backup_set_add(&chain->set, &chain->writer, label);
+    if (code == err_exit(ERR_PRECONDITION) && !backup_set_list(&chain->set) && !chain->set.count)
+        code = unlisted_report(&chain->set);
     cost_add(chain, label->size, label->records, from_ms != 0);
     label->records = 0;
     return code;

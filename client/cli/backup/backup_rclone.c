@@ -183,3 +183,29 @@ int rclone_finish(struct rclone *rclone, char *out_why, size_t size)
         (void)fclose(rclone->messages);
     return rclone->error || !WIFEXITED(status) ? -1 : WEXITSTATUS(status);
 }
+
+// rclone's exit codes do not show this. The texts are those of Go and of both AWS SDKs.
+bool rclone_is_outage(const char *why)
+{
+    static const char *const refusals[] = {"x509: ",
+                                           "tls: ",
+                                           "HTTP response to HTTPS",
+                                           "unsupported protocol",
+                                           "NoCredentialProviders",
+                                           "get credentials"};
+    static const char *const outages[] = {
+        "send request failed", "request send failed", "dial tcp",       "read tcp",
+        "write tcp",           "unexpected EOF",      "RequestTimeout", "SlowDown"};
+    static const int statuses[] = {408, 429, 500, 502, 503, 504};
+    const char *status = strstr(why, "status code: ");
+    bool is_outage = false;
+
+    status = status ? status : strstr(why, "StatusCode: ");
+    for (size_t i = 0; status && i < sizeof statuses / sizeof *statuses; i++)
+        is_outage |= strtol(strchr(status, ':') + 1, NULL, 10) == statuses[i];
+    for (size_t i = 0; i < sizeof outages / sizeof *outages; i++)
+        is_outage |= strstr(why, outages[i]) != NULL;
+    for (size_t i = 0; i < sizeof refusals / sizeof *refusals; i++)
+        is_outage &= !strstr(why, refusals[i]);
+    return is_outage;
+}

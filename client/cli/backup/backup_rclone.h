@@ -29,4 +29,7 @@ void rclone_start(struct rclone *rclone);
 // Closes the output and waits. Returns 0, or else rclone's exit code or -1, and the cause.
 int rclone_finish(struct rclone *rclone, char *out_why, size_t size);
 
+// Whether such a cause says that the server is unreachable or failing, rather than refusing.
+bool rclone_is_outage(const char *why);
+
 #endif

@@ -97,7 +97,8 @@ int backup_set_list(struct backup_set *set)
     struct found_files found = {.set = set};
     int err;
 
-    while ((err = backup_store_list(&set->store, name_visit, &found)) == ERR_AGAIN)
+    while ((err = backup_store_list(&set->store, name_visit, &found)) == ERR_AGAIN ||
+           backup_store_retries(&set->store, err))
         found.files.size = found.markers.size = 0;
     free(set->files);
     set->files = (void *)found.files.data;
@@ -178,7 +179,9 @@ int backup_set_read(struct backup_set *set, size_t index, struct backup_label *l
     int err;
 
     batch_fetch(set, index);
-    err = backup_label_read(&set->store, set->keys, name.text, file->size, label);
+    do {
+        err = backup_label_read(&set->store, set->keys, name.text, file->size, label);
+    } while (backup_store_retries(&set->store, err));
     if (!err && (label->number != file->number || file->is_base != !label->parent))
         err = backup_store_fail(&set->store, ERR_DAMAGED, "the file has been renamed");
     return err || !take ? err : backup_file_read(&set->store, name.text, label, take, data);

@@ -3,6 +3,7 @@
 
 #include "base/err.h"
 #include "base/file.h"
+#include "client/cli/cli_options.h"
 #include "client/cli/transfer/cli_sorter.h"
 #include "node/data/hash.h"
 
@@ -17,12 +18,32 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+enum { RETRY_MS = 1000 };
+
 static const char scheme[] = "s3://";
+static const volatile sig_atomic_t *outage_stop; // NULL: an outage is an error
 
 int backup_store_fail(struct backup_store *store, int err, const char *why)
 {
     (void)snprintf(store->why, sizeof store->why, "%s", why);
     return err;
+}
+
+void backup_store_wait_out_outages(const volatile sig_atomic_t *stop)
+{
+    outage_stop = stop;
+}
+
+bool backup_store_retries(struct backup_store *store, int err)
+{
+    bool retries = err == ERR_IO && outage_stop && !*outage_stop && rclone_is_outage(store->why);
+
+    if (retries && !store->is_waiting)
+        complain("%s: %s; retrying", store->location, store->why);
+    store->is_waiting = retries;
+    if (retries)
+        cli_pause(RETRY_MS);
+    return retries && !*outage_stop;
 }
 
 static int errno_check(struct backup_store *store, int error)
@@ -151,7 +172,7 @@ static int remote_open(struct backup_store *store)
     if (strstr(root_of(store), "/./") || strstr(root_of(store), "/../"))
         return backup_store_fail(store, ERR_INVALID, "give an S3 prefix without . and ..");
     rclone_configure();
-    if (strstr(root_of(store), "//"))
+    for (bool lists = strstr(root_of(store), "//"); lists; lists = backup_store_retries(store, err))
         err = backup_store_list(store, file_note, &has_files);
     root_set(store, !has_files);
     return err;
@@ -370,7 +391,8 @@ static int existing_check(struct backup_store *store, int file, const char *name
         return errno_check(store, EIO);
     backup_stream_open(&stream, store, name, (uint64_t)size - count);
     is_ours = backup_stream_read(&stream, theirs, count) && memcmp(ours, theirs, count) == 0;
-    if (backup_stream_close(&stream, store) && !backup_store_responds(store))
+    if (backup_stream_close(&stream, store) &&
+        (rclone_is_outage(store->why) || !backup_store_responds(store)))
         return ERR_IO;
     return is_ours ? 0
                    : backup_store_fail(
@@ -379,18 +401,28 @@ static int existing_check(struct backup_store *store, int file, const char *name
 }
 
 // rclone opens the unlinked file through /dev/stdin, so it can send a checksum and retry.
-int backup_store_commit(struct backup_store *store, int file, const char *name)
+static int remote_upload(struct backup_store *store, int file, const char *name)
 {
     const char *path = path_of(store, slice_of_text(name));
     struct rclone upload = {.arguments = {"copyto", "--copy-links", "--ignore-existing",
                                           "--error-on-no-transfer", "/dev/stdin", path},
                             .input = file};
+    int err = remote_run(store, upload);
+
+    return err == ERR_PRECONDITION ? existing_check(store, file, name) : err;
+}
+
+int backup_store_commit(struct backup_store *store, int file, const char *name)
+{
+    const char *path = path_of(store, slice_of_text(name));
     int err;
 
     if (!store->is_remote)
         return errno_check(store, file_commit(file, (const char *)store->temporary.data, path));
-    err = remote_run(store, upload);
-    return err == ERR_PRECONDITION ? existing_check(store, file, name) : err;
+    do {
+        err = remote_upload(store, file, name);
+    } while (backup_store_retries(store, err));
+    return err;
 }
 
 void backup_store_release(struct backup_store *store, int file)

@@ -9,12 +9,15 @@
 #include "base/table.h"
 #include "client/cli/backup/backup_rclone.h"
 
+#include <signal.h>
+
 struct backup_store {
     const char *location;
     bool is_remote;
     char why[600];
     // private
-    int lock; // 0: none
+    bool is_waiting; // for the end of an outage
+    int lock;        // 0: none
     struct buffer root, path, temporary;
     struct table cache; // slices in the arena, by the hash of the file's name
     struct arena arena;
@@ -32,6 +35,12 @@ bool backup_location_is_foreign(const char *location);
 
 // Tells a file that cannot be read from a store that has failed. `why` does not change.
 bool backup_store_responds(struct backup_store *store);
+
+// From now on, the stores of this process wait out outages of S3, until *stop is set.
+void backup_store_wait_out_outages(const volatile sig_atomic_t *stop);
+
+// Whether an operation that has returned `err` is to be repeated for that reason. It pauses first.
+bool backup_store_retries(struct backup_store *store, int err);
 
 // Sets `why` and returns `err`.
 int backup_store_fail(struct backup_store *store, int err, const char *why);

@@ -467,9 +467,12 @@ int command_backup(struct cli *cli)
 {
     struct backup backup = {.cli = cli, .client = cli_open(cli)};
     struct backup_chain *chain = &backup.chain;
-    int code = backup_chain_open(chain, cli->arguments[0], &options.keys);
     bool users_changed;
+    int code;
 
+    if (options.follow)
+        backup_store_wait_out_outages(&is_signalled);
+    code = backup_chain_open(chain, cli->arguments[0], &options.keys);
     if (!code && chain->is_unidentified && !options.full) {
         complain("backup: no file in %s can be read, so its cluster and key cannot be checked; "
                  "nothing was written; make a file readable, or begin a new generation with --full",
