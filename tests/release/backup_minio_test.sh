@@ -61,6 +61,7 @@ solo_start one
 export QUORATE_ENDPOINTS=$solo
 random_records 2000 200 >records
 soon 0 load records
+solo_start copies
 minio_start
 
 background backup s3://vault/k --follow

@@ -76,6 +76,7 @@ for state in clean killed; do
     has '"fresh"'
     if [ "$state" = clean ]; then
         says 0 backup "$TMPDIR/backup" # continues the release's backup
+        [[ $out != *'may be partial'* ]] || fail "the new point is not whole: $out"
         says 0 backup verify "$TMPDIR/backup"
         programs_run "$TMPDIR/headers"
         [ -n "${RELEASE:-}" ] || sorted_sets_are_skipped
@@ -86,7 +87,10 @@ done
 for state in backup dump; do
     cluster_create 4
     case $state in
-    backup) says 0 restore "$TMPDIR/encrypted" --key-file "$TMPDIR/backup.key" ;;
+    backup)
+        says 0 restore "$TMPDIR/encrypted" --key-file "$TMPDIR/backup.key"
+        has 'not known to have only whole commits'
+        ;;
     dump) says 0 load "$TMPDIR/dump.jsonl" ;;
     esac
     says 0 verify --wait 50s
