@@ -564,6 +564,7 @@ static void settle_get_answered(void *data, const struct quorate_result *result)
     struct quorate_put_options options = delivery->writer->put;
     const struct quorate_value *value = result->err ? NULL : doubled(delivery, result);
     uint64_t now_ms = cli_wall_ms();
+    struct ask put;
 
     if (!value || (value->expires_ms && value->expires_ms <= now_ms)) {
         settle_ended(delivery);
@@ -571,7 +572,10 @@ static void settle_get_answered(void *data, const struct quorate_result *result)
     }
     options.context = result->context;
     options.ttl_ms = value->expires_ms ? value->expires_ms - now_ms : 0;
-    ask(delivery, ask_put(delivery->key, value->value, &options), settle_put_answered);
+    put = ask_put(delivery->key, value->value, &options);
+    if (!value->expires_ms) // otherwise the value would get the bucket's TTL
+        put.request.set = PUT_SET_EXPIRES;
+    ask(delivery, put, settle_put_answered);
 }
 
 void writer_settle(struct writer *writer)
