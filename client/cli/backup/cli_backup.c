@@ -27,8 +27,7 @@ enum {
     STOP_MS = 5000,      // to finish a restore point after a signal
     FILE_MS = 30000,     // the most work that a killed backup repeats
     IDLE_MS = 60000,     // between the restore points of an idle cluster
-    WHOLE_MS = 30000,    // to wait for a mark that divides no commit
-    BEHIND_MS = 5000,    // a longer round leaves a backlog
+    WHOLE_MS = 30000,    // the least wait for a mark that divides no commit
     COPIES_MAX = 4,      // of the whole key space in one round
     BASES_MAX = 3,       // started for one restore point
     CHECK_SHARE = 20,    // --follow spends at most this part of its time on checking the files
@@ -71,14 +70,15 @@ struct backup {
     uint64_t started_ms; // of the current file
     uint64_t clock_ms;   // added to now_ms, it is no earlier than the cluster's time
     uint64_t progress_ms;
-    uint64_t check_ms; // when the files are to be checked again
+    uint64_t reading_ms; // spent on successful requests, so it stands still in an outage
+    uint64_t check_ms;   // when the files are to be checked again
     uint64_t stop_ms;
     uint32_t timeout_ms; // see cli_feed_timeout
     bool is_failing;
     bool is_resyncing;
     // of the current round
     uint64_t mark_ms;
-    uint64_t whole_end_ms; // until then the mark must divide no commit; 0: it may
+    uint64_t whole_end_ms; // the mark must divide no commit until this reading_ms; 0: it may
     uint64_t reset_hashes;
     bool tables_changed;
     // since the last restore point
@@ -248,13 +248,15 @@ static int page_request(struct backup *backup, struct quorate_result **out)
                                              .mark_ms = 1};
     struct ask ask = ask_changes(&wanted);
 
-    if (backup->whole_end_ms && now_ms() >= backup->whole_end_ms)
+    if (backup->whole_end_ms && backup->reading_ms >= backup->whole_end_ms)
         whole_give_up(backup, "the writes outpace the backup, or replicas are behind or run "
                               "release 0.6 (see quorate cluster status)");
     if (backup->whole_end_ms && backup->stop_ms && now_ms() + STOP_MS / 2 >= backup->stop_ms)
         whole_give_up(backup, "the backup was interrupted");
     backup->chain.label.is_whole |= !cursor->size; // a new base has no Redis record yet
     ask.request.feed.whole = backup->whole_end_ms != 0;
+    if (backup->is_failing) // the larger pages of that option may be what times out
+        ask.request.feed.limit = SCAN_ITEMS_MAX;
     return ask_wait(backup->client, ask, out);
 }
 
@@ -282,8 +284,8 @@ static int page_read(struct backup *backup)
         code = failure_handle(backup, ERR_UNAVAILABLE,
                               "too few replicas answer for a restore point (see quorate cluster "
                               "status)");
-    if (err && backup->whole_end_ms) // an outage does not count towards WHOLE_MS
-        backup->whole_end_ms += now_ms() - asked_ms;
+    if (!err)
+        backup->reading_ms += now_ms() - asked_ms;
     quorate_result_free(result);
     return code;
 }
@@ -351,30 +353,26 @@ static int users_update(struct backup *backup, bool *out_changed)
     return code;
 }
 
-// A mark that divides no commit needs the backup to catch up with the writes. Ordinary rounds
-// therefore come first, for as long as they reduce a backlog.
+// A mark that divides no commit needs the backup to catch up with the writes. A long round
+// leaves a large backlog, so the next one gets more time for that.
 static int rounds_run(struct backup *backup)
 {
-    uint64_t previous_ms = UINT64_MAX;
-
     backup->has_asked_whole = false;
     backup->whole_end_ms = 0;
     for (int rounds = 1;; rounds++) {
-        uint64_t started_ms = now_ms();
+        uint64_t started_ms = backup->reading_ms;
         int code = round_run(backup);
-        uint64_t took_ms = now_ms() - started_ms;
+        uint64_t took_ms = backup->reading_ms - started_ms;
         bool needs_whole = !backup->chain.label.is_whole && !backup->has_asked_whole;
         bool needs_atomic = backup->tables_changed &&
                             rounds < (backup->has_transactions && !is_signalled ? ROUNDS_MAX : 2);
-        bool is_gaining = took_ms > BEHIND_MS && took_ms < previous_ms - previous_ms / 8;
 
         if (code || !(needs_whole || needs_atomic))
             return code;
-        if (backup->whole_end_ms || (needs_whole && !is_gaining)) {
-            backup->whole_end_ms = now_ms() + WHOLE_MS;
+        if (backup->whole_end_ms || needs_whole) {
+            backup->whole_end_ms = backup->reading_ms + WHOLE_MS + 2 * took_ms;
             backup->has_asked_whole = true;
         }
-        previous_ms = took_ms;
     }
 }
 
