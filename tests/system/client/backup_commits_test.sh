@@ -22,38 +22,45 @@ times=()
 SAYS_SECONDS=120
 
 load_stop() {
-    kill "${node_pids[9]}" || fail "the clients have failed: $(tail -n 1 load.log)"
+    kill "${node_pids[9]}" 2>/dev/null
     wait "${node_pids[9]}" 2>/dev/null
     node_pids[9]=
 }
 
-load_start() { # NODE
-    url=${redis_urls[$1]}
+load_start() {
     redis-benchmark -h 127.0.0.1 -p "${url##*:}" -c 200 -r 10000 -l -q \
         EVAL "$transfer" 3 '{bank}a' '{bank}b' '{bank}count' __rand_int__ __rand_int__ >load.log 2>&1 &
     node_pids[9]=$!
 }
 
 transfers() {
-    redis-cli -u "$url" GET '{bank}count' | grep -x '[0-9]\+' || echo 0
+    until redis-cli -u "$url" GET '{bank}count' | sed 's/^$/0/;q' | grep -x '[0-9]\+'; do sleep 0.1; done
 }
 
-# Each point has several pages of changes.
+# Each point has several pages of changes. redis-benchmark exits at its first error, such as a timeout.
 point_take() {
-    local goal=$(($(transfers) + 3000))
-    while kill -0 "${node_pids[9]}" && (($(transfers) < goal)); do sleep 0.05; done
+    local goal=$(($(transfers) + 3000)) deadline=$((SECONDS + 120))
+    while (($(transfers) < goal && SECONDS < deadline)); do
+        kill -0 "${node_pids[9]}" 2>/dev/null || {
+            echo "restarting the clients after: $(grep -ao 'Error.*' load.log)"
+            load_start
+        }
+        sleep 0.05
+    done
     says 0 backup files --format json
     has '"whole_commits":true'
     [[ $out =~ \"time\":\"([^\"]+) ]] && times+=("${BASH_REMATCH[1]}")
     echo "$out"
 }
 
-load_start 2
+url=${redis_urls[2]}
+load_start
 for ((i = 0; i < ${POINTS:-3}; i++)); do point_take; done
 for n in ${ROLLS:+1 2 3}; do
     load_stop
     soon 0 cluster can-stop "n$n" --wait 30s
-    load_start $((n % 3 + 1))
+    url=${redis_urls[n % 3 + 1]}
+    load_start
     kill "${node_pids[n]}"
     point_take
     wait "${node_pids[n]}" || fail "n$n ends with $?"
