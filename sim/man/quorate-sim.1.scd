@@ -152,7 +152,8 @@ real gossip code; the others use a model of membership.
 	With *--trace* and *--every*, it replays the trace's windows instead (see *TRACES*), and
 	gives means from the second window on. _moved_ is per window, and _hindsight_ is the
 	peak if each plan had served the window that it was made from. A last window that is
-	less than half as long as the one before is skipped.
+	less than half as long as the one before is skipped, unless it is the second. If you
+	also give *--changes*, each window gets those synthetic changes, and nothing is replayed.
 
 *ranges*
 	Compares ranges of the key with hashing, on a trace. It replays the windows as *drift*
@@ -240,7 +241,8 @@ share of the data, and little else moves, except where noted.
 *key-ranges*
 	One fixed range of keys for each node. It divides the initial characters that occur
 	after the keys' common prefix, or the numbers from the smallest to the largest, into
-	equal parts. A join divides them again.
+	equal parts. These come from the whole trace, as if the operator knew the key space in
+	advance. A join divides them again.
 
 *custom*
 	Your own table of owners, which *--owners* _FILE_ adds to the comparison. See
@@ -401,8 +403,9 @@ key text, 2^32 - 1 requests and 1000 windows. For a longer trace, pipe in a pref
 	Schemes that place by load plan from the previous window, and the moves take no time.
 	*static-balanced* gets that window's real counts, up to 300,000 requests. *balance* adds
 	_moved_, a share of the replicas of the keys that have been replayed. *drift* and *ranges*
-	replay all windows, and other questions only the two before each window. With one window,
-	a scheme plans from the load that it is measured on, which is a best case.
+	replay all windows, and other questions up to 24 before each window. With one window,
+	a scheme plans from the load that it is measured on, which is a best case. So is the first
+	window for ranges that split, because they start out fitted to its keys.
 
 The trace determines each key's reads, writes and value size. *--read-share* and
 *--value-bytes* override it. *cluster* first writes every key, and then samples keys by

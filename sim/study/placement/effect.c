@@ -51,7 +51,7 @@ bool options_given(const struct options *options, const char *name)
     X(NEED_R, "no selected question depends on it")                                                \
     X(NEED_W, "no selected question waits for writes")                                             \
     X(NEED_MOVEMENT, "it applies only to the movement question")                                   \
-    X(NEED_DRIFT, "it applies only to the drift question, without --every")                        \
+    X(NEED_DRIFT, "it applies only to the drift question")                                         \
     X(NEED_RANGES, "it applies only to the ranges question")                                       \
     X(NEED_LOSS, "it applies only to the loss question")                                           \
     X(NEED_LATENCY, "it applies only to the latency question")                                     \
@@ -190,8 +190,6 @@ static unsigned needs_met(const struct options *options)
         return met;
     for (unsigned i = 0; i < options->workload_count; i++)
         met |= workload_needs(options->workloads[i]);
-    if (options->trace_every_ms && options->workload_count == 1)
-        met &= ~BIT(NEED_DRIFT);
     return met | BIT(NEED_KEYS);
 }
 

@@ -11,6 +11,7 @@
 #include "sim/study/placement/effect.h"
 #include "sim/study/placement/portrait.h"
 #include "sim/study/question/lookup.h"
+#include "sim/study/question/replay.h"
 
 #include <stdlib.h>
 
@@ -167,6 +168,16 @@ static int workloads_make(struct grid *grid, const struct options *options, stru
     return err;
 }
 
+// Whether the experiment covers all windows of a trace.
+static bool is_replay(const struct experiment *experiment)
+{
+    unsigned asks = experiment->question->uses;
+
+    return workload_setup(experiment->trial.workload)->is_window &&
+           (asks & QUESTION_USES_SCAN ||
+            (asks & QUESTION_USES_CHANGES && !experiment->trial.drifting));
+}
+
 // ---- labels ------------------------------------------------------------------------------------
 
 // Not where partitions are given that else follow from them.
@@ -245,7 +256,7 @@ static void label_workload(struct grid *grid, struct experiment *experiment,
     labels[LABEL_READ_SHARE] = number_text(&grid->texts, setup->read_share, LABEL_DIGITS);
     if (setup->trace && options->trace_every_ms)
         label_stretch(grid, setup, options, labels);
-    if (experiment->question->uses & QUESTION_REPLAYS)
+    if (is_replay(experiment))
         labels[LABEL_FROM] = "";
 }
 
@@ -411,7 +422,7 @@ static bool refuses_drift(const struct trial *trial, struct buffer *why)
         return option_refuse(
             why, "drift needs each key's expected load, which %s does not provide: use zipf",
             workload_word(setup->kind));
-    return !setup->is_window && setup->keys > DRIFTING_KEYS_MAX &&
+    return trial->drifting && setup->keys > DRIFTING_KEYS_MAX &&
            option_refuse(why, "drift takes at most %d keys", DRIFTING_KEYS_MAX);
 }
 
@@ -528,13 +539,34 @@ static bool refuses_quorum(const struct experiment *experiment, const struct opt
     return refuses_levels(experiment, sweeps_quorums(options), why);
 }
 
+// Each window that is an experiment of its own replays the windows before it.
+static const char *window_caveat(struct grid *grid, const struct trial *trial)
+{
+    const struct workload_setup *setup = workload_setup(trial->workload);
+
+    if (!setup->previous && replay_splits_ranges(trial->kind))
+        return "For ranges that split, the first window is a best case: they start out fitted to "
+               "its keys.";
+    if (grid->traces.count > REPLAY_HISTORY + 1 &&
+        setup->trace == grid->traces.list[REPLAY_HISTORY + 1])
+        return arena_text(&grid->texts,
+                          "Each figure includes the plans of only the %d windows before it; the "
+                          "drift question replays them all.",
+                          REPLAY_HISTORY);
+    return NULL;
+}
+
 // What a scheme that plans from load has been allowed to know.
-static const char *caveat_of(const struct experiment *experiment)
+static const char *caveat_of(struct grid *grid, const struct experiment *experiment)
 {
     const struct trial *trial = &experiment->trial;
     const struct workload_setup *setup = workload_setup(trial->workload);
     unsigned asks = experiment->question->uses, uses = trial->kind->uses;
+    const char *own;
 
+    if (asks & QUESTION_USES_CHANGES && setup->is_window && trial->drifting)
+        return "These changes are synthetic, and each window is an experiment of its own. To "
+               "replay the trace's own changes, leave out --changes.";
     if (asks & QUESTION_USES_CHANGES && !setup->is_window)
         return !setup->trace ? NULL
                              : "The trace counts as one window, which hides its own changes and is "
@@ -542,6 +574,9 @@ static const char *caveat_of(const struct experiment *experiment)
     if (!(asks & QUESTION_USES_WORKLOAD) ||
         !(uses & SCHEME_LEARNS || (uses & SCHEME_ORDERED && !trial->setup.bound_keys)))
         return NULL;
+    own = setup->is_window && !is_replay(experiment) ? window_caveat(grid, trial) : NULL;
+    if (own)
+        return own;
     if (setup->is_window && asks & QUESTION_USES_STEPS)
         return "Schemes that place by load start from the previous window. A plan at a hot, drift "
                "or boost step knows the present load, which is a best case.";
@@ -559,22 +594,29 @@ static const char *caveat_of(const struct experiment *experiment)
 // The few requests of a window that the end of the file cuts short would distort a mean.
 static bool ends_early(const struct traces *traces)
 {
-    const struct trace *last, *before;
+    const struct trace *last = traces->list[traces->count - 1];
+    const struct trace *before = traces->list[traces->count - 2];
 
-    if (traces->count < 3)
-        return false;
-    last = traces->list[traces->count - 1];
-    before = traces->list[traces->count - 2];
     return last->until - last->from < (before->until - before->from) / 2;
 }
 
-// A replay is one experiment, which belongs to its last window.
-static bool is_inside_replay(const struct grid *grid, const struct experiment *experiment)
+// A replay is one experiment, which belongs to its last window. It needs two windows.
+static const struct trace *last_replayed(const struct traces *traces)
 {
-    const struct workload_setup *setup = workload_setup(experiment->trial.workload);
+    return traces->list[traces->count - 1 - (traces->count > 2 && ends_early(traces))];
+}
 
-    return experiment->question->uses & QUESTION_REPLAYS && setup->is_window &&
-           setup->trace != grid->traces.list[grid->traces.count - 1 - ends_early(&grid->traces)];
+static void short_window_warn(struct grid *grid)
+{
+    bool has_replay = false;
+
+    for (size_t i = 0; i < grid->count; i++)
+        has_replay = has_replay || is_replay(&grid->list[i]);
+    if (has_replay && ends_early(&grid->traces))
+        buffer_add_format(
+            &grid->notes, "the last window is less than half as long as the one before, %s\n",
+            grid->traces.count > 2 ? "so the replay skips it"
+                                   : "and the replay measures no other: use a shorter --every");
 }
 
 static int experiment_add(struct grid *grid, const struct options *options,
@@ -583,10 +625,14 @@ static int experiment_add(struct grid *grid, const struct options *options,
 {
     struct experiment *experiment = &grid->list[grid->count];
     bool schemes = question->uses & QUESTION_USES_SCHEME;
+    const struct workload_setup *workload;
 
     experiment->question = question;
     trial_fill(grid, options, counter, &experiment->trial);
-    if (is_inside_replay(grid, experiment))
+    workload = workload_setup(experiment->trial.workload);
+    if (workload->is_window && !options_given(options, "changes"))
+        experiment->trial.drifting = NULL;
+    if (is_replay(experiment) && workload->trace != last_replayed(&grid->traces))
         return 0;
     if (question->uses & QUESTION_USES_STEPS)
         experiment->trial.nodes = growth_first(&options->growth, experiment->trial.nodes);
@@ -604,7 +650,7 @@ static int experiment_add(struct grid *grid, const struct options *options,
         return 0;
     }
     label_all(grid, experiment, options, options->legs[counter->digit[AXIS_LEGS]].name);
-    experiment->caveat = caveat_of(experiment);
+    experiment->caveat = caveat_of(grid, experiment);
     grid->count += 1;
     return 0;
 }
@@ -696,11 +742,6 @@ int grid_make(struct grid *grid, const struct options *options, struct buffer *w
 
         for (size_t scheme = 0; scheme < schemes && !err; scheme++)
             err = combinations_add(grid, options, question, scheme, why);
-        if (!err && grid->count && question->uses & QUESTION_REPLAYS && ends_early(&grid->traces))
-            buffer_add_format(
-                &grid->left_out,
-                "%s: skipped the last window, which is less than half as long as the one before\n",
-                question->name);
     }
     if (!err && grid->count == 0) {
         buffer_add_format(why, "%s:\n%.*s",
@@ -711,6 +752,7 @@ int grid_make(struct grid *grid, const struct options *options, struct buffer *w
     }
     if (!err && grid->traces.count > 0)
         portrait_add(&grid->traces, options->trace_path, &grid->notes);
+    short_window_warn(grid);
     buffer_add_slice(&grid->notes, buffer_slice(&options->tables.notes));
     effects_find(options, &grid->notes);
     return err;

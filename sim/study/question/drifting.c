@@ -153,7 +153,8 @@ static uint32_t history_play(struct history *history, double rate, struct rng *r
 static void rate_ask(const struct trial *trial, const struct keys *keys, uint64_t seed, double rate,
                      struct findings *out)
 {
-    struct history history = {.trial = trial, .keys = keys, .scheme = trial_scheme(trial, seed)};
+    struct history history = {
+        .trial = trial, .keys = keys, .scheme = trial_scheme_informed(trial, seed)};
     struct finding load = {.subject = "load", .copies = "all", .at = rate, .curve = true};
     struct finding stored = {.subject = "keys", .copies = "all", .at = rate, .curve = true};
     double stored_peak;
@@ -177,7 +178,7 @@ void question_drift(const struct trial *trial, uint64_t seed, struct findings *o
 {
     struct keys keys;
 
-    if (workload_setup(trial->workload)->is_window) {
+    if (!trial->drifting) {
         question_replay(trial, seed, out);
         return;
     }

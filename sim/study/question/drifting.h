@@ -16,8 +16,8 @@ struct drifting_rates {
 
 // For each rate as `at`, with copies "all". Subject "load": "peak/average", as a mean over time,
 // and "worst", the highest at any time. Subject "keys": "moved", the share of all replicas that
-// moves per change of the hot keys, and "peak/average" at the end. A trace with several windows
-// has its own changes, and gets question_replay.
+// moves per change of the hot keys, and "peak/average" at the end. A trial without rates has a
+// trace's own changes, and gets question_replay.
 void question_drift(const struct trial *trial, uint64_t seed, struct findings *out);
 
 #endif

@@ -28,12 +28,17 @@ static const struct finding of_keys = {.subject = "keys", .copies = "all"};
 
 static const struct workload *previous_of(const struct workload *window)
 {
-    return window ? workload_setup(window)->previous : NULL;
+    return workload_setup(window)->previous;
 }
 
 static bool adapts(const struct trial *trial)
 {
     return trial->kind->uses & (SCHEME_LEARNS | SCHEME_ORDERED);
+}
+
+bool replay_splits_ranges(const struct scheme_kind *kind)
+{
+    return kind->uses & SCHEME_LEARNS && !(kind->uses & SCHEME_USES_SHARDS);
 }
 
 // ---- the stored keys
@@ -71,7 +76,6 @@ static void stored_observe(const struct replay *replay)
 {
     uint64_t positions[SCHEME_BATCH_MAX];
 
-    scheme_forget(replay->scheme);
     for (size_t from = 0; from < replay->count; from += SCHEME_BATCH_MAX) {
         struct scheme_batch batch = stored_batch(replay, from, positions);
 
@@ -121,7 +125,7 @@ static void replay_init(struct replay *replay, const struct trial *trial, uint64
     replay->trial.operations = 0;
     replay->scheme->is_replayed = true;
     window_enter(replay, first);
-    if (trial->kind->uses & SCHEME_USES_SHARDS)
+    if (!replay_splits_ranges(trial->kind))
         return;
     stored_observe(replay);
     scheme_settle(replay->scheme);
@@ -135,17 +139,14 @@ static struct scheme *replay_end(struct replay *replay)
     return replay->scheme;
 }
 
-// Plans from the current window, and returns the share that moves.
-static double replay_plan(const struct replay *replay)
+// Plans from the current window.
+static void replay_learn(const struct replay *replay)
 {
     struct key_walk *walk;
-    uint16_t *before;
-    double moved;
 
-    if (!adapts(&replay->trial))
-        return 0;
-    before = owners_new(replay);
-    stored_observe(replay);
+    scheme_forget(replay->scheme);
+    if (replay_splits_ranges(replay->trial.kind))
+        stored_observe(replay);
     for (walk = key_walk_new(&replay->trial, NULL, replay->seed); key_walk_next(walk);) {
         walk->batch.drawn = true; // these keys have been counted already
         scheme_observe(replay->scheme, &walk->batch);
@@ -153,30 +154,49 @@ static double replay_plan(const struct replay *replay)
     key_walk_free(walk);
     replay->scheme->observed_requests = workload_setup(replay->trial.workload)->trace->lines;
     scheme_settle(replay->scheme);
+}
+
+// The same, and returns the share that moves.
+static double replay_plan(const struct replay *replay)
+{
+    uint16_t *before;
+    double moved;
+
+    if (!adapts(&replay->trial))
+        return 0;
+    before = owners_new(replay);
+    replay_learn(replay);
     moved = moved_since(replay, before);
     free(before);
     return moved;
 }
 
+struct scheme *trial_scheme_informed(const struct trial *trial, uint64_t seed)
+{
+    struct scheme *scheme = trial_scheme_fresh(trial, seed);
+
+    if (trial->kind->uses & SCHEME_LEARNS && !trial->endless)
+        trial_learn(trial, scheme, seed);
+    return scheme;
+}
+
 struct scheme *replay_scheme(const struct trial *trial, uint64_t seed, double *out_moved)
 {
-    const struct workload *last = previous_of(trial->workload), *earlier = previous_of(last);
+    const struct workload *windows[REPLAY_HISTORY + 1] = {trial->workload}; // the latest first
     struct replay replay;
+    uint32_t back = 0;
 
     *out_moved = 0;
-    if (!adapts(trial) || !workload_setup(trial->workload)->is_window) {
-        struct scheme *scheme = trial_scheme_fresh(trial, seed);
-
-        if (trial->kind->uses & SCHEME_LEARNS && !trial->endless)
-            trial_learn(trial, scheme, seed);
-        return scheme;
+    if (!adapts(trial) || !workload_setup(trial->workload)->is_window)
+        return trial_scheme_informed(trial, seed);
+    for (; back < REPLAY_HISTORY && previous_of(windows[back]); back++)
+        windows[back + 1] = previous_of(windows[back]);
+    replay_init(&replay, trial, seed, windows[back]);
+    for (; back > 1; back--) {
+        replay_learn(&replay);
+        window_enter(&replay, windows[back - 1]);
     }
-    replay_init(&replay, trial, seed, earlier ? earlier : last ? last : trial->workload);
-    if (earlier) {
-        (void)replay_plan(&replay);
-        window_enter(&replay, last);
-    }
-    if (last)
+    if (back)
         *out_moved = replay_plan(&replay);
     return replay_end(&replay);
 }

@@ -7,8 +7,16 @@
 
 #include "sim/study/question/trial.h"
 
+enum { REPLAY_HISTORY = 24 };
+
+// Such a scheme starts with ranges that fit the keys of the first window.
+bool replay_splits_ranges(const struct scheme_kind *kind);
+
+// The same as trial_scheme, but it has learned from the trial's own load even on a window.
+struct scheme *trial_scheme_informed(const struct trial *trial, uint64_t seed);
+
 // The same as trial_scheme, and the share that its last plan moved. Each window is an experiment of
-// its own, so only the two windows before it are replayed.
+// its own, so at most REPLAY_HISTORY windows before it are replayed, which bounds the work.
 struct scheme *replay_scheme(const struct trial *trial, uint64_t seed, double *out_moved);
 
 // Replays all windows up to the trial's, and measures from the second on. All findings have the

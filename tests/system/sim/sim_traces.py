@@ -16,11 +16,11 @@ FOLDER = pathlib.Path(os.environ["TMPDIR"])
 WINDOWS = "--columns time,key,count --every 1h "
 
 
-def run(command, text="", status=0):
+def run(command, text="", status=0, wants_notes=False):
     done = subprocess.run([SIM, *command.split()], input=text, capture_output=True,
                           encoding="utf-8", cwd=FOLDER, check=False)
     assert done.returncode == status, done.stderr
-    return done.stderr if status else done.stdout
+    return done.stderr if status or wants_notes else done.stdout
 
 
 def lines_of(records):
@@ -63,10 +63,10 @@ class Windows(unittest.TestCase):
         self.assertEqual(changing(scheme="static", metric="moved"), [0])
 
     def test_each_window_agrees_with_the_replay(self):
-        find = study("balance drift --repetitions 1 " + self.OPTIONS, zipf_hours(True, hours=3))
+        find = study("balance drift --repetitions 1 " + self.OPTIONS, zipf_hours(True, hours=6))
         for scheme in self.PLANNERS:
             for *windows, replayed in peaks(find, scheme), find(scheme=scheme, metric="moved"):
-                self.assertAlmostEqual(sum(windows[1:]) / 2, replayed, places=6, msg=scheme)
+                self.assertAlmostEqual(sum(windows[1:]) / 5, replayed, places=6, msg=scheme)
         self.assertEqual(peaks(find, "static-balanced")[0], peaks(find, "static")[0])
 
     def test_a_short_last_window_is_left_out(self):
@@ -74,6 +74,28 @@ class Windows(unittest.TestCase):
         plain, longer = (study(WINDOWS + "drift -s static", whole + more)
                          for more in ([], [(7200, 1, 1)]))
         self.assertEqual(peaks(plain, "static"), peaks(longer, "static"))
+
+    def test_a_short_second_window_gets_a_warning(self):
+        notes = run("placement drift --trace - " + WINDOWS, "0,a,1\n3599,b,1\n3600,a,1\n",
+                    wants_notes=True)
+        self.assertIn("use a shorter --every", notes)
+
+    def test_given_changes_apply_to_each_window(self):
+        options = "drift --changes 0.5,2 --repetitions 1 -s static-balanced,bounded "
+        records = list(zipf_hours(True, hours=2))
+        both, alone = (study(options + WINDOWS, part) for part in (records, records[1000:]))
+        self.assertEqual(len(alone(from_s=0)), 16)
+        self.assertEqual(both(from_s=3600), alone())
+        self.assertNotIn("no effect", run("placement --trace - " + options + WINDOWS, "0,a,1\n",
+                                          wants_notes=True))
+
+    def test_single_windows_name_their_limits(self):
+        def answer(scheme, hours):
+            return " ".join(run(f"placement --trace - --repetitions 1 -s {scheme} " + WINDOWS,
+                                lines_of((3600 * i, i, 1) for i in range(hours))).split())
+        self.assertIn("the first window is a best case", answer("key-split", 2))
+        self.assertIn("only the 24 windows", answer("static-balanced", 26))
+        self.assertNotIn("only the 24 windows", answer("static-balanced", 25))
 
     def test_queues_do_not_see_the_future(self):
         options = WINDOWS + "latency --requests 100 --repetitions 3 -s static-balanced"
@@ -84,7 +106,7 @@ class Windows(unittest.TestCase):
 
     def test_one_window_is_called_a_best_case(self):
         text = lines_of(zipf_hours(True, hours=2))
-        for question in "balance", "drift --changes 1", "ranges":
+        for question in "balance", "drift", "ranges":
             command = f"placement {question} --trace - -s static-balanced --repetitions 1 "
             self.assertRegex(run(command + "--columns time,key,count", text), r"best\s+case")
             self.assertNotRegex(run(command + WINDOWS, text), r"best\s+case")
@@ -106,6 +128,39 @@ def split(loads, most_load, most_keys):
     sums = [0, *itertools.accumulate(loads if by_load > by_keys else [1] * len(loads))]
     cut = min(range(len(sums)), key=lambda at: (abs(2 * sums[at] - sums[-1]), -at))
     return split(loads[:cut], most_load, most_keys) + split(loads[cut:], most_load, most_keys)
+
+
+def level(ranges, owners, nodes):
+    """Assigns one replica of each range by the rules of level.h. An owner may be None at first."""
+    all_load, all_size = sum(map(sum, ranges)) or 1, sum(len(one) + 1 for one in ranges)
+
+    def burden(held, size_part=0.8, tie_part=0.0001):
+        load = nodes * sum(sum(ranges[i]) for i in held) / all_load
+        size = nodes * sum(len(ranges[i]) + 1 for i in held) / all_size
+        return max(load, size_part * size) + tie_part * (load + size)
+
+    def move():
+        for source, target in itertools.product(sorted(holdings, key=burden, reverse=True),
+                                                sorted(holdings, key=burden)):
+            useful = [(max(burden(source - {i}, 1, 0), burden(target | {i}, 1, 0)), i)
+                      for i in source if burden(target | {i}) < burden(source)]
+            if useful and burden(source) - burden(target) > 0.02:
+                source.remove(min(useful)[1])
+                target.add(min(useful)[1])
+                return True
+        return False
+
+    holdings = [{i for i, owner in enumerate(owners) if owner == node} for node in range(nodes)]
+    for i in sorted(range(len(ranges)), key=lambda one: -burden({one})):
+        if owners[i] is None:
+            min(holdings, key=lambda held, new=i: burden(held | {new})).add(i)
+    while move():
+        pass
+    return [[i in held for held in holdings].index(True) for i in range(len(ranges))]
+
+
+def owners_by_key(ranges, owners):
+    return [owner for one, owner in zip(ranges, owners) for _ in one]
 
 
 def nodes_per_scan(owners, length):
@@ -147,15 +202,26 @@ class KeyRanges(unittest.TestCase):
         hottest = sorted((sum(one) / sum(loads) for one in ranges), reverse=True)
         for rank in range(5):
             self.assertAlmostEqual(find(subject="hot-shard")[rank], hottest[rank])
-        # The peak is that of some assignment of these ranges, and is close to the best one.
-        possible = [2 * sum(itertools.compress(hottest, chosen))
-                    for chosen in itertools.product((0, 1), repeat=len(ranges))]
-        peak = peaks(find, "key-split", question="balance")[0]
-        self.assertAlmostEqual(min(abs(peak - one) for one in possible), 0)
-        self.assertLess(peak, min(one for one in possible if one >= 1) + 0.02)
-        # Each border between two nodes makes 49 of the scans read both.
-        borders = (find(metric="scan-nodes")[0] - 1) * (len(words) - 49) / 49
-        self.assertIn(round(borders, 4), range(1, len(ranges)))
+
+    def test_owners_of_splitting_ranges(self):
+        words = [(word, count * (1 + i // 300)) for i, (word, count) in enumerate(random_words())]
+        loads = [count for _, count in words]
+        find = study(self.OPTIONS + "-s key-split -n 3 -N 1 --vnodes 4", reversed(words))
+        # The ranges are split and placed by their size first, and then by their load.
+        by_size = split(loads, float("inf"), len(loads) / 12)
+        first = level([[0] * len(one) for one in by_size], [None] * len(by_size), 3)
+        ranges, inherited = zip(*[(part, owner) for one, owner in zip(by_size, first)
+                                  for part in split(one, sum(loads) / 12, len(loads) / 12)])
+        owners = level(ranges, inherited, 3)
+        before, after = (owners_by_key(ranges, one) for one in (owners, level(ranges, owners, 4)))
+        busiest = max(sum(load for load, owner in zip(loads, before) if owner == node)
+                      for node in range(3))
+        self.assertNotEqual(owners, list(inherited))
+        self.assertAlmostEqual(peaks(find, "key-split", question="ranges")[0],
+                               3 * busiest / sum(loads))
+        self.assertAlmostEqual(find(metric="scan-nodes")[0], nodes_per_scan(before, 50))
+        self.assertAlmostEqual(find(metric="join-moved")[0],
+                               sum(old != new for old, new in zip(before, after)) / len(words))
 
     def test_keys_in_time_order_all_go_to_the_last_range(self):
         find = study(WINDOWS + "ranges --repetitions 1 --vnodes 16 --scan 10",
