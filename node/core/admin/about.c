@@ -6,6 +6,7 @@
 // It is no client's request: it counts neither as one nor, without an answer, as one refused.
 #include "node/core/admin/about.h"
 
+#include "node/core/relay/relay.h"
 #include "node/core/runtime/action.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/peers.h"
@@ -71,7 +72,7 @@ static void about_answered(struct node *node, struct op *op, uint64_t from,
 
     if (!message->reply || from != ((struct about *)op)->member)
         return;
-    reply = reply_relayed(node, op->method, message->reply);
+    reply = forward_reply(node, op, from, message->reply);
     about_reply(node, &op->origin, reply);
     op_end(node, op);
 }

@@ -88,6 +88,13 @@ static uint32_t first_ranks(const struct node *node, const struct forward *forwa
     return ranks;
 }
 
+bool forward_falls_to_self(const struct node *node, const struct forward *forward)
+{
+    return !forward->refusal && bucket_class_of(forward->request.bucket)->is_lockable &&
+           leader_among(node, forward->poll.key.shard, first_ranks(node, forward)) ==
+               node->settings.self.id;
+}
+
 // The leader, if the request needs it and it has not refused already.
 static struct answer *forward_first(const struct node *node, struct forward *forward)
 {
@@ -206,6 +213,20 @@ void forward_linked(struct node *node, const struct peer *peer)
 
     if (peer->cancelled)
         node_send(node, peer->id, &message);
+}
+
+struct reply *forward_reply(struct node *node, const struct op *op, uint64_t from,
+                            const struct reply *received)
+{
+    struct reply *reply = reply_relayed(node, op->method, received);
+
+    if (reply->err != ERR_NO_CLUSTER || !node->topology)
+        return reply;
+    reply->err = ERR_NOT_SERVING;
+    reply->text = slice_of_text(arena_text(
+        &node->arena, "%s: %s has not received the topology yet: nothing was done; retry",
+        method_title(op->method), node_name_of(node, from)));
+    return reply;
 }
 
 // A node said that nothing was done, for a reason that concerns it alone.

@@ -56,6 +56,14 @@ static inline struct answer *forward_waiting(struct forward *forward, uint64_t f
 // A node said that nothing was done, for a reason that concerns it alone.
 bool refusal_is_of_node(int err);
 
+// Whether this node is the first owner of a Redis key among those that have not refused.
+bool forward_falls_to_self(const struct node *node, const struct forward *forward);
+
+// Copies a peer's reply for this node's client. A member that has lost its disk reports at first
+// that there is no cluster, which only means that this member cannot serve.
+struct reply *forward_reply(struct node *node, const struct op *op, uint64_t from,
+                            const struct reply *received);
+
 // Every owner that can be reached has refused, this one first. Ends the operation.
 void forward_refuse_all(struct node *node, struct forward *forward);
 

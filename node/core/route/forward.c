@@ -306,36 +306,40 @@ static void forward_answered(struct node *node, struct op *op, uint64_t from,
         forward_resend(node, forward, answer);
         return;
     }
+    reply = forward_reply(node, op, from, message->reply);
     answer->state = ANSWER_FAILED;
-    if (message->reply->err && forward_awaited(forward))
+    if (reply->err && forward_awaited(forward))
         return;
-    if (message->reply->err == ERR_NOT_SERVING && peer_phase_of(node, from) == PEER_STOPPING) {
+    if (reply->err == ERR_NOT_SERVING && peer_phase_of(node, from) == PEER_STOPPING) {
         forward_restart(node, forward, 0);
         return;
     }
-    if (message->reply->err == ERR_NOT_SERVING && awaits_successor(node, forward)) {
+    if (reply->err == ERR_NOT_SERVING && awaits_successor(node, forward)) {
         forward_restart(node, forward, 1 + op_age_us(node, op) / 8);
         return;
     }
-    if (message->reply->err == ERR_NOT_SERVING && request_is_led(&forward->request) &&
+    if (message->reply->err == ERR_NO_CLUSTER && forward_falls_to_self(node, forward)) {
+        forward_nobody(node, forward); // the other nodes turn to this one too
+        return;
+    }
+    if (reply->err == ERR_NOT_SERVING && request_is_led(&forward->request) &&
         may_wait(node, forward) && rest_is_avoided(node, forward)) {
         forward_nobody(node, forward);
         return;
     }
-    if (refusal_is_of_node(message->reply->err) && forward_further(node, forward))
+    if (refusal_is_of_node(reply->err) && forward_further(node, forward))
         return;
-    if (refusal_is_of_node(message->reply->err) && forward->refusal) {
+    if (refusal_is_of_node(reply->err) && forward->refusal) {
         forward_refuse_all(node, forward);
         return;
     }
-    if (message->reply->err == ERR_NOT_SERVING &&
+    if (reply->err == ERR_NOT_SERVING &&
         (may_coordinate(node, &forward->request, forward->poll.key.shard) ||
          may_wait(node, forward))) {
         forward_nobody(node, forward);
         return;
     }
-    outcome_note(node, forward, from, message->reply->err);
-    reply = reply_relayed(node, op->method, message->reply);
+    outcome_note(node, forward, from, reply->err);
     if (node->topology->epoch > 1) // the client may be going by an older one
         reply->epoch = node->topology->epoch;
     reply_outcome(node, op, reply);
