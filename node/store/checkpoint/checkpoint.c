@@ -384,6 +384,7 @@ static void finish(struct store *store)
     compression_written(store);
     memtable_free(store->frozen);
     store->frozen = NULL;
+    absence_drop_deferred(store);
     store->checkpoint.spread = NULL;
     relax_later(store, checkpoint->load.object_count);
     checkpoint_done(checkpoint);

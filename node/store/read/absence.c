@@ -18,14 +18,77 @@
 // of the other half of a shard that was split could not be given away, and would pass for lost.
 #include "node/store/read/absence.h"
 
+#include "base/check.h"
 #include "base/err.h"
 #include "node/store/read/read_state.h"
+
+#include <stdlib.h>
 
 void absence_adopt(struct store *store, const struct buffer *blocks)
 {
     if (blocks->size)
         sums_cut(store->sums, (const struct sum_block *)(void *)blocks->data,
                  (uint32_t)(blocks->size / sizeof(struct sum_block)));
+}
+
+// ---------------------------------------------------------------- deferred cuts
+
+// A read cannot cut a block while a checkpoint owns the sums. Yet a block can have any size when
+// that checkpoint has just committed, or after a restart. The first read therefore keeps the parts
+// here, and later reads verify only one part.
+struct deferred_cut {
+    struct key_range keys;
+    uint32_t sum, count;
+    struct sum_block parts[];
+};
+
+static void deferred_add(struct store *store, const struct sum_range *block,
+                         const struct buffer *parts)
+{
+    enum { PARTS_MIN = 8 };
+    uint32_t count = (uint32_t)(parts->size / sizeof(struct sum_block));
+    struct deferred_cut *cut;
+
+    if (count < PARTS_MIN)
+        return;
+    cut = memory_new(sizeof *cut + parts->size);
+    *cut = (struct deferred_cut){block->keys, block->sum, count};
+    memcpy(cut->parts, parts->data, parts->size);
+    free(table_remove(&store->reads->deferred, tree_key_sum(block->keys.first)));
+    table_set(&store->reads->deferred, tree_key_sum(block->keys.first), cut);
+}
+
+// If the key's part is known and intact, narrows the block's range to it and returns true.
+static bool deferred_verify(struct store *store, const uint8_t *tree_key, struct sum_range *block)
+{
+    const struct table *all = &store->reads->deferred;
+    struct deferred_cut *cut = all->count ? table_find(all, tree_key_sum(block->keys.first)) : NULL;
+    struct key_range keys = block->keys;
+    const struct sum_block *part;
+    struct tree_sum shown;
+
+    if (!cut || cut->sum != block->sum || memcmp(&cut->keys, &keys, sizeof keys) != 0)
+        return false;
+    part = chunk_find(&(struct sum_chunk){.blocks = cut->parts, .count = cut->count}, tree_key);
+    memcpy(keys.first, part->first, TREE_KEY_SIZE);
+    if (part + 1 < cut->parts + cut->count) {
+        memcpy(keys.last, part[1].first, TREE_KEY_SIZE);
+        (void)key_down(keys.last);
+    }
+    if (store->tree->calls->sum(store->tree, &keys, SUMS_BLOCK_MAX, &shown) || shown.more ||
+        shown.sum != part->sums[SUM_NOW])
+        return false;
+    block->keys = keys;
+    return true;
+}
+
+void absence_drop_deferred(struct store *store)
+{
+    size_t at = 0;
+
+    for (void *cut; (cut = table_next(&store->reads->deferred, &at));)
+        free(cut);
+    table_done(&store->reads->deferred);
 }
 
 // ---------------------------------------------------------------- broken blocks
@@ -88,6 +151,8 @@ static int block_check(struct store *store, const uint8_t *tree_key, struct sum_
         return 0;
     if (is_broken(store, block))
         return ERR_DAMAGED; // also when it adds up again: nobody has been asked yet
+    if (deferred_verify(store, tree_key, block))
+        return 0;
     err = cutting_add_up(store->tree, block, &blocks, &sum);
     if (!err && sum != block->sum && sums_catch_up(store))
         sums_find(store->sums, tree_key, block);
@@ -97,6 +162,8 @@ static int block_check(struct store *store, const uint8_t *tree_key, struct sum_
     }
     if (!err && !store->frozen)
         absence_adopt(store, &blocks);
+    else if (!err)
+        deferred_add(store, block, &blocks);
     if (!err) {
         store->reads->proven = block->keys;
         store->reads->has_proven = true;

@@ -36,4 +36,7 @@ void absence_adopt(struct store *store, const struct buffer *blocks);
 // that is broken, or that they do not add up to, stays as it is.
 void absence_adopt_all(struct store *store, const struct buffer *blocks);
 
+// Frees the cuts that reads have made during a checkpoint.
+void absence_drop_deferred(struct store *store);
+
 #endif

@@ -23,6 +23,7 @@ void read_state_done(struct store *store)
 {
     dictionaries_free(store->dictionaries);
     sums_free(store->sums);
+    absence_drop_deferred(store);
     buffer_done(&store->reads->recount.blocks);
     key_set_done(&store->reads->removed);
     free(store->reads);

@@ -3,6 +3,7 @@
 #ifndef NODE_STORE_READ_READ_STATE_H
 #define NODE_STORE_READ_READ_STATE_H
 
+#include "base/table.h"
 #include "node/store/read/absence.h"
 #include "node/store/read/lookup.h"
 #include "node/store/read/piece.h"
@@ -53,6 +54,8 @@ struct read_state {
     // The last block that was verified in this turn. Only presence_check relies on it.
     struct key_range proven;
     bool has_proven;
+
+    struct table deferred; // the sum of a block's first key -> struct deferred_cut (absence.c)
 
     // Keys of broken blocks whose last change removed the record (see absence_follow).
     struct key_set removed;

@@ -112,17 +112,22 @@ static int sum_next_counted(struct tree *tree, const struct key_range *range, ui
     return plain->sum_next(tree, range, keys_max, out);
 }
 
-static void kit_begin_counted(struct kit *kit)
+static void walks_count(struct kit *kit)
 {
     static struct tree_calls counted;
 
-    kit_begin(kit, 0);
-    write_and_checkpoint(kit, 0, KEYS);
     plain = kit->tree->calls;
     counted = *plain;
     counted.sum = sum_counted;
     counted.sum_next = sum_next_counted;
     kit->tree->calls = &counted;
+}
+
+static void kit_begin_counted(struct kit *kit)
+{
+    kit_begin(kit, 0);
+    write_and_checkpoint(kit, 0, KEYS);
+    walks_count(kit);
 }
 
 static uint32_t walks_of_writes(struct kit *kit, int from, int to)
@@ -358,6 +363,71 @@ static void the_scrub_keeps_its_period_during_a_checkpoint(void **state)
     kit_done(&kit);
 }
 
+// Looks up absent keys, and then hides one that exists.
+static void assert_misses_are_cheap_and_verified(struct kit *kit)
+{
+    enum { MISSES = 200 };
+    struct key lost = kit_key("key0");
+    uint8_t tree_key[TREE_KEY_SIZE];
+    struct slice at = slice_of(tree_key, TREE_KEY_SIZE);
+    char name[16];
+
+    assert_non_null(kit->store->frozen);
+    walks = 0;
+    for (int i = 0; i < MISSES; i++) {
+        kit_key_number(KEYS + i, name);
+        assert_string_equal(kit_get(kit, name), "");
+    }
+    assert_in_range(walks, 1, KEYS / SUMS_BLOCK_CUT + 2 * MISSES);
+    key_tree(&lost, tree_key);
+    assert_int_equal(tree_memory_hide(kit->tree, at, at), 1);
+    assert_null(kit_get(kit, "key0"));
+    assert_int_equal(kit->err, ERR_DAMAGED);
+}
+
+static void checkpoint_begin(struct kit *kit)
+{
+    tree_memory_eager(kit->tree, false);
+    store_checkpoint(kit->store);
+    while (!tree_memory_waiting(kit->tree))
+        kit_turn(kit);
+}
+
+// The checkpoint has committed, but the event loop has not adopted its cuts yet.
+static void a_block_that_has_just_grown_is_read_once(void **state)
+{
+    struct kit kit;
+    char name[16];
+
+    (void)state;
+    kit_begin(&kit, 0);
+    write_and_checkpoint(&kit, 0, 50);
+    walks_count(&kit);
+    for (int i = 50; i < KEYS; i++) {
+        kit_key_number(i, name);
+        assert_int_equal(kit_put(&kit, name, slice_of_text(name)), 0);
+        kit_turn(&kit);
+    }
+    checkpoint_begin(&kit);
+    assert_true(tree_memory_complete(kit.tree));
+    assert_misses_are_cheap_and_verified(&kit);
+    kit_done(&kit);
+}
+
+// The cuts of the last checkpoint were never stored.
+static void a_large_block_is_read_once_after_a_restart(void **state)
+{
+    struct kit kit;
+
+    (void)state;
+    kit_begin_counted(&kit);
+    restart(&kit);
+    assert_int_equal(kit_put(&kit, "key1", slice_of_text("new")), 0);
+    checkpoint_begin(&kit);
+    assert_misses_are_cheap_and_verified(&kit);
+    kit_done(&kit);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -371,6 +441,8 @@ int main(void)
         cmocka_unit_test(erased_shards_leave_no_chunks),
         cmocka_unit_test(a_corrupt_chunk_proves_no_absence),
         cmocka_unit_test(the_scrub_keeps_its_period_during_a_checkpoint),
+        cmocka_unit_test(a_block_that_has_just_grown_is_read_once),
+        cmocka_unit_test(a_large_block_is_read_once_after_a_restart),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
