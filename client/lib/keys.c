@@ -29,11 +29,13 @@ struct source {
     uint64_t member; // its id; 0: it was removed as dead, and is not asked
     bool is_well;    // by what is known before it is asked
     bool asked;
-    bool stale; // it follows another topology
+    bool stale;                  // it follows another topology
+    struct operation *operation; // in flight, or NULL
     struct result_box box;
 };
 
 struct keys {
+    struct alarm grace; // first; ends the wait for the members that are not needed
     struct quorate_client *client;
     const struct quorate_keys_options *options;
     struct request request;
@@ -57,6 +59,7 @@ static void source_told(void *data, const struct quorate_result *result)
     const struct reply *reply = &source->box.keys;
 
     source->keys->waiting -= 1;
+    source->operation = NULL;
     source->stale = !result->err && reply->keys.epoch != source->keys->topology->epoch;
     if (result->err || source->stale)
         teller_done(source->teller);
@@ -67,7 +70,6 @@ static void source_told(void *data, const struct quorate_result *result)
 static void source_ask(struct source *source, struct slice after)
 {
     struct request request = source->keys->request;
-    struct operation *operation;
 
     request.about = source->member;
     request.list.after = after;
@@ -75,15 +77,25 @@ static void source_ask(struct source *source, struct slice after)
         request.list.items_max = PAGE;
     source->asked = true;
     source->keys->waiting += 1;
-    operation =
+    source->operation =
         operation_start(source->keys->client, &request, NULL, quorate_done(source_told, source));
-    operation->box = &source->box;
+    source->operation->box = &source->box;
 }
 
 static void keys_wait(struct keys *keys, size_t waiting_max)
 {
     while (keys->waiting > waiting_max)
         (void)uv_run(&keys->client->own_loop, UV_RUN_ONCE);
+}
+
+static void grace_ended(struct alarm *alarm)
+{
+    struct keys *keys = (struct keys *)alarm;
+
+    for (uint32_t i = 0; i < keys->topology->member_count; i++) {
+        if (keys->sources[i].operation)
+            operation_refuse(keys->sources[i].operation, ERR_TIMEOUT, "the member is late");
+    }
 }
 
 static void sources_ask(struct keys *keys, bool well)
@@ -96,7 +108,12 @@ static void sources_ask(struct keys *keys, bool well)
         keys_wait(keys, keys->client->options.in_flight_max - 1);
         source_ask(source, (struct slice){0});
     }
+    while (keys->waiting && tellers_short(keys->topology, keys->tellers, keys->wanted))
+        keys_wait(keys, keys->waiting - 1);
+    keys->grace.ring = grace_ended;
+    alarm_set(&keys->client->turn, &keys->grace, turn_now_ms() + LISTED_GRACE_MS);
     keys_wait(keys, 0);
+    alarm_clear(&keys->client->turn, &keys->grace);
 }
 
 // ---- all of them --------------------------------------------------------------------------------

@@ -10,6 +10,7 @@ const { TIMEOUT_MS } = require('./cluster');
 
 const PAGE = 1 << 17; // where nodes look through all that they hold a large page costs no more
 const PAUSE_MS = 100;
+const GRACE_MS = 100;
 
 const byName = (a, b) => (a.name < b.name ? -1 : Number(a.name > b.name));
 
@@ -59,6 +60,22 @@ function wantedOf(r, replicas) {
     return wanted;
 }
 
+// As Promise.all, but once `needed` members have answered, the others count as null if they are
+// late. Each key then needs a get, so the wait grows with the time that the page has taken.
+function gatherEnough(answers, needed) {
+    const began = performance.now();
+    let timer;
+    let giveUp;
+    let count = 0;
+    const late = new Promise((resolve) => { giveUp = resolve; });
+    return Promise.all(answers.map(async (answer) => {
+        const teller = await Promise.race([answer, late]);
+        if (teller && ++count === needed)
+            timer = setTimeout(giveUp, GRACE_MS + performance.now() - began, null);
+        return teller;
+    })).finally(() => clearTimeout(timer));
+}
+
 // Each key has `replicas` owners, and `r` of them must tell: so many members may be silent.
 async function askAll(bucket, options) {
     const { r = 'quorum', timeout } = options;
@@ -68,8 +85,8 @@ async function askAll(bucket, options) {
         throw new QuorateError('NO_CLUSTER', 'keys: the nodes belong to no cluster yet');
     const most = replicas - wantedOf(r, replicas);
     const owners = members.filter((member) => member.owner && member.shards > 0);
-    const told = await Promise.all(
-        owners.map((member) => tryMember(bucket, member, topology, options)));
+    const told = await gatherEnough(
+        owners.map((member) => tryMember(bucket, member, topology, options)), owners.length - most);
     const silent = owners.filter((member, i) => !told[i]).map(({ name }) => name);
     return { told: told.filter(Boolean), replicas, silent, isShort: silent.length > most };
 }

@@ -56,6 +56,10 @@ void teller_done(struct teller *teller);
 uint32_t tellers_short(const struct topology *topology, const struct teller *tellers,
                        uint32_t wanted);
 
+// Once no shard is short, a listing waits this long for the other members. They may have keys that
+// were written at a weak level or to fallback nodes.
+enum { LISTED_GRACE_MS = 100 };
+
 // Reads the names of all tellers side by side.
 struct roll {
     const struct topology *topology;

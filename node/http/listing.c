@@ -12,10 +12,13 @@
 enum { READS_MAX = 16 }; // gets in flight
 
 // A request's id is the index of a member while gathering, and that of a key while reading.
+// The bits above that index count the rounds, so that late replies are ignored.
+enum { ROUND_STEP = 1 << 16 };
 enum phase { PHASE_GATHERING, PHASE_READING, PHASE_FAILED };
 
 struct source {
     bool is_due;
+    bool is_stale; // it has answered in another epoch, and is asked again at the next tick
     struct buffer cursor;
 };
 
@@ -24,7 +27,10 @@ struct listing {
     struct arena arena;
     struct request request;
     struct topology *topology;
-    uint32_t in_flight;
+    uint32_t round;     // a multiple of ROUND_STEP
+    uint32_t in_flight; // of this round
+    uint32_t age_ms;
+    uint32_t grace_ms; // the time for which every shard has had R answers
     uint32_t member_count;
     struct source *sources; // by member
     struct teller *tellers; // by member
@@ -77,6 +83,8 @@ struct listing *listing_new(const struct request *request, const struct topology
         own->r = LEVEL_QUORUM;
     if (own->list.items_max == 0)
         own->list.items_max = SCAN_ITEMS_MAX;
+    if (own->timeout_ms == 0)
+        own->timeout_ms = TIMEOUT_MS_DEFAULT;
     if (!topology)
         listing_fail(listing, ERR_NO_CLUSTER, err_text(ERR_NO_CLUSTER));
     else if (own->r <= LEVEL_LOCAL || level_resolve(own->r, topology->replicas) < 1)
@@ -87,15 +95,20 @@ struct listing *listing_new(const struct request *request, const struct topology
     return listing;
 }
 
-void listing_free(struct listing *listing)
+static void gather_done(struct listing *listing)
 {
-    if (!listing)
-        return;
     for (uint32_t i = 0; i < listing->member_count; i++) {
         buffer_done(&listing->sources[i].cursor);
         teller_done(&listing->tellers[i]);
     }
     topology_free(listing->topology);
+}
+
+void listing_free(struct listing *listing)
+{
+    if (!listing)
+        return;
+    gather_done(listing);
     arena_done(&listing->arena);
     free(listing);
 }
@@ -128,7 +141,7 @@ static bool gather_next(struct listing *listing, struct request *out, uint32_t *
         out->list.after = buffer_slice(&source->cursor);
         out->list.items_max =
             source->cursor.size ? SCAN_ITEMS_MAX : (uint32_t)listing->tellers[i].names.most;
-        *out_id = i;
+        *out_id = listing->round + i;
         listing->in_flight++;
         return true;
     }
@@ -144,6 +157,8 @@ static void gather_take(struct listing *listing, uint32_t member, const struct r
         fail_with_reply(listing, reply);
     } else if (reply->err || reply->keys.epoch != listing->topology->epoch) {
         teller_done(&listing->tellers[member]);
+        source->cursor.size = 0;
+        source->is_stale = !reply->err && listing->age_ms < listing->request.timeout_ms;
     } else if (!teller_take(&listing->tellers[member], listing->topology, reply)) {
         source->cursor.size = 0;
         buffer_add_slice(&source->cursor, reply->after);
@@ -151,11 +166,58 @@ static void gather_take(struct listing *listing, uint32_t member, const struct r
     }
 }
 
+static uint32_t owners_wanted(const struct listing *listing)
+{
+    int wanted = level_resolve(listing->request.r, listing->topology->replicas);
+
+    return wanted > 0 ? (uint32_t)wanted : UINT32_MAX; // a new epoch can have fewer replicas
+}
+
+static uint32_t shards_short(const struct listing *listing)
+{
+    return tellers_short(listing->topology, listing->tellers, owners_wanted(listing));
+}
+
+static bool gather_is_over(const struct listing *listing)
+{
+    if (listing->in_flight)
+        return listing->grace_ms > LISTED_GRACE_MS;
+    for (uint32_t i = 0; i < listing->member_count; i++) {
+        if (listing->sources[i].is_stale)
+            return !shards_short(listing);
+    }
+    return true;
+}
+
+static void round_abandon(struct listing *listing)
+{
+    listing->round += ROUND_STEP;
+    listing->in_flight = 0;
+}
+
+void listing_tick(struct listing *listing, const struct topology *topology)
+{
+    if (listing->phase != PHASE_GATHERING)
+        return;
+    listing->age_ms += LISTING_TICK_MS;
+    if (!shards_short(listing)) {
+        listing->grace_ms += LISTING_TICK_MS;
+    } else if (topology->epoch != listing->topology->epoch &&
+               listing->age_ms < listing->request.timeout_ms) {
+        round_abandon(listing);
+        gather_done(listing);
+        gather_begin(listing, topology);
+    }
+    for (uint32_t i = 0; i < listing->member_count; i++) {
+        listing->sources[i].is_due |= listing->sources[i].is_stale;
+        listing->sources[i].is_stale = false;
+    }
+}
+
 static void gather_end(struct listing *listing)
 {
     const struct topology *topology = listing->topology;
-    uint32_t wanted = (uint32_t)level_resolve(listing->request.r, topology->replicas);
-    uint32_t short_shards = tellers_short(topology, listing->tellers, wanted);
+    uint32_t wanted = owners_wanted(listing), short_shards = shards_short(listing);
     uint32_t limit = listing->request.list.items_max;
     struct roll roll = {.topology = topology,
                         .tellers = listing->tellers,
@@ -169,6 +231,11 @@ static void gather_end(struct listing *listing)
                                 " shards: retry later%s",
                                 short_shards, topology->shards, wanted > 1 ? ", or lower r" : ""));
         return;
+    }
+    round_abandon(listing);
+    for (uint32_t i = 0; i < listing->member_count; i++) {
+        if (!listing->tellers[i].told) // its keys so far are in no order
+            teller_done(&listing->tellers[i]);
     }
     listing->keys = arena_alloc(&listing->arena, limit * sizeof *listing->keys);
     while (listing->key_count < limit && roll_next(&roll, &listing->keys[listing->key_count]))
@@ -190,7 +257,7 @@ static bool read_next(struct listing *listing, struct request *out, uint32_t *ou
     out->key = listing->keys[listing->next_read].key;
     out->r = out->pr = listing->request.r;
     out->timeout_ms = listing->request.timeout_ms;
-    *out_id = listing->next_read++;
+    *out_id = listing->round + listing->next_read++;
     listing->in_flight++;
     return true;
 }
@@ -209,13 +276,16 @@ bool listing_next(struct listing *listing, struct request *out, uint32_t *out_id
 {
     if (listing->phase == PHASE_GATHERING && gather_next(listing, out, out_id))
         return true;
-    if (listing->phase == PHASE_GATHERING && listing->in_flight == 0)
+    if (listing->phase == PHASE_GATHERING && gather_is_over(listing))
         gather_end(listing);
     return listing->phase == PHASE_READING && read_next(listing, out, out_id);
 }
 
 void listing_take(struct listing *listing, uint32_t id, const struct reply *reply)
 {
+    if (id < listing->round)
+        return;
+    id -= listing->round;
     check(listing->in_flight > 0);
     listing->in_flight--;
     if (listing->phase == PHASE_GATHERING)
@@ -226,12 +296,12 @@ void listing_take(struct listing *listing, uint32_t id, const struct reply *repl
 
 bool listing_is_done(const struct listing *listing)
 {
-    return listing->in_flight == 0;
+    return listing->in_flight == 0 && listing->phase != PHASE_GATHERING;
 }
 
 int listing_result(const struct listing *listing, struct buffer *out, const char **out_why)
 {
-    check(listing_is_done(listing) && listing->phase != PHASE_GATHERING);
+    check(listing_is_done(listing));
     if (listing->phase == PHASE_FAILED) {
         *out_why = listing->why;
         return listing->err;

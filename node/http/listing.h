@@ -2,6 +2,7 @@
 // One page of GET /keys/BUCKET. Keys are hashed, so every member is asked for its first keys in
 // byte order, and the answers are merged (node/data/listed.h). If the owners disagree about a key,
 // a get decides whether it exists. The page fails unless R owners of every shard have answered.
+// Once they have, it waits only briefly for the other members.
 //
 //     listing_new ─▶ listing_next ⇄ listing_take ─▶ listing_is_done ─▶ listing_result
 #ifndef NODE_HTTP_LISTING_H
@@ -15,10 +16,14 @@ struct listing;
 struct listing *listing_new(const struct request *request, const struct topology *topology);
 void listing_free(struct listing *listing);
 
-// Returns false if no request is due now. A request is valid until its reply has been taken.
+// Returns false if no request is due now. A request is valid until the next reply or tick.
 bool listing_next(struct listing *listing, struct request *out, uint32_t *out_id);
 
-// Every request needs exactly one reply, which is borrowed.
+// Call this every LISTING_TICK_MS with the node's current topology, and then listing_next.
+enum { LISTING_TICK_MS = 25 };
+void listing_tick(struct listing *listing, const struct topology *topology);
+
+// Every request needs exactly one reply, which is borrowed, unless the listing is done before.
 void listing_take(struct listing *listing, uint32_t id, const struct reply *reply);
 
 // Ends the listing with an error, once the requests in flight have been answered.

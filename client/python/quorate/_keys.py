@@ -14,6 +14,7 @@ from quorate._words import Duration, Level
 
 PAGE = 1024
 PAUSE = 0.1
+GRACE = 0.1  # the wait for the other members, once enough have answered
 
 
 class Told(NamedTuple):
@@ -48,6 +49,27 @@ async def tell(cluster: Cluster, member: Member, epoch: int, params: list[Any],
         params = [params[0], params[1] | {"after": reply["after"]}]
 
 
+def most_lacking(told: list[Told]) -> int:
+    """The largest number of these members that lack the same shard."""
+    return max(Counter(shard for answer in told for shard in answer.lacking).values(), default=0)
+
+
+async def gather_enough(asked: list[asyncio.Task[Told | None]], needed: int) -> list[Told]:
+    """Waits for `needed` complete answers, and then only briefly for the others."""
+    told: list[Told] = []
+    pending, is_enough = set(asked), False
+    try:
+        while pending and not is_enough:
+            is_enough = len(told) - most_lacking(told) >= needed
+            done, pending = await (asyncio.wait(pending, timeout=GRACE) if is_enough else
+                                   asyncio.wait(pending, return_when=asyncio.FIRST_COMPLETED))
+            told += filter(None, (task.result() for task in done))
+    finally:
+        for task in asked:
+            task.cancel()
+    return told
+
+
 class Page(NamedTuple):
     names: list[bytes]
     doubtful: list[bytes]  # of them, those about which owners differ: a read decides
@@ -70,12 +92,12 @@ async def look_up(cluster: Cluster, params: list[Any], r: Level, timeout: Durati
         if not 1 <= int(wanted) <= copies:
             raise Error("INVALID", f"keys: r is {r}, but there are {copies} replicas")
         owners = [member for member in topology["members"] if member["shards"]]
-        told = await asyncio.gather(*(
-            tell(cluster, Member(member["client_address"], member["id"], topology["cluster"]),
-                 topology["epoch"], params, timeout)
-            for member in owners if member["state"] not in skipped))
-        sure = copies - len(owners) + sum(1 for answer in told if answer)
-        page = put_together([answer for answer in told if answer], sure, int(wanted))
+        members = [Member(member["client_address"], member["id"], topology["cluster"])
+                   for member in owners if member["state"] not in skipped]
+        asked = [asyncio.ensure_future(tell(cluster, member, topology["epoch"], params, timeout))
+                 for member in members]
+        told = await gather_enough(asked, len(owners) - copies + int(wanted))
+        page = put_together(told, copies - len(owners) + len(told), int(wanted))
         if page:
             return page
         if loop.time() > end:
@@ -88,8 +110,7 @@ async def look_up(cluster: Cluster, params: list[Any], r: Level, timeout: Durati
 def put_together(told: list[Told], sure: int, wanted: int) -> Page | None:
     """`sure`: so many owners of each shard are among those that have told, whoever owns it. None:
     that is fewer than wanted."""
-    lacking = Counter(shard for answer in told for shard in answer.lacking)
-    sure -= max(lacking.values(), default=0)
+    sure -= most_lacking(told)
     if sure < wanted:
         return None
     behind = min((max(answer.names) for answer in told if answer.is_cut), default=None)

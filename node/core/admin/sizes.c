@@ -11,6 +11,7 @@
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/runtime/send.h"
+#include "node/core/shard/silence.h"
 
 struct sizes {
     struct op op;
@@ -78,6 +79,24 @@ static void sizes_answered(struct node *node, struct op *op, uint64_t from,
     sizes_peer_gone(node, op, from);
 }
 
+// Stops waiting if only stuck members are left, and they are too few to be all owners of a shard.
+static void sizes_look(struct node *node, struct op *op)
+{
+    const struct table *asked = &((struct sizes *)op)->asked;
+    uint32_t stuck = 0;
+
+    for (uint32_t i = 0; i < members_count(node); i++) {
+        if (!table_find(asked, member_at(node, i)))
+            continue;
+        coordinator_probe(node, member_at(node, i));
+        stuck += peer_is_stuck(node, member_at(node, i));
+    }
+    if (stuck == asked->count && stuck < replicas_count(node))
+        sizes_end(node, op);
+    else
+        op_look_at(node, op, node->now_us + FORWARD_LOOK_US);
+}
+
 static void members_ask(struct node *node, struct sizes *sizes, const struct request *request)
 {
     struct request *question = arena_alloc(&node->arena, sizeof *question);
@@ -123,6 +142,8 @@ void sizes_request(struct node *node, const struct origin *origin, const struct 
     members_ask(node, sizes, request);
     if (sizes->asked.count == 0)
         sizes_end(node, &sizes->op);
+    else
+        op_look_at(node, &sizes->op, node->now_us + FORWARD_LOOK_US);
 }
 
 static const struct op_form sizes_form = {
@@ -132,5 +153,6 @@ static const struct op_form sizes_form = {
     .answers = {MESSAGE_FORWARDED},
     .answered = sizes_answered,
     .peer_gone = sizes_peer_gone,
+    .look = sizes_look,
     .timed_out = sizes_end,
 };

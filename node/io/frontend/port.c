@@ -383,7 +383,7 @@ static void on_accept(struct listener *listener)
         refuse(conn);
 }
 
-void port_conn_free(struct port_conn *conn)
+void port_conn_cancel(struct port_conn *conn)
 {
     struct port *port = conn->port;
     struct event event = {.kind = EVENT_CLIENT_GONE};
@@ -392,6 +392,13 @@ void port_conn_free(struct port_conn *conn)
         tickets_remove(port->tickets, &conn->tickets, tickets_find(port->tickets, event.ticket));
         loop_step(port->loop, &event);
     }
+}
+
+void port_conn_free(struct port_conn *conn)
+{
+    struct port *port = conn->port;
+
+    port_conn_cancel(conn);
     port->protocol->done(conn);
     login_forget(conn->login);
     loop_forget(port->loop, &conn->turn);

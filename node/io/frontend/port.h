@@ -131,6 +131,9 @@ bool port_conn_deduct_wait(const struct port_conn *conn, struct request *request
 // `is_silent` are stored in the ticket. False: the node has too many requests in flight.
 bool port_conn_ask(struct port_conn *conn, struct event *event, uint32_t id, bool is_silent);
 
+// Cancels the requests in flight, whose replies are then dropped. Not within a step of the node.
+void port_conn_cancel(struct port_conn *conn);
+
 // Passes a batch of gets to the state machine. Those that it holds keep a ticket with their id.
 void port_conn_get(struct port_conn *conn, struct quick_get *gets, uint32_t count);
 

@@ -12,10 +12,16 @@
 
 struct web_keys {
     struct loop_due due;
+    uv_timer_t tick;
     struct web_conn *conn;
     struct listing *listing;
     size_t charged; // to the connection's account
 };
+
+static void on_closed(uv_handle_t *tick)
+{
+    free(tick->data);
+}
 
 void web_keys_forget(struct web_conn *conn)
 {
@@ -26,7 +32,7 @@ void web_keys_forget(struct web_conn *conn)
     loop_forget(conn->base.port->loop, &keys->due);
     account_update(conn->base.stream.account, &keys->charged, 0);
     listing_free(keys->listing);
-    free(keys);
+    uv_close((uv_handle_t *)&keys->tick, on_closed);
     conn->keys = NULL;
 }
 
@@ -52,6 +58,7 @@ static void keys_respond(struct web_conn *conn)
     const char *why;
     int err = listing_result(conn->keys->listing, &body, &why);
 
+    port_conn_cancel(&conn->base);
     if (err == ERR_DENIED)
         web_deny(conn, slice_of_text(why));
     else if (err)
@@ -88,6 +95,15 @@ static void keys_continue(struct loop_due *due)
     loop_soon(conn->base.port->loop, due);
 }
 
+static void on_tick(uv_timer_t *tick)
+{
+    struct web_keys *keys = tick->data;
+    struct loop *loop = keys->conn->base.port->loop;
+
+    listing_tick(keys->listing, node_topology(loop->turn.node));
+    loop_soon(loop, &keys->due);
+}
+
 void web_keys_serve(struct web_conn *conn, const struct request *request)
 {
     struct loop *loop = conn->base.port->loop;
@@ -97,5 +113,8 @@ void web_keys_serve(struct web_conn *conn, const struct request *request)
     conn->keys->due.run = keys_continue;
     conn->keys->conn = conn;
     conn->keys->listing = listing_new(request, node_topology(loop->turn.node));
+    uv_timer_init(&loop->uv, &conn->keys->tick);
+    conn->keys->tick.data = conn->keys;
+    uv_timer_start(&conn->keys->tick, on_tick, LISTING_TICK_MS, LISTING_TICK_MS);
     loop_soon(loop, &conn->keys->due);
 }

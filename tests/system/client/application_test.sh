@@ -34,6 +34,16 @@ has '{"keys":[{"key":"19"},{"key":"190"}],"more":true,"after":"190"}'
 answers 200 '/keys/urls?prefix=19&after=198'
 has '{"keys":[{"key":"199"}],"more":false}'
 
+# Listings give up on a paused node, and leave the connection usable.
+kill -STOP "${node_pids[5]}"
+answers 200 '/keys/urls?prefix=199&timeout=30s' "${node_webs[1]}/kv/urls/199?timeout=30s"
+has '{"keys":[{"key":"199"}],"more":false}'
+has https://example.com/
+says 0 keys -b urls 199
+has 199
+kill -CONT "${node_pids[5]}"
+soon 0 cluster status
+
 answers 204 /kv/b/tag -X PUT -d a -H 'If-None-Match: *'
 answers 200 /kv/b/tag
 tag=$(sed -n 's/^ETag: //p' <<<"$out")

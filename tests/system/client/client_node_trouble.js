@@ -326,6 +326,19 @@ withNodes('keys that too few nodes tell', three(), async (client, nodes) => {
     assert.strictEqual(await keysOf(client, { r: 1 }), 'a');
 });
 
+withNodes('a listing does not wait for a silent node', three(), async (client, nodes) => {
+    holding(nodes, [{ a: 1 }, { a: 1 }, null], ['a']);
+    for (const node of nodes) {
+        const { answer } = node;
+        node.answer = (method, params) => (
+            params[1]?.node === nodes[2].address || (node === nodes[2] && method === 'keys')
+                ? undefined : answer(method, params));
+    }
+    const listed = keysOf(client, { timeout: 60000 });
+    const late = new Promise((resolve) => { setTimeout(resolve, 10000, 'late').unref(); });
+    assert.strictEqual(await Promise.race([listed, late]), 'a');
+});
+
 withNodes("the wrong node at a member's address gets no password", [
     answering(silent),
 ], async (client, [endpoint]) => {

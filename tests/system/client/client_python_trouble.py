@@ -14,7 +14,7 @@ from typing import Any
 
 import quorate
 from quorate._errors import judge
-from quorate._keys import Told, put_together
+from quorate._keys import Told, gather_enough, put_together
 from quorate._link import Link, Node
 from quorate._msgpack import Short, pack, unpack
 
@@ -233,6 +233,15 @@ class Trouble(unittest.TestCase):
         fakes[0].has_topology = True
         self.assertEqual(list(self.client(fakes, discover=False).keys()), [b"b"])
         self.assertEqual(fakes[0].asked, ["topology", "keys", "get"])
+
+    def test_listing_waits_only_for_the_members_that_it_needs(self) -> None:
+        async def answers(lacking: set[int], third_delay: float) -> int:
+            asked = [asyncio.ensure_future(asyncio.sleep(delay, Told({}, False, shards)))
+                     for delay, shards in ((0, set()), (0, lacking), (third_delay, set()))]
+            return len(await gather_enough(asked, 2))
+
+        self.assertEqual(asyncio.run(answers(set(), 30)), 2)
+        self.assertEqual(asyncio.run(answers({1}, 0.3)), 3)
 
     def test_wrong_node_at_a_members_address_gets_no_password(self) -> None:
         def tell(fake: Fake, guest: socket.socket, number: int, method: str) -> None:

@@ -76,11 +76,14 @@ static void a_missing_member_makes_an_estimate(void **state)
 {
     struct world *world = world_of(5, 3);
     const struct reply *reply;
+    uint64_t began_us;
 
     (void)state;
     fill(world, "b", 0, 500);
     world_cut(world, 0, 4, false);
+    began_us = world_now_us(world);
     reply = ask(world, 0, (struct request){0});
+    assert_in_range(world_now_us(world) - began_us, 0, 1000000);
     assert_true(reply->sizes.is_estimate);
     assert_in_range(reply->sizes.items[0].keys, 450, 550);
     world_free(world);
