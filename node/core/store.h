@@ -253,12 +253,16 @@ int store_range(struct store *store, const struct store_range *range, struct are
                 struct store_page *out);
 
 // For one read of a Redis key that omits its members whose lifetime_end is at most `wall_ms`.
+// A field that has only resets (data/counter.h) counts as a member that expired at STORE_RESETS_MS.
+enum { STORE_RESETS_MS = 1 };
+
 struct store_omit {
     const struct key *key;           // of any record of the group
     const struct lifetime *lifetime; // need not be the register of this replica
     uint64_t wall_ms;
-    uint64_t ended_ms; // the read sets this: no omitted member expires later; 0: none was omitted
-    uint32_t passed;   // and this: the expired members that it had to read
+    uint64_t ended_ms;   // the read sets this: no omitted member expires later; 0: none was omitted
+    uint32_t passed;     // and this: the expired members that it had to read
+    uint32_t remembered; // and how many of those the next read will skip
 };
 
 // As store_scan_group and store_range. The store remembers long runs of omitted members and does

@@ -82,6 +82,12 @@ bool counter_seen_partly(const struct object *stored, const struct clock *contex
 // Whether a delta has no versions other than resets.
 bool delta_deletes(const struct delta *delta);
 
+// Whether an object has a version other than a reset. That version may have expired.
+static inline bool object_has_value(const struct object *object)
+{
+    return !delta_deletes(&(struct delta){.versions = object->versions, .count = object->count});
+}
+
 // Replaces sums and resets with sums of release 0.4 that have the same total. It changes the array
 // of versions, whose expired members must be gone. Never store the result.
 void counter_flatten(struct arena *arena, struct object *object);

@@ -50,7 +50,7 @@ struct overlay_run {
     // After an error, the program must be rolled back. ERR_TOO_LARGE: it does not fit this overlay.
     // Any other error means that the local replica cannot answer yet.
     int err;
-    bool is_counting; // the error is an unfinished count, after which other programs can still run
+    bool is_counting; // the error is an unfinished count or scan; other programs can still run
     bool has_written;
     bool has_stored;       // a value
     int64_t growth;        // bytes of keys and values

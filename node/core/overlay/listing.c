@@ -63,21 +63,22 @@ static uint32_t page_size(struct extent *extent)
 
 // Expired members are omitted once as many are loaded as overlay_purge can delete. The merged
 // register decides, and the records that other owners have changed are loaded in any case.
+// Resets are always omitted, because a commit leaves them as they are.
 static struct store_omit omit_of(const struct overlay *overlay, const struct group *group)
 {
     bool omits = group->gone_count >= (overlay->only_reads ? 1 : PURGED_MAX);
 
     return (struct store_omit){.key = &group->key,
                                .lifetime = &group->lifetime,
-                               .wall_ms = omits ? overlay->node->expiry_ms : 0};
+                               .wall_ms = omits ? overlay->node->expiry_ms : STORE_RESETS_MS};
 }
 
 static void page_load(struct overlay *overlay, struct group *group, const struct store_page *page,
-                      uint32_t passed)
+                      const struct store_omit *omit)
 {
-    overlay->run.steps += passed;
-    overlay->passed += passed;
-    overlay_fail(overlay, overlay->passed > LOADED_MAX ? ERR_TOO_LARGE : 0);
+    overlay->run.steps += omit->passed;
+    overlay->passed += omit->passed;
+    overlay->remembered += omit->remembered;
     for (uint32_t i = 0; i < page->count && !overlay->run.err; i++) {
         const struct store_item *item = &page->items[i];
 
@@ -86,6 +87,12 @@ static void page_load(struct overlay *overlay, struct group *group, const struct
                                alias_resolve(&overlay->node->arena, item->bucket, item->key),
                                &item->object);
     }
+    if (overlay->passed <= LOADED_MAX || overlay->run.err)
+        return;
+    // Another attempt gets further, unless the runs are too short or too many for the store.
+    overlay->run.is_counting =
+        overlay->remembered > overlay->passed / 4 && overlay->records.count <= COMMIT_RECORDS_MAX;
+    overlay_fail(overlay, overlay->run.is_counting ? ERR_AGAIN : ERR_TOO_LARGE);
 }
 
 // Returns the group's extent in this order, after emptying it unless the span begins within it.
@@ -114,7 +121,7 @@ static void extend_by_hash(struct overlay *overlay, struct group *group, struct 
     overlay_fail(overlay, group_scan_live(overlay->node, &omit, &scan, &page));
     if (overlay->run.err)
         return;
-    page_load(overlay, group, &page, omit.passed);
+    page_load(overlay, group, &page, &omit);
     extent->far = page.more
                       ? span_cursor(&(struct key_span){0}, slice_of(page.reached, TREE_KEY_SIZE),
                                     &overlay->node->arena)
@@ -171,7 +178,7 @@ static void extend_by_index(struct overlay *overlay, struct group *group, enum o
         overlay_fail(overlay, err);
     if (err)
         return;
-    page_load(overlay, group, &page, omit.passed);
+    page_load(overlay, group, &page, &omit);
     if (!page.more) {
         extent->far = arena_copy(&node->arena, span.reverse ? span.from : span.to);
         return;

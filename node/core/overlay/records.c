@@ -229,11 +229,6 @@ static struct object local_read(struct overlay *overlay, const struct key *key)
     return view.object;
 }
 
-static bool has_value(const struct object *object)
-{
-    return !delta_deletes(&(struct delta){.versions = object->versions, .count = object->count});
-}
-
 // An owner that reports only its changes, and not this record, has nothing to add to it.
 static struct object replicas_merge(struct overlay *overlay, const struct key *key,
                                     const struct object *local, bool *out_is_stored)
@@ -243,7 +238,7 @@ static struct object replicas_merge(struct overlay *overlay, const struct key *k
     struct clock rest = clock_in(&node->arena), *seen = &overlay->scratch;
     struct object merged = *local;
 
-    *out_is_stored = has_value(local);
+    *out_is_stored = object_has_value(local);
     clock_copy(&rest, &local->rest);
     if (at)
         clock_copy(seen, store_clock(node->store, key->shard));
@@ -253,7 +248,7 @@ static struct object replicas_merge(struct overlay *overlay, const struct key *k
 
         if (!found && at->group.scope != DIFF_WHOLE)
             continue;
-        *out_is_stored |= has_value(&other);
+        *out_is_stored |= object_has_value(&other);
         object_merge(&node->arena, &(struct merge_side){merged.versions, merged.count, seen, &rest},
                      &(struct merge_side){other.versions, other.count, at->clock, &other.rest},
                      &merged);

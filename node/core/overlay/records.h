@@ -67,7 +67,7 @@ struct group {
     uint32_t present[KINDS]; // loaded records that have a value
     struct record *sample;   // the last one that got a value
     uint32_t gone_count;     // its members in overlay.gone
-    bool is_whole;           // all records are loaded, except perhaps expired members
+    bool is_whole;           // all records are loaded, except perhaps expired members and resets
     bool may_linger;         // a majority may not have the deletes of its absent records
     bool is_disputed;        // the diffs may change records that are not loaded
     bool is_counting;        // the store has read one more part of it, which is enough for one step
@@ -99,7 +99,8 @@ struct overlay {
     struct table by_name; // hash of a key's string -> struct group
     struct table records; // hash -> struct record
     struct group *groups;
-    size_t passed; // expired members that were read but not loaded
+    size_t passed;     // expired members and resets that were read but not loaded
+    size_t remembered; // see store_omit
     size_t loaded_bytes, arena_bytes_max;
     size_t changed, changed_bytes;
 

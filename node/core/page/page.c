@@ -143,7 +143,7 @@ static struct range range_of(const struct node *node, const struct request *requ
     // A Redis command that removes: one key under its lock, or all keys in a walk.
     range.lists_gone =
         request->lock.mode == LOCK_EXCLUSIVE || (request->lock.mode && !request->key.size);
-    range.distinct = request->list.distinct && !range.lists_gone;
+    range.distinct = range.lists_gone ? request->key.size > 0 : request->list.distinct;
     range.omits = !range.lists_gone && cluster_runs(node, RELEASE_0_6);
     if (range.items_max == 0 || range.items_max > SCAN_ITEMS_MAX)
         range.items_max = SCAN_ITEMS_MAX;

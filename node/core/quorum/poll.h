@@ -29,8 +29,8 @@ struct answer {
 struct range {
     uint32_t items_max; // 0: one key is asked for, and no group
     bool has_after;
-    bool distinct;   // of a whole bucket: one record of each group is enough
-    bool omits;      // of one Redis key: replicas may leave out its expired members
+    bool distinct;   // of a bucket: one record of each group is enough; of a key: omit its resets
+    bool omits;      // of one Redis key: replicas may leave out its expired members and resets
     bool lists_gone; // also records that are deleted or expired, but still on some replica
     uint8_t after[TREE_KEY_SIZE]; // the page begins behind this key
     struct slice question;        // of an ordered read, encoded (data/span.h); otherwise empty

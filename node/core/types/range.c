@@ -8,6 +8,9 @@
 //
 // A page of one key can omit expired members. If another replica has sent one of the records that
 // such a page lacks, the two cannot be merged, and the coordinator likewise asks for all records.
+//
+// The same holds for deleted counters, which have only resets. A removal omits nothing else. If the
+// replicas differ, it reads the resets too, because it must repeat a delete that lacks a quorum.
 #include "node/core/types/range.h"
 
 #include "node/core/quorum/answer.h"
@@ -17,6 +20,7 @@
 #include "node/core/runtime/owners.h"
 #include "node/core/types/api.h"
 #include "node/core/types/kind.h"
+#include "node/data/counter.h"
 #include "node/data/hash.h"
 
 enum { RANGE_BYTES = 256 << 10, HALF = TREE_KEY_SIZE / 2 };
@@ -213,10 +217,12 @@ int range_read(struct node *node, const struct key *key, const struct range *ran
     struct store_page found;
     int err = has_kinds && !is_walk(key) ? deadlines_attach(node, key, &attached, &position) : 0;
     const struct lifetime lifetime = deadlines_attached(node, &attached);
-    struct store_omit omit = {.key = key, .lifetime = &lifetime, .wall_ms = node->expiry_ms};
+    struct store_omit omit = {.key = key,
+                              .lifetime = &lifetime,
+                              .wall_ms = range->omits ? node->expiry_ms : STORE_RESETS_MS};
 
     scan.items_max += attached.size > 0; // the register takes no room in the page
-    if (!err && range->omits && has_kinds && !is_walk(key))
+    if (!err && (range->omits || range->distinct) && has_kinds && !is_walk(key))
         err = group_scan_live(node, &omit, &scan, &found);
     else if (!err)
         err = is_distinct ? distinct_scan(node, key, &scan, &found)
@@ -270,7 +276,7 @@ struct merge {
     struct lifetime lifetime; // of that group
     bool is_cut;              // a side has left out the rest of the group of the last record
     bool may_lack;            // a side may have omitted the last record
-    bool has_versions;        // a side has sent versions of it
+    bool has_versions;        // a side has sent versions of it other than resets
 };
 
 // Moves on to the next item of the group that lies in front of the end, from the present one on.
@@ -345,7 +351,7 @@ static struct object side_take(struct node *node, struct merge *merge, struct si
     merge->may_lack |= !has && side->page.omitted_ms;
     if (!has)
         return object;
-    merge->has_versions |= item->object.count > 0;
+    merge->has_versions |= object_has_value(&item->object);
     clock_join(&object.rest, &item->object.rest);
     object.versions = item->object.versions;
     object.count = item->object.count;
@@ -483,6 +489,10 @@ bool range_merge(struct node *node, const struct poll *poll, uint64_t wall_ms, s
     const struct side *first;
 
     sides_begin(node, &merge);
+    for (uint32_t i = 0; poll->range.lists_gone && i < merge.count; i++) {
+        if (merge.sides[i].page.omitted_ms && sides_differ(node, &merge))
+            return false;
+    }
     if (poll->range.lists_gone && poll->op.origin.claim)
         node->agreed_read =
             merge.count == 1 && merge.own ? agreement_digest(poll, &merge.own->page.context) : 0;

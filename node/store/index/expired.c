@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reads a group without its expired members, which stay stored while an owner is unreachable. Each
-// long run of them becomes a gap (index_gaps.h), and later reads seek past it.
+// Reads a group without its expired members and deleted counters, which stay stored while an owner
+// is unreachable. Each run of them becomes a gap (index_gaps.h), and later reads seek past it.
 //
 // A write splits the gaps at its record. A group's gaps apply only while the reader's expiry
 // register has the same digest, so a late renewal discards them and an ordinary EXPIRE does not.
 //
 //     name of a position      u64 serial number of the group, u8 order, position
 #include "base/check.h"
+#include "node/data/counter.h"
 #include "node/data/expiry/lifetime.h"
 #include "node/data/hash.h"
 #include "node/data/sorted/score.h"
@@ -15,6 +16,8 @@
 
 enum { PREFIX_SIZE = 9 };
 enum { CHUNK_MIN = 2, CHUNK_MAX = 256, LOOKS_MAX = 1024 }; // the last is in addition to a page
+// No program purges resets as it does expired members, so shorter runs of them become gaps.
+enum { RESET_WEIGHT = 8 };
 enum order { BY_HASH, BY_NAME, BY_SCORE };
 
 struct reading {
@@ -26,6 +29,7 @@ struct reading {
     struct expired_group *group; // NULL: no gap is known
     struct slice run_start;      // a bound, after which all members so far have expired
     uint32_t run_length;
+    uint32_t run_passed; // the members of the run that were read
     size_t bytes, arena_max;
     uint32_t looks;
     bool is_full;
@@ -34,9 +38,15 @@ struct reading {
 
 // ---- gaps ---------------------------------------------------------------------------------------
 
-static struct expired_group *slot_of(struct index_expired *all, uint64_t low)
+// Removals omit only resets. They have their own gaps, or they would discard those of other reads.
+static uint64_t id_of(const struct key *key, uint64_t wall_ms)
 {
-    return &all->groups[(low >> 32) % EXPIRED_GROUPS];
+    return wall_ms == STORE_RESETS_MS ? ~key->low : key->low;
+}
+
+static struct expired_group *slot_of(struct index_expired *all, uint64_t id)
+{
+    return &all->groups[(id >> 32) % EXPIRED_GROUPS];
 }
 
 static struct index_gaps *gaps_of(const struct store *store, const struct expired_group *group)
@@ -44,12 +54,11 @@ static struct index_gaps *gaps_of(const struct store *store, const struct expire
     return &store->index->expired->gaps[group->serial % EXPIRED_GAP_SETS];
 }
 
-static struct expired_group *group_find(const struct store *store, uint64_t low)
+static struct expired_group *group_find(const struct store *store, uint64_t id)
 {
-    struct expired_group *group =
-        store->index->expired ? slot_of(store->index->expired, low) : NULL;
+    struct expired_group *group = store->index->expired ? slot_of(store->index->expired, id) : NULL;
 
-    return group && group->serial && group->low == low ? group : NULL;
+    return group && group->serial && group->id == id ? group : NULL;
 }
 
 // A zero byte follows the result in memory.
@@ -74,21 +83,31 @@ static struct slice position_of(enum order order, struct slice key, const uint8_
     return rest;
 }
 
+static void gaps_split(struct store *store, const struct expired_group *group, struct slice name)
+{
+    index_gaps_split(gaps_of(store, group), slice_of(name.data, name.size + 1));
+}
+
 void index_expired_note(struct store *store, const struct key *key, const uint8_t *tree_key,
                         const struct object *next, struct arena *arena)
 {
-    const struct expired_group *group = next->count ? group_find(store, key->low) : NULL;
+    const struct expired_group *group;
     struct aliases aliases;
 
+    if (!store->index->expired || !object_has_value(next))
+        return;
+    group = group_find(store, id_of(key, STORE_RESETS_MS));
+    if (group) // counters have no other order
+        gaps_split(store, group, name_of(arena, group, BY_HASH, slice_of(tree_key, TREE_KEY_SIZE)));
+    group = group_find(store, id_of(key, UINT64_MAX));
     if (!group)
         return;
     aliases = aliases_of(arena, key->bucket, key->key, next);
     for (uint32_t i = 0; i < BY_SCORE + aliases.count; i++) {
         enum order order = i < BY_SCORE ? (enum order)i : BY_SCORE;
         struct slice text = i < BY_SCORE ? key->key : aliases.keys[i - BY_SCORE];
-        struct slice name = name_of(arena, group, order, position_of(order, text, tree_key));
 
-        index_gaps_split(gaps_of(store, group), slice_of(name.data, name.size + 1));
+        gaps_split(store, group, name_of(arena, group, order, position_of(order, text, tree_key)));
     }
 }
 
@@ -109,14 +128,17 @@ static void run_end(struct reading *self, struct slice end)
     bool reverse = self->range.span.reverse;
     struct slice from = reverse ? end : self->run_start, to = reverse ? self->run_start : end;
     struct expired_group *group = self->group;
+    uint64_t id = id_of(self->omit->key, self->omit->wall_ms);
 
     if (self->run_length < self->store->settings.rank_members || slice_compare(from, to) >= 0)
         return;
+    if (self->run_passed > CHUNK_MIN) // so many can lie in a known gap
+        self->omit->remembered += self->run_passed;
     if (!index->expired)
         index->expired = memory_new(sizeof *index->expired);
     if (!group) {
-        group = self->group = slot_of(index->expired, self->omit->key->low);
-        *group = (struct expired_group){self->omit->key->low, ++index->expired->serials, 0, 0};
+        group = self->group = slot_of(index->expired, id);
+        *group = (struct expired_group){id, ++index->expired->serials, 0, 0};
     }
     if (group->ended_ms < self->omit->ended_ms) {
         group->ended_ms = self->omit->ended_ms;
@@ -168,6 +190,10 @@ static uint64_t item_end(const struct reading *self, const struct store_item *it
     struct slice prefix = self->range.group;
     uint64_t end_ms = lifetime_end(self->omit->lifetime, &item->object);
 
+    if (self->order == BY_HASH && item->object.count && !object_has_value(&item->object))
+        end_ms = STORE_RESETS_MS;
+    else if (self->omit->wall_ms == STORE_RESETS_MS)
+        return 0;
     if (!end_ms || end_ms > self->omit->wall_ms || item->key.size < prefix.size ||
         !slice_equal(item->bucket, self->range.bucket) ||
         !slice_equal(slice_of(item->key.data, prefix.size), prefix))
@@ -203,12 +229,13 @@ static bool item_take(struct reading *self, const struct store_item *item, bool 
     *near_bound(self) = span_cursor(&self->range.span, position, self->arena);
     memcpy(self->page.reached, item->tree_key, TREE_KEY_SIZE);
     if (end_ms) {
-        run_extend(self, 1, end_ms);
+        run_extend(self, end_ms == STORE_RESETS_MS ? RESET_WEIGHT : 1, end_ms);
         self->omit->passed += 1;
+        self->run_passed += 1;
     } else {
         run_end(self, span_cursor(&back, position, self->arena));
         self->run_start = *near_bound(self);
-        self->run_length = 0;
+        self->run_length = self->run_passed = 0;
         self->bytes += item->key.size + object_bytes(&item->object);
     }
     if (!end_ms || (is_last && self->order != BY_HASH)) // such a page ends with its last item
@@ -254,7 +281,8 @@ static bool may_be_corrupt(const struct store *store, const struct key *key)
 static int page_read(struct reading *self, struct store_page *out)
 {
     const struct key_span *span = &self->range.span;
-    struct expired_group *group = group_find(self->store, self->omit->key->low);
+    struct expired_group *group =
+        group_find(self->store, id_of(self->omit->key, self->omit->wall_ms));
     uint32_t size = self->range.items_max;
 
     if (group && group->ended_ms <= self->omit->wall_ms &&

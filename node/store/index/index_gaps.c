@@ -32,23 +32,53 @@ static struct index_gap *gap_new(struct slice low, struct slice high, uint64_t u
     return gap;
 }
 
+static size_t gap_bytes(const struct index_gap *gap)
+{
+    return sizeof(void *) + sizeof *gap + gap->low.size + gap->high.size;
+}
+
 static struct index_gap *gap_take(struct index_gaps *gaps, uint32_t at)
 {
     struct index_gap *gap = gaps->items[at];
 
     gaps->count -= 1;
+    gaps->bytes -= gap_bytes(gap);
     memmove(gaps->items + at, gaps->items + at + 1, (gaps->count - at) * sizeof(void *));
     return gap;
 }
 
+// Frees up to an eighth of the budget, from the gaps that have been idle for at least the average.
+static void gaps_evict(struct index_gaps *gaps)
+{
+    uint64_t idle = 0;
+    uint32_t kept = 0;
+
+    for (uint32_t i = 0; i < gaps->count; i++)
+        idle += gaps->uses - gaps->items[i]->used;
+    for (uint32_t i = 0; i < gaps->count; i++) {
+        struct index_gap *gap = gaps->items[i];
+
+        if (gaps->bytes > INDEX_GAPS_BYTES / 8 * 7 &&
+            gaps->uses - gap->used >= idle / gaps->count) {
+            gaps->bytes -= gap_bytes(gap);
+            free(gap);
+        } else {
+            gaps->items[kept++] = gap;
+        }
+    }
+    gaps->count = kept;
+}
+
 static void gap_insert(struct index_gaps *gaps, struct index_gap *gap)
 {
-    uint32_t at = 0;
+    uint32_t at;
 
-    if (gaps->count == INDEX_GAPS_MAX) {
-        for (uint32_t i = 1; i < gaps->count; i++)
-            at = gaps->items[i]->used < gaps->items[at]->used ? i : at;
-        free(gap_take(gaps, at));
+    gaps->bytes += gap_bytes(gap);
+    while (gaps->bytes > INDEX_GAPS_BYTES)
+        gaps_evict(gaps);
+    if (gaps->count == gaps->capacity) {
+        gaps->capacity = 2 * gaps->capacity + 8;
+        gaps->items = memory_grow(gaps->items, gaps->capacity * sizeof(void *));
     }
     at = gaps_rank(gaps, gap->low);
     check(at == gaps->count || slice_compare(gap->high, gaps->items[at]->low) < 0);
@@ -61,6 +91,8 @@ void index_gaps_clear(struct index_gaps *gaps)
 {
     while (gaps->count)
         free(gaps->items[--gaps->count]);
+    free(gaps->items);
+    *gaps = (struct index_gaps){0};
 }
 
 const struct index_gap *index_gaps_find(struct index_gaps *gaps, struct slice bound)

@@ -13,12 +13,14 @@ struct index_gap {
     uint8_t bytes[];
 };
 
-enum { INDEX_GAPS_MAX = 512 };
+// Enough for the gaps between all fields that one commit can delete.
+enum { INDEX_GAPS_BYTES = 2 << 20 };
 
 // A zeroed one is empty and ready.
 struct index_gaps {
-    struct index_gap *items[INDEX_GAPS_MAX]; // sorted; no two overlap or touch
-    uint32_t count;
+    struct index_gap **items; // sorted; no two overlap or touch
+    uint32_t count, capacity;
+    size_t bytes;
     uint64_t uses;
 };
 
@@ -27,7 +29,7 @@ void index_gaps_clear(struct index_gaps *gaps);
 // Returns the gap with low <= bound <= high, or NULL. It is valid until the gaps change.
 const struct index_gap *index_gaps_find(struct index_gaps *gaps, struct slice bound);
 
-// Merges the new gap with those that it touches. It may evict the least recently used one.
+// Merges the new gap with those that it touches. It may evict the least recently used ones.
 void index_gaps_add(struct index_gaps *gaps, struct slice low, struct slice high);
 
 // Must be called for every name of a sorted set that comes into use.

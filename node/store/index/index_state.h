@@ -30,7 +30,7 @@ struct index_check {
 enum { EXPIRED_GROUPS = 1024, EXPIRED_GAP_SETS = 8 };
 
 struct expired_group {
-    uint64_t low;      // of its records' hashes
+    uint64_t id;       // see id_of
     uint64_t serial;   // 0: the entry is unused
     uint64_t ended_ms; // no member in its gaps expires later
     uint64_t digest;   // of its name, and of its register for that time

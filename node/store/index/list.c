@@ -11,7 +11,8 @@ enum {
     LOOKS_MAX = 4096,       // names in one listing; deleted names in one page of a span
     LARGE_BYTES = 16 << 20, // of a data file that does not fit into the processor's cache
     GAP_MIN = 8,            // consecutive deleted names that are worth remembering
-    DELETED_MAX = 256       // a page that skips more deleted names has them purged
+    PURGE_GAPS = 512,
+    DELETED_MAX = 256 // a page that skips more deleted names has them purged
 };
 
 static struct slice joined(struct arena *arena, struct slice a, struct slice b)
@@ -256,8 +257,8 @@ int store_range(struct store *store, const struct store_range *ask, struct arena
     }
     if (!err)
         trail_end(&trail, &merge);
-    // A purge rewrites the whole index, which is needless while gaps can cover the names.
-    if (deleted > DELETED_MAX && (!span.skips_gaps || store->index->gaps.count == INDEX_GAPS_MAX))
+    // A purge rewrites the whole index, which is needless while a few gaps cover the names.
+    if (deleted > DELETED_MAX && (!span.skips_gaps || store->index->gaps.count >= PURGE_GAPS))
         index_purge(store);
     if (!err)
         *out = page;

@@ -8,6 +8,7 @@
 
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdio.h>
 
 #include <cmocka.h>
 
@@ -239,6 +240,105 @@ static void only_committed_sums_have_odd_timestamps(void **state)
     world_free(world);
 }
 
+// ---- deleted counters
+
+static const struct tree_calls *plain;
+static uint32_t seeks;
+
+static int next_counted(struct tree *tree, enum tree_table table, struct slice after,
+                        struct slice out[2])
+{
+    seeks += 1;
+    return plain->next(tree, table, after, out);
+}
+
+static void fields_increment(struct world *world, int first, int count)
+{
+    struct request request = request_of(METHOD_ADD);
+    char name[16];
+
+    request.write.amount = 1;
+    for (int i = first; i < first + count; i++) {
+        (void)snprintf(name, sizeof name, "\1kh%d", i);
+        request.key = slice_of_text(name);
+        assert_int_equal(world_wait(world, world_request(world, 0, &request)).err, 0);
+    }
+}
+
+static uint32_t fields_list(struct world *world, uint8_t lock)
+{
+    struct request request = request_of(METHOD_GROUP);
+    const struct reply *reply;
+    uint32_t count = 0;
+
+    request.lock = (struct lock_use){.id = 1, .mode = lock, .releases = true};
+    do {
+        reply = world_wait(world, world_request(world, 0, &request)).reply;
+        assert_int_equal(reply->err, 0);
+        count += reply->scan.item_count;
+        request.list.after = reply->after;
+    } while (reply->more);
+    return count;
+}
+
+// Each flush leaves a reset for each field, because one owner is unreachable.
+static void reads_skip_deleted_counters(void **state)
+{
+    enum { FIELDS = 200, FLUSHES = 8 };
+    static struct tree_calls counted;
+    struct world *world = begin();
+    struct tree *tree = world_node(world, 0)->tree;
+
+    (void)state;
+    plain = tree->calls;
+    counted = *plain;
+    counted.next = next_counted;
+    tree->calls = &counted;
+    isolate(world, 2, SETTLE_US);
+    for (int flush = 0; flush < FLUSHES; flush++) {
+        fields_increment(world, flush * FIELDS, FIELDS);
+        assert_int_equal(fields_list(world, LOCK_SHARED), FIELDS);
+        expect(world, 0, "del k", ":1\r\n");
+    }
+    for (int field = 0; field < 2; field++) { // the first pass reads the newest resets
+        seeks = 0;
+        fields_increment(world, field, 1);
+        assert_int_equal(fields_list(world, LOCK_SHARED), 1);
+        assert_int_equal(fields_list(world, LOCK_EXCLUSIVE), 1);
+        assert_int_equal(world_wait(world, submit(world, 0, "del k")).err, 0);
+    }
+    assert_in_range(seeks, 1, 100);
+    fields_increment(world, 2, 1);
+    expect(world, 0, "hvals k", "*1\r\n$1\r\n1\r\n");
+    world_free(world);
+}
+
+// It is not too large, because it loads only few of them.
+static void a_program_skips_many_records_in_several_attempts(void **state)
+{
+    struct world *world = begin();
+    struct program_result result;
+
+    (void)state;
+    isolate(world, 2, SETTLE_US);
+    for (int first = 0; first < 36000; first += 6000) {
+        struct buffer command = {0};
+
+        buffer_add_format(&command, "sadd k");
+        for (int i = first; i < first + 6000; i++)
+            buffer_add_format(&command, " %d", i);
+        buffer_add_u8(&command, 0);
+        expect(world, 0, (const char *)command.data, ":6000\r\n");
+        buffer_done(&command);
+    }
+    expect(world, 0, "pexpire k 100", ":1\r\n");
+    assert_false(
+        program_result_of(world_wait(world, submit(world, 0, "smembers k")).reply, &result));
+    assert_int_equal(result.outcome, PROGRAM_UNFINISHED);
+    expect(world, 0, "smembers k", "*0\r\n");
+    world_free(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -248,6 +348,8 @@ int main(void)
         cmocka_unit_test(a_program_starts_the_rebuild_of_a_corrupt_record),
         cmocka_unit_test(a_fragmented_clock_does_not_limit_a_program),
         cmocka_unit_test(only_committed_sums_have_odd_timestamps),
+        cmocka_unit_test(reads_skip_deleted_counters),
+        cmocka_unit_test(a_program_skips_many_records_in_several_attempts),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -188,12 +188,13 @@ static void the_least_recently_used_gap_is_evicted(void **state)
     struct index_gaps *gaps = &kit.store->index->gaps;
 
     (void)state;
-    for (int i = 0; i <= INDEX_GAPS_MAX; i++) {
+    for (int i = 0; (uint32_t)i == gaps->count; i++) {
         index_gaps_add(gaps, position_of(2 * i, false), position_of(2 * i + 1, false));
         assert_non_null(index_gaps_find(gaps, position_of(0, false)));
     }
     assert_null(index_gaps_find(gaps, position_of(2, false)));
-    assert_non_null(index_gaps_find(gaps, position_of(4, false)));
+    assert_non_null(index_gaps_find(gaps, position_of(2 * (int)gaps->count, false)));
+    assert_in_range(gaps->bytes, INDEX_GAPS_BYTES / 2, INDEX_GAPS_BYTES);
 }
 
 static void settle(void)
