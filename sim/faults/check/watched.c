@@ -563,10 +563,16 @@ static void key_compare(struct comparison *comparison, const struct key *key,
                         const struct object *stored, const struct object *mirrored)
 {
     const struct consumer *consumer = comparison->consumer;
+    uint64_t expired_ms = sim_wall_ms(consumer->watched->setup.sim) + EXPIRY_EARLY_MS;
+    struct object unexpired;
 
     comparison->key = key;
-    if (!key_differs(comparison, stored, mirrored,
-                     sim_wall_ms(consumer->watched->setup.sim) + EXPIRY_EARLY_MS))
+    if (!key_differs(comparison, stored, mirrored, expired_ms))
+        return;
+    // An event omits an expired text that is still stored, and its sums then do not name that text.
+    object_copy(&comparison->arena, stored, &unexpired);
+    if (bucket_is_redis(key->bucket) && object_expire(&unexpired, expired_ms) &&
+        !key_differs(comparison, &unexpired, mirrored, expired_ms))
         return;
     if (!key_differs(comparison, stored, mirrored, UINT64_MAX) &&
         is_exempt(consumer, EXEMPT_FEED_CLOCK, INCIDENT_CLOCK_TRUSTED, ALL_SLOTS))
