@@ -81,6 +81,7 @@ void node_settings_init(struct node_settings *settings)
                                        .repair_cool_down_us = 70000000,
                                        .ordered_part_items = 4096,
                                        .diff_records_max = COMMIT_RECORDS_MAX,
+                                       .loaded_records_max = 2 * COMMIT_RECORDS_MAX,
                                        .slow_us = 100000,
                                        .fold_lives = 6,
                                        .feeds = true,

@@ -24,6 +24,7 @@
 #include "node/core/prepare/behind.h"
 #include "node/core/relay/relay.h"
 #include "node/core/route/forward.h"
+#include "node/core/route/returning.h"
 #include "node/core/route/succession.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
@@ -172,7 +173,8 @@ static bool coordinates(struct node *node, const struct origin *origin,
 {
     bool asked = origin->kind == ORIGIN_PEER;
 
-    if (asked && peer_knows_shutdown(node, origin->peer))
+    if (asked && (peer_knows_shutdown(node, origin->peer) ||
+                  returning_lacks_links(node, origin->peer, request, key->shard)))
         return false;
     if (self_steps_aside(node, key->shard) && forward_possible(node, request, key->shard))
         return false;

@@ -87,7 +87,7 @@ static void page_load(struct overlay *overlay, struct group *group, const struct
                                alias_resolve(&overlay->node->arena, item->bucket, item->key),
                                &item->object);
     }
-    if (overlay->passed <= LOADED_MAX || overlay->run.err)
+    if (overlay->passed <= overlay->node->settings.loaded_records_max || overlay->run.err)
         return;
     // Another attempt gets further, unless the runs are too short or too many for the store.
     overlay->run.is_counting =

@@ -23,6 +23,7 @@ struct remote {
     struct diff_group group;
     const struct clock *clock;
     struct remote *next;
+    bool is_ahead; // its owner has writes of this slot that the local replica lacks
 };
 
 struct undo {
@@ -54,15 +55,16 @@ struct overlay *overlay_new(struct node *node, const struct key *key, const stru
     clock_copy(&overlay->context, store_clock(node->store, key->shard));
     for (uint32_t i = 0; i < count; i++) {
         struct reader groups = reader_of(diffs[i].groups);
+        bool is_ahead = diffs[i].is_ahead &&
+                        !clock_covers(store_clock(node->store, key->shard), &diffs[i].clock);
 
         clock_join(&overlay->context, &diffs[i].clock);
-        overlay->is_lagging |= diffs[i].is_ahead &&
-                               !clock_covers(store_clock(node->store, key->shard), &diffs[i].clock);
+        overlay->is_lagging |= is_ahead;
         for (struct diff_group group; diff_group_next(&groups, &node->arena, &group);) {
             struct remote *remote = arena_alloc(&node->arena, sizeof *remote);
 
-            *remote =
-                (struct remote){group, &diffs[i].clock, table_find(&overlay->remotes, group.low)};
+            *remote = (struct remote){group, &diffs[i].clock,
+                                      table_find(&overlay->remotes, group.low), is_ahead};
             table_set(&overlay->remotes, group.low, remote);
         }
     }
@@ -323,7 +325,7 @@ static void record_load(struct overlay *overlay, struct record *record, struct o
     }
     overlay->run.steps += LOAD_STEPS;
     overlay->loaded_bytes += record->was.bytes.size;
-    if (overlay->records.count > LOADED_MAX ||
+    if (overlay->records.count > overlay->node->settings.loaded_records_max ||
         overlay->node->arena.total > overlay->arena_bytes_max ||
         (overlay->records.count > 1 && overlay->loaded_bytes > LOADED_BYTES_MAX))
         overlay_fail(overlay, ERR_TOO_LARGE);
@@ -398,7 +400,8 @@ struct group *overlay_group(struct overlay *overlay, const struct key *record)
     for (const struct remote *at = table_find(&overlay->remotes, key.low); at; at = at->next) {
         overlay_fail(overlay, at->group.scope == DIFF_UNKNOWN ? ERR_TOO_LARGE : 0);
         group->may_linger = true;
-        group->is_disputed |= at->group.scope == DIFF_WHOLE;
+        // An owner that is only behind has not deleted the records that it lacks.
+        group->is_disputed |= at->group.scope == DIFF_WHOLE && at->is_ahead;
         for (uint32_t i = 0; i < at->group.count && !overlay->run.err; i++)
             remote_load(overlay, group, &at->group.records[i]);
     }

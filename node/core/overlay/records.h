@@ -8,7 +8,6 @@
 #include "node/data/span.h"
 
 enum {
-    LOADED_MAX = 2 * COMMIT_RECORDS_MAX,
     PURGED_MAX = 1024 // by one program
 };
 

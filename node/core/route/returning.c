@@ -10,7 +10,10 @@
 // Only Redis commands depend on the leader's own replica, so other clusters do none of this.
 #include "node/core/route/returning.h"
 
+#include "node/core/bucket/bucket.h"
+#include "node/core/bucket/locality.h"
 #include "node/core/lock/lock.h"
+#include "node/core/quorum/levels.h"
 #include "node/core/relay/transition.h"
 #include "node/core/repair/api.h"
 #include "node/core/route/state.h"
@@ -23,7 +26,7 @@
 
 #include <stdlib.h>
 
-enum { REPEAT_US = 500000, REPORT_US = 3000000 };
+enum { REPEAT_US = 500000, REPORT_US = 3000000, RELINK_US = 2000000 };
 
 // The node may not know yet what it has missed. In a transition it first asks the other owners,
 // whose grants bring their shard clocks.
@@ -35,6 +38,25 @@ void returning_note(struct node *node, uint64_t id)
         if (leader_among(node, shard, RANKS_ALL) == id)
             (void)transition_begin(node, shard, node->wall_ms + TRANSITION_MS);
     }
+}
+
+bool returning_lacks_links(const struct node *node, uint64_t from, const struct request *request,
+                           uint32_t shard)
+{
+    const struct peer *peer = peer_find(node, from);
+    const struct bucket_properties *bucket;
+    uint32_t ranks, replicas = replicas_count(node);
+    int level;
+
+    if (!peer || node->now_us - peer->changed_us >= RELINK_US ||
+        !bucket_class_of(request->bucket)->is_lockable)
+        return false;
+    bucket = bucket_last_known(node, request->bucket);
+    level = method_writes(request->method) ? level_pick(request->w, bucket->w, LEVEL_QUORUM)
+                                           : level_pick(request->r, bucket->r, LEVEL_QUORUM);
+    ranks = locality_of(node, request, shard).allowed & ((1U << replicas) - 1);
+    return level_resolve(level, replicas) > (int)replicas / 2 &&
+           owners_reachable_among(node, shard, ranks) <= (uint32_t)__builtin_popcount(ranks) / 2;
 }
 
 static size_t bitmap_size(uint32_t shards)

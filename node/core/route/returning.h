@@ -8,6 +8,11 @@
 // This node has been paused, or a peer answers again after a lost link or a silence.
 void returning_note(struct node *node, uint64_t id);
 
+// Links return one by one. Returns whether this node has just regained the peer that has forwarded
+// a Redis request, but not yet the majority that it needs. The peer should ask another owner.
+bool returning_lacks_links(const struct node *node, uint64_t from, const struct request *request,
+                           uint32_t shard);
+
 // Measures the local replicas, reports those that are behind, and expires the reports of peers.
 void returning_upkeep(struct node *node);
 

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "node/core/shard/first.h"
+#include "node/store/engine.h"
 #include "sim/cluster/world/host.h"
 #include "sim/cluster/world/net.h"
 #include "sim/faults/redis/client.h"
@@ -131,6 +132,9 @@ static void load_round(struct outage *run, uint32_t round)
     buffer_add_format(&run->step, "ZPOPMIN q%" PRIu32 "=*2\r\n$5\r\n%05" PRIu32, queue, turn);
     step_run(run);
     queue_push(run, queue, QUEUE_MEMBERS + turn, 1);
+    buffer_add_format(&run->step, "ZRANK q%" PRIu32 " %05" PRIu32 "=:%d\r", queue,
+                      QUEUE_MEMBERS + turn, QUEUE_MEMBERS - 1);
+    step_run(run);
     buffer_add_format(&run->step, "INCR {q%" PRIu32 "}n=:%" PRIu32 "\r", queue, turn + 1);
     step_run(run);
 }
@@ -199,6 +203,13 @@ static void limits_shrink(void *data, struct node_settings *settings)
 {
     (void)data;
     settings->repair_page_items = 8;
+    settings->loaded_records_max = 2 * DIFF_RECORDS;
+}
+
+static void index_enable(void *data, struct store_settings *settings)
+{
+    (void)data;
+    settings->indexed = true;
 }
 
 static void cluster_make(struct outage *run, uint64_t seed)
@@ -218,6 +229,8 @@ static void cluster_make(struct outage *run, uint64_t seed)
     settings.diff_records = DIFF_RECORDS;
     settings.finalizes = true;
     settings.calls.configure_node = limits_shrink;
+    settings.calls.configure_store = index_enable;
+    settings.feed_bytes = 1 << 20;
     redis_cluster_init(&run->cluster, &settings, run->verdict);
     check(sim_init(run->cluster.sim, SHARDS, 3) == 0);
     pass(run, UINT64_C(3) * SECOND_US);
