@@ -16,6 +16,7 @@
 
 enum {
     SHARDS = 4,
+    PAUSE_US = 50000, // until a paused Redis session resumes
     VALUE_MAX = 128 << 10,
     PIECE_SIZE = 256, // bytes arrive in pieces, so that a parser that starts over is noticed
 };
@@ -33,6 +34,7 @@ struct fronts {
     struct dynamo *dynamo;
     struct sessions sessions;
     struct session session;
+    struct identity redis_user;
     uint64_t redis_delay_us;
     struct buffer pending;
     struct buffer input;
@@ -209,7 +211,7 @@ static void redis_ask(void *client, uint32_t id, const struct request *request)
         session_reply(&fronts->session, id, &(struct reply){.method = METHOD_LOGIN});
         return;
     }
-    pending.ticket = world_request(fronts->world, 0, request);
+    pending.ticket = world_request_as(fronts->world, 0, request, fronts->redis_user);
     buffer_add(&fronts->pending, &pending, sizeof pending);
 }
 
@@ -218,6 +220,7 @@ static void redis_get(void *client, struct quick_get *gets, uint32_t count)
 {
     struct event event = {.kind = EVENT_GETS, .gets = gets, .get_count = count, .get_room = 64};
 
+    event.who = ((struct fronts *)client)->redis_user;
     turn_step(&world_node(((struct fronts *)client)->world, 0)->turn, &event);
 }
 
@@ -225,7 +228,7 @@ static int redis_refusal(void *client, const struct request *request, const char
 {
     struct fronts *fronts = client;
 
-    return node_refusal(world_node(fronts->world, 0)->turn.node, &(struct identity){0}, request,
+    return node_refusal(world_node(fronts->world, 0)->turn.node, &fronts->redis_user, request,
                         out_why);
 }
 
@@ -253,7 +256,9 @@ static const char *redis_address(void *client, uint64_t member)
 
 static bool redis_knows(void *client)
 {
-    return !node_asks_who(world_node(((struct fronts *)client)->world, 0)->turn.node);
+    struct fronts *fronts = client;
+
+    return node_knows(world_node(fronts->world, 0)->turn.node, &fronts->redis_user);
 }
 
 static void redis_log_out(void *client)
@@ -279,6 +284,11 @@ static void redis_encode(struct slice text, struct buffer *out)
     }
 }
 
+static void redis_clock_set(struct fronts *fronts)
+{
+    fronts->sessions.now_ms = fronts->sessions.expiry_ms = records_wall_ms(&fronts->records);
+}
+
 static void redis_settle(struct fronts *fronts)
 {
     while (!session_is_idle(&fronts->session)) {
@@ -290,18 +300,25 @@ static void redis_settle(struct fronts *fronts)
             session_reply(&fronts->session, pending->id, reply_await(fronts, pending->ticket));
         }
         fronts->pending.size = 0;
+        if (fronts->session.is_paused) {
+            world_run(fronts->world, PAUSE_US);
+            redis_clock_set(fronts);
+        }
         session_resume(&fronts->session);
         session_work(&fronts->session);
     }
     fronts->pending.size = 0; // replies to the release of locks
 }
 
-static void redis_run(struct fronts *fronts, struct slice text)
+static void redis_run(struct fronts *fronts, struct slice text, bool is_encoded)
 {
     size_t size = 0, taken = 0, step = 0;
 
-    redis_encode(text, &fronts->input);
-    fronts->sessions.now_ms = fronts->sessions.expiry_ms = records_wall_ms(&fronts->records);
+    if (is_encoded)
+        buffer_add_slice(&fronts->input, text);
+    else
+        redis_encode(text, &fronts->input);
+    redis_clock_set(fronts);
     while (taken < fronts->input.size) {
         if (step == 0 && size < fronts->input.size)
             arrived(fronts, &size);
@@ -317,8 +334,7 @@ static void redis_run(struct fronts *fronts, struct slice text)
 
 static struct slice redis_user(void *client)
 {
-    (void)client;
-    return (struct slice){0};
+    return ((struct fronts *)client)->redis_user.user;
 }
 
 static bool redis_has_lock_sets(void *client)
@@ -389,6 +405,21 @@ void fronts_delay_redis(struct fronts *fronts, uint64_t us)
     fronts->redis_delay_us = us;
 }
 
+void fronts_log_in(struct fronts *fronts, struct identity who)
+{
+    fronts->redis_user = who;
+}
+
+struct world *fronts_world(struct fronts *fronts)
+{
+    return fronts->world;
+}
+
+struct session *fronts_session(struct fronts *fronts)
+{
+    return &fronts->session;
+}
+
 void fronts_free(struct fronts *fronts)
 {
     session_done(&fronts->session);
@@ -416,7 +447,7 @@ struct slice fronts_run(struct fronts *fronts, struct slice request)
         http_run(fronts, request);
     else if (slice_is(front, "dynamo"))
         dynamo_run(fronts, request);
-    else if (slice_is(front, "redis"))
-        redis_run(fronts, request);
+    else if (slice_is(front, "redis") || slice_is(front, "resp"))
+        redis_run(fronts, request, slice_is(front, "resp"));
     return buffer_slice(&fronts->response);
 }

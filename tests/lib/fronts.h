@@ -5,6 +5,7 @@
 //     http GET /kv/b/k HTTP/1.0||              bytes, with | for CR LF
 //     dynamo GetItem {"TableName": ...}        an operation and its body
 //     redis set k v|get k                      words, with | between pipelined commands
+//     resp GET k\r\n                           the bytes of Redis commands
 //
 // Everything runs in the calling thread and in virtual time, so equal requests do equal work.
 #ifndef TESTS_LIB_FRONTS_H
@@ -13,6 +14,9 @@
 #include "base/buffer.h"
 
 struct fronts;
+struct identity;
+struct session;
+struct world;
 
 struct fronts *fronts_new(void);
 void fronts_free(struct fronts *fronts);
@@ -26,5 +30,11 @@ void fronts_use_programs(struct fronts *fronts, bool is_on);
 
 // From now on, this much time passes before the Redis front end gets each reply of the store.
 void fronts_delay_redis(struct fronts *fronts, uint64_t us);
+
+// From now on, the Redis connection belongs to this user, whose name must stay valid.
+void fronts_log_in(struct fronts *fronts, struct identity who);
+
+struct world *fronts_world(struct fronts *fronts);
+struct session *fronts_session(struct fronts *fronts); // of the Redis connection
 
 #endif
