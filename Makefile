@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Two halves. The first is what a person types: each target calls make again with a configuration
-# (CFG=release, asan, clang, lint, tsan, fuzz, plant). The second half builds one configuration
-# under build/$(CFG)/: objects, one archive per folder, programs, test programs.
+# (CFG=release, asan, clang, lint, tsan, fuzz, plant, coverage). The second half builds one
+# configuration under build/$(CFG)/: objects, one archive per folder, programs, test programs.
 #
 # Sources are found by wildcard; a new file, test or fuzzer needs no line here.
 #   folder/x.c            goes into that folder's archive
@@ -91,7 +91,7 @@ with_plants    = $(if $(filter %plants_test.sh,$(SYSTEM)),\
     --meanwhile 'build with planted bugs' '$(MAKE) CFG=plant cfg-simulator')
 
 .PHONY: all asan clang tsan demo quick test test-unit test-system test-s3 release-check check check-static other-system bench \
-        bench-programs profile fuzz soak soak-cluster plants sim-reference install dist deb clean deps deps-extra help
+        bench-programs profile fuzz soak soak-cluster plants coverage sim-reference install dist deb clean deps deps-extra help
 
 all: ## build the programs and the client library in build/release/
 	@tests/deps.sh --check
@@ -178,6 +178,11 @@ soak-cluster: deps ## run all features on five real nodes through an upgrade and
 	$(Q)$(MAKE) CFG=release cfg-programs cfg-helpers
 	$(Q)QUORATE_BIN=$(BIN) tests/soak/cluster.sh
 
+coverage: deps ## list the deterministic functions that no campaign or scenario executes (needs gcovr)
+	@tests/deps.sh --tools gcc gcovr
+	$(Q)$(MAKE) CFG=coverage cfg-simulator
+	$(Q)tests/coverage.sh
+
 sim-reference: ## compare the simulator with all published results (takes minutes)
 	$(Q)$(MAKE) all
 	$(Q)$(BIN)/quorate-sim reproduce
@@ -223,6 +228,7 @@ CC_clang   := clang
 CC_lint    := clang
 CC_fuzz    := clang
 CC_plant   := $(CC)
+CC_coverage := gcc
 
 COMPILER := $(CC_$(CFG))
 # The predefined macros identify the compiler and its target, whatever its name is.
@@ -244,7 +250,9 @@ FLAGS_clang   := -O2 -g
 FLAGS_lint    := -fsyntax-only
 FLAGS_plant    = $(FLAGS_release) -include tests/lib/plant.h
 FLAGS_fuzz    := -O1 -g -fno-omit-frame-pointer -DQUORATE_SLOW_CHECKS
+FLAGS_coverage := -Og -w
 
+LDFLAGS_coverage := --coverage
 LDFLAGS_release := -Wl,-z,relro,-z,now
 # Some hundred test programs are linked; gold takes a third of the time for that.
 LDFLAGS_asan    := $(if $(shell command -v ld.gold),-fuse-ld=gold)
@@ -256,7 +264,7 @@ SANITIZE_tsan := -fsanitize=thread
 SANITIZE_fuzz := -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=all
 
 ifeq ($(CC_$(CFG)),)
-$(error unknown configuration CFG=$(CFG): release, asan, clang, lint, tsan, fuzz or plant)
+$(error unknown configuration CFG=$(CFG): release, asan, clang, lint, tsan, fuzz, plant or coverage)
 endif
 
 WARNINGS := -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wstrict-prototypes \
@@ -371,6 +379,12 @@ $(foreach f,client net node/io node/http node/report sim/common/output sim/study
 # With sanitizers, -Og compiles a third faster than -O1, and tests spend little of their time in these.
 $(foreach f,gossip node/core node/dynamo node/resp sim/scenario sim/cluster/experiment tests/lib,$(B)/obj/$f/%.o): \
     private FLAGS += $(if $(filter asan,$(CFG)),-Og -Wno-maybe-uninitialized -Wno-format-truncation -Wno-format-overflow)
+
+# Only the node's code has counters. A campaign's workers end with _exit, which would not write them.
+ifeq ($(CFG),coverage)
+$(B)/obj/node/%.o $(B)/obj/gossip/%.o: private FLAGS += --coverage -fprofile-update=single -fno-inline
+$(B)/obj/sim/faults/campaign/campaign.o: private FLAGS += -D_exit=exit
+endif
 
 $(B)/obj/%.o: %.c $(B)/flags | $(GENERATED)
 	@mkdir -p $(@D)

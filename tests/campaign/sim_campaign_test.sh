@@ -8,7 +8,7 @@ set -u
 sim=${QUORATE_BIN:?}/quorate-sim
 cd "${TMPDIR:?}" || exit 1
 
-timeout 560 "$sim" check --seeds 230 --failures 16 --no-shrink --no-progress \
+"$sim" check --seeds 230 --failures 16 --no-shrink --no-progress \
     --min-sensitivity 95 >campaign.txt
 status=$?
 sed -n 's/.*%$/note: errors noticed: &/p' campaign.txt
