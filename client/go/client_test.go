@@ -63,9 +63,11 @@ func pair(t *testing.T, faulty http.HandlerFunc) (*Client, *atomic.Int32) {
 				healthy(w, r)
 				return
 			}
-			if r.URL.Path != "/readyz" {
-				requests.Add(1)
+			if r.URL.Path == "/readyz" { // A probe must not wait in a handler that hangs.
+				w.WriteHeader(http.StatusServiceUnavailable)
+				return
 			}
+			requests.Add(1)
 			handler(w, r)
 		}))
 		t.Cleanup(server.Close)
@@ -122,6 +124,24 @@ func TestReadsAndRefusedWritesFailOver(t *testing.T) {
 		client, _ := pair(t, failWith(503, "SHUTDOWN use another node"))
 		expect(t, write(client), nil)
 	}
+}
+
+func TestSearchPassesOverloadedNode(t *testing.T) {
+	cutOff := func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		w.Header().Set("Quorate-Fallback-Only", "true")
+		io.WriteString(w, `{"values":[],"fallback_only":true}`)
+	}
+	var endpoints []string
+	for _, handler := range []http.HandlerFunc{cutOff, failWith(503, "OVERLOADED busy"), healthy} {
+		server := httptest.NewServer(handler)
+		t.Cleanup(server.Close)
+		endpoints = append(endpoints, server.URL)
+	}
+	client := open(t, Config{Endpoints: endpoints, Timeout: time.Minute})
+	entry, err := client.Bucket("b").Get(ctx, "k", nil)
+	expect(t, err, nil)
+	equal(t, entry.FallbackOnly, false)
 }
 
 func TestRelease06GetsPutAndDelete(t *testing.T) {

@@ -4,7 +4,7 @@ package quorate
 
 import (
 	"context"
-	"math/rand"
+	"hash/maphash"
 	"sync"
 	"time"
 )
@@ -88,7 +88,7 @@ func (c *Client) round(ctx context.Context, req request) (fallback *response, re
 		case failure == nil && fallback == nil:
 			fallback = res
 		case failure == nil:
-		case failure.final(ctx) || failure.Code == "OVERLOADED":
+		case failure.final(ctx) || failure.Code == "OVERLOADED" && fallback == nil:
 			return fallback, failure
 		case reported == nil || failure.Code != "CONNECT": // A node's reason says more.
 			reported = failure
@@ -102,7 +102,9 @@ func backOff(ctx context.Context, attempt int) {
 	if attempt > 5 {
 		attempt = 5
 	}
-	timer := time.NewTimer(time.Duration(rand.Int63n(int64(10*time.Millisecond) << attempt)))
+	// Before Go 1.20, math/rand gives every process the same numbers. A new hash has a random seed.
+	random := new(maphash.Hash).Sum64()
+	timer := time.NewTimer(time.Duration(random % (uint64(10*time.Millisecond) << attempt)))
 	defer timer.Stop()
 	select {
 	case <-timer.C:
