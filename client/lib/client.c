@@ -295,6 +295,12 @@ static struct site *choose_any(struct quorate_client *client, const struct wish 
         // A feed that moved between the sides of a partition could continue on neither.
         choices[count].owner =
             wish->is_feed && (client->feed_site ? site->id == client->feed_site : site->endpoint);
+        // An update writes on the side of a partition that it has read.
+        if (wish->has_key && client->update_source &&
+            strcmp(site->address, client->update_source) == 0) {
+            choices[count].owner = choices[count].alive = true;
+            choices[count].failed = site->failures > 0; // even if it is still starting
+        }
         if (++count == CHOICES_MAX)
             break;
     }

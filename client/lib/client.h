@@ -57,6 +57,7 @@ struct quorate_client {
     // Not NULL: the one cluster that may be served, set by the first endpoint that has one. The
     // clients of a command share it, so that a dump cannot continue in another cluster.
     uint64_t *pinned;
+    const char *update_source; // while an update writes, the address that served its read
     uint64_t feed_site;        // the id of the site that last served a page of a feed; 0: none
     struct buffer feed_cursor; // of that page
     struct buffer feed_handle; // for that cursor; empty: there is none, or it was used

@@ -98,7 +98,9 @@ static bool update_attempt(const struct update *update, struct quorate_result **
         *out = read;
         return false;
     }
+    update->client->update_source = read->address;
     *out = update_write(update, read, value);
+    update->client->update_source = NULL;
     (*out)->fallback_only = read->fallback_only;
     quorate_result_free(read);
     // A failed condition comes with a read. Other causes of PRECONDITION do not.

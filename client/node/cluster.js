@@ -106,6 +106,7 @@ class Operation {
         this.isRead = !CHANGES.includes(method);
         this.isTimed = !this.isRead || method === 'get'; // the node is told how much time is left
         this.only = only; // this site, or undefined
+        this.source = options.source; // for the put of an update, the site that served its read
         this.member = options.member; // the id of the node that must answer; others relay to it
         this.request = this.member && { params, options };
         this.isRelayed = false;
@@ -315,8 +316,10 @@ class Operation {
         }
         if (this.method === 'changes')
             this.cluster.directory.feedSite = link.site;
-        if (this.method === 'get')
+        if (this.method === 'get') {
             this.cluster.learn(performance.now() - this.askedAt);
+            result.source = link.site;
+        }
         this.cluster.ended(this);
         this.resolve(result);
     }

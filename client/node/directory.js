@@ -149,8 +149,11 @@ class Directory {
         return best;
     }
 
-    // A feed stays with one node, at first an endpoint.
-    rank({ method }, site) {
+    // A feed stays with one node, at first an endpoint. An update writes on the side of a partition
+    // that it has read.
+    rank({ method, source }, site) {
+        if (source)
+            return site === source ? 0 : 1;
         return method !== 'changes' || site === this.feedSite ? 0 : site.member ? 2 : 1;
     }
 

@@ -77,8 +77,8 @@ async function askRecord(bucket, method, [key, value], options, [kind, field] = 
 // A bare number, set or hash cannot carry the mark that an entry has.
 function fromOwners(result, { pr }) {
     if (result.fallback_only && pr !== 0)
-        throw new QuorateError('UNAVAILABLE', 'no owner of the key answered; pass { pr: 0 } to ' +
-            'accept the partial value that fallback nodes hold');
+        throw new QuorateError('UNAVAILABLE', 'no owner of the key answered; to accept the ' +
+            'partial value of the fallback nodes, pass { pr: 0 } to new Client() or bucket()');
     return result;
 }
 

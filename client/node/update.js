@@ -74,7 +74,9 @@ class Update {
     }
 
     async read() {
-        return this.bucket.entryOf(await this.bucket.send('get', [this.key], this.reading));
+        const result = await this.bucket.send('get', [this.key], this.reading);
+        this.writing.source = result.source;
+        return this.bucket.entryOf(result);
     }
 
     // Replaces exactly the values of the entry.

@@ -352,8 +352,8 @@ class AsyncClient:
         reply: dict[str, Any] = await self._send(method, params, timeout)
         # A bare number, set or hash cannot carry the mark that an Entry has.
         if reply.get("fallback_only") and (self._levels | others[-1]).get("pr") != 0:
-            raise Error("UNAVAILABLE", "no owner of the key answered; pass pr=0 to accept the "
-                                       "partial value that fallback nodes hold")
+            raise Error("UNAVAILABLE", "no owner of the key answered; to accept the partial value "
+                                       "of the fallback nodes, pass pr=0 to Client() or bucket()")
         return reply
 
     async def add(self, key: Bytes, amount: int = 1, *, w: Level | None = None,

@@ -49,6 +49,8 @@ class Ask:
         self.method = method
         self.params = params
         self.only = only
+        # For the put of an update, the node that served its read. This option is not sent.
+        self.source: Node | None = params[-1].pop("source", None) if method == "put" else None
         self.nodes: list[Node] = []  # that the present attempt could choose from
         self.member = member  # the id of the node that must answer; any other node relays to it
         self.half_time = self.deadline = 0.0  # set when the request leaves the queue
@@ -379,10 +381,10 @@ class Cluster:
 
     def _rank(self, ask: Ask, node: Node) -> int:
         """A feed stays with one node, at first an endpoint. Other requests avoid an endpoint that
-        has left the cluster."""
+        has left the cluster. An update writes on the side of a partition that it has read."""
         if ask.method == "changes":
             return 0 if node is self.feed_node else 2 if node.member else 1
-        return node.id not in self.directory.members
+        return -1 if node is ask.source else node.id not in self.directory.members
 
     async def _connect(self, ask: Ask) -> list[Node]:
         """Returns the connected nodes. If the request has tried them all, waits for others."""
@@ -452,6 +454,8 @@ class Cluster:
             self.answered_at = loop.time()
         if ask.is_read and outcome[2] is None:
             self._learn(loop.time() - now)
+        if ask.method == "get" and outcome[0] is None and isinstance(outcome[1], dict):
+            outcome[1]["source"] = node
         return outcome
 
     def _learn(self, took: float) -> None:

@@ -95,10 +95,10 @@ class Update:
             self.on_fallback()
 
     async def read(self) -> Entry:
-        latest = self.is_conditional or None
-        entry: Entry = await self.run(self.client.get(self.key, latest=latest,
-                                                      timeout=self.timeout))
-        return entry
+        params = self.client._params(self.key, options_of(latest=self.is_conditional or None))
+        reply = await self.run(self.client._send("get", params, self.timeout))
+        self.options["source"] = reply["source"]
+        return self.client._entry(reply)
 
     async def write(self, entry: Entry, value: bytes, expires_ms: int | None = None) -> None:
         """Replaces exactly the values of the entry."""

@@ -5,6 +5,7 @@ import shutil
 import signal
 from types import SimpleNamespace
 
+import calls
 from cluster import BIN, IS_ISOLATED, WORK, Node, Proxy, eventually, free_port, run, spawn
 from guide import guide
 from table import Table
@@ -95,9 +96,16 @@ async def pause(table):
 
 async def partition(table):
     """Two nodes are cut off from three, and the clients reach all five."""
+    async def locate(ask, call, key):
+        """The next update reads from the owners, so it would replace a write that they lack."""
+        answer, bucket = await ask(), table.admin.bucket(table.bucket_of(call))
+        if answer == "ok" and await eventually(calls.stored, bucket, call.kind, key) == call.after:
+            return "ok at the owners"
+        return answer
+
     if not IS_ISOLATED:
         return skip("network namespaces cannot be created here", "owners_beyond", "owners_divided",
-                    "new_client", "one_endpoint", "minority_only")
+                    "new_client", "one_endpoint", "no_discovery", "minority_only")
     nodes, few, many = table.nodes, table.nodes[:2], table.nodes[2:]
     beyond = {"placed": lambda owners: set(owners) == set(many)}
     running = [await table.prepare("owners_beyond", nodes, **beyond),
@@ -106,11 +114,13 @@ async def partition(table):
     starting = [await table.prepare("new_client", nodes, **beyond),
                 await table.prepare("one_endpoint", few[:1], without="go", **beyond),
                 await table.prepare("minority_only", few, discover=0, **beyond)]
+    no_discovery = await table.prepare("no_discovery", nodes[:3], discover=0, **beyond)
     await running[0].warm_up()
     await asyncio.gather(*(node.cut(many if node in few else few) for node in nodes))
     await asyncio.gather(table.until_sees(few), table.until_sees(many))
     for situation in running + starting:
         await situation.run(reopens=situation in starting)
+    await no_discovery.run(locate, reopens=True)
     await asyncio.gather(*(node.heal() for node in nodes))
 
 
