@@ -54,6 +54,7 @@ struct diagnosis {
     uint32_t replicas;
     uint64_t now_ms;    // since 1970
     bool needs_answers; // peers relayed the questions, so a silent member is not serving
+    uint64_t client_certificate_end_ms; // of the client that asks; 0: none
     // diagnose fills in the rest.
     unsigned faults;  // of all members
     uint32_t *sorted; // the members that have a name, by name

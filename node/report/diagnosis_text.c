@@ -194,7 +194,8 @@ static void weak_links_describe(const struct diagnosis *diagnosis, struct diagno
                             names.text));
 }
 
-const char *certificate_time_left(uint64_t end_ms, uint64_t now_ms, struct arena *arena)
+// The time that a certificate has left, such as "12 days". NULL if it has over 30 days or none.
+static const char *certificate_time_left(uint64_t end_ms, uint64_t now_ms, struct arena *arena)
 {
     if (end_ms <= now_ms || end_ms - now_ms > (uint64_t)WARNING_DAYS * DAY_MS)
         return NULL;
@@ -208,6 +209,8 @@ static void certificates_describe(const struct diagnosis *diagnosis, struct diag
     struct arena *arena = diagnosis->arena;
     struct name_list names = {0};
     uint64_t first_ms = UINT64_MAX;
+    const char *client_left =
+        certificate_time_left(diagnosis->client_certificate_end_ms, diagnosis->now_ms, arena);
 
     for (uint32_t i = 0; i < diagnosis->sorted_count; i++) {
         const struct diagnosed_member *member = &diagnosis->members[diagnosis->sorted[i]];
@@ -221,6 +224,12 @@ static void certificates_describe(const struct diagnosis *diagnosis, struct diag
         note_add(text, "warning",
                  arena_text(arena, "%s: a node or CA certificate expires in %s; " RENEW, names.text,
                             certificate_time_left(first_ms, diagnosis->now_ms, arena)));
+    if (client_left)
+        note_add(text, "warning",
+                 arena_text(arena,
+                            "your client certificate or its CA expires in %s; renew it with "
+                            "quorate secrets or your CA",
+                            client_left));
 }
 
 struct diagnosis_text diagnosis_describe(const struct diagnosis *diagnosis)

@@ -31,7 +31,4 @@ struct diagnosis_text diagnosis_describe(const struct diagnosis *diagnosis);
 // Adds "diagnosis" to an open object. The manual page of quorate-members lists its fields.
 void diagnosis_json(const struct diagnosis *diagnosis, struct buffer *out);
 
-// The time that a certificate has left, such as "12 days". NULL if it has over 30 days or none.
-const char *certificate_time_left(uint64_t end_ms, uint64_t now_ms, struct arena *arena);
-
 #endif

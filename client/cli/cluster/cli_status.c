@@ -532,18 +532,6 @@ static int survey_settled(struct quorate_client *client, struct survey *survey)
     return code;
 }
 
-static void own_certificate_warn(const struct quorate_client *client,
-                                 const struct cluster_report *report)
-{
-    const char *left =
-        certificate_time_left(client_certificate_end_ms(client), report->wall_ms, report->arena);
-
-    if (left)
-        complain("warning: your client certificate or its CA expires in %s; renew it with quorate "
-                 "secrets or your CA",
-                 left);
-}
-
 int command_cluster_status(struct cli *cli)
 {
     struct quorate_client *client = survey_client_open(cli);
@@ -555,11 +543,11 @@ int command_cluster_status(struct cli *cli)
 
         survey.report.is_restoring = has_restore_mark(client, &survey.report);
         survey.report.is_degraded |= survey.report.is_restoring;
+        survey.report.diagnosis.client_certificate_end_ms = client_certificate_end_ms(client);
         if (cli->format == FORMAT_JSON)
             status_json(cli, &survey, staged);
         else
             status_text(cli, &survey, staged);
-        own_certificate_warn(client, &survey.report);
         code = survey.report.is_degraded ? err_exit(ERR_UNAVAILABLE) : 0;
         cli_survey_done(&survey);
     }

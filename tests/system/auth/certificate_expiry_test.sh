@@ -45,6 +45,9 @@ kill -HUP "${supervisors[2]}"
 soon 0 cluster status --secrets s/admin
 has 'warning n1: a node or CA certificate expires in 20 days'
 has 'your client certificate or its CA expires in 10 days'
+soon 0 cluster status --secrets s/admin --format json
+has '{"label":"warning","text":"your client certificate or its CA expires in 10 days'
+[[ $out == '{'*'}' ]] || fail "the output is not only JSON: $out"
 await 'quorate-members reports a healthy cluster' members
 has 'warning n1: a node or CA certificate expires in'
 ready 2
