@@ -21,12 +21,14 @@ static struct {
     int lost;           // so many puts are not answered: the connection ends
     bool lost_count;    // but they take effect
     bool shows_late;    // or do so beside the next put
+    bool is_permanent;  // the last put overrides the bucket's TTL with "no expiry"
 } node;
 
 static void put(const struct request *request)
 {
     size_t size = strlen(node.puts);
 
+    node.is_permanent = request->set & PUT_SET_EXPIRES && !request->write.expires_ms;
     (void)snprintf(node.puts + size, sizeof node.puts - size, "%.*s=%.*s ",
                    (int)request->write.token.size, (const char *)request->write.token.data,
                    (int)request->write.value.size, (const char *)request->write.value.data);
@@ -175,6 +177,18 @@ static void a_put_that_comes_to_light_is_taken_away(void **state)
     assert_int_equal(writer.counts.written, 1);
 }
 
+static void merged_duplicates_stay_permanent(void **state)
+{
+    struct writer writer = {.keeps_expiry = true};
+
+    (void)state;
+    node.lost = 1;
+    node.shows_late = true;
+    write_all(&writer, (const char *const[]){"new", NULL});
+    assert_string_equal(node.puts, "first=new first=new later=new ");
+    assert_true(node.is_permanent);
+}
+
 static void blind_writes_read_nothing(void **state)
 {
     struct writer writer = {.blind = true, .put.blind = QUORATE_BLIND_SIBLINGS};
@@ -221,6 +235,7 @@ int main(void)
         cmocka_unit_test_setup(blind_writes_read_nothing, node_begins),
         cmocka_unit_test_setup(a_lost_put_is_repeated_with_its_context, node_begins),
         cmocka_unit_test_setup(a_put_that_comes_to_light_is_taken_away, node_begins),
+        cmocka_unit_test_setup(merged_duplicates_stay_permanent, node_begins),
         cmocka_unit_test_setup(a_put_that_took_effect_is_not_repeated, node_begins),
     };
 
