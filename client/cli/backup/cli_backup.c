@@ -198,10 +198,10 @@ static int page_save(struct backup *backup, const struct quorate_changes *page)
     buffer_add(&backup->chain.label.cursor, page->cursor.data, page->cursor.size);
     backup->chain.label.records += records;
     backup->records += records;
-    if (page->event_count) {
+    if (page->event_count || backup->whole_end_ms) // that wait has its own limit
         backup->progress_ms = now_ms();
+    if (page->event_count)
         backup->is_failing = false;
-    }
     return 0;
 }
 
@@ -280,7 +280,7 @@ static int page_read(struct backup *backup)
         code = generation_start(backup, "a disk of the cluster was lost or rolled back");
     else if ((err = page_save(backup, result->changes)))
         code = failure_handle(backup, err, "cannot read the outcome of a DynamoDB transaction");
-    else if (!backup->whole_end_ms && now_ms() - backup->progress_ms > PATIENCE_MS)
+    else if (now_ms() - backup->progress_ms > PATIENCE_MS)
         code = failure_handle(backup, ERR_UNAVAILABLE,
                               "too few replicas answer for a restore point (see quorate cluster "
                               "status)");
