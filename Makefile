@@ -268,7 +268,7 @@ $(error unknown configuration CFG=$(CFG): release, asan, clang, lint, tsan, fuzz
 endif
 
 WARNINGS := -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wstrict-prototypes \
-            -Wmissing-prototypes -Werror
+            -Wmissing-prototypes $(if $(filter yes,$(WERROR)),-Werror)
 
 ifeq ($(GCC),)
 # Our named numbers are enum constants: of type int in C, and exact as a double. clang 19 takes them

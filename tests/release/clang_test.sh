@@ -11,4 +11,4 @@ command -v clang >/dev/null || {
     echo 'clang is not installed'
     exit 77
 }
-MAKEFLAGS='' make --no-print-directory -k -j"$(nproc)" CFG=lint cfg-objects
+MAKEFLAGS='' make --no-print-directory -k -j"$(nproc)" CFG=lint WERROR=yes cfg-objects

@@ -21,6 +21,14 @@ CC='cc -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3' compile WERROR=yes
 echo '#include <stdio.h>' >base/probe.c
 compile WERROR=yes CFLAGS=-O0
 
+# A warning stops only a strict build, and both kinds share their objects.
+compile CFLAGS=-O0
+fails grep -q probe.c log
+echo 'static int unused;' >base/probe.c
+fails compile WERROR=yes
+compile
+grep -q unused-variable log
+
 # A library in a folder of its own is found through pkg-config.
 echo 'typedef int elsewhere;' >include/lmdb.h
 printf '%s\n' 'Name: lmdb' 'Description: test' 'Version: 0.9' "Cflags: -I$PWD/include" >pc/lmdb.pc
