@@ -51,6 +51,7 @@ struct node_settings {
     uint32_t ordered_part_items; // records that an ordered read without an index reads in one step
     uint32_t diff_records_max;   // that an owner reads for a leader that has missed them
     uint32_t loaded_records_max; // that the programs of one batch may read
+    uint32_t limit_shift;        // see node_limit; only the simulator sets it
     // How long all must have been well before dots of ended lives are adopted: longer than any
     // message or request of such a life can be under way.
     uint64_t repair_cool_down_us;

@@ -145,7 +145,7 @@ static struct bucket *bucket_take(struct node *node, const struct key *key)
     node->buckets->recent = NULL; // it may be one of those that go
     bucket = table_remove(&node->buckets->cache, key->low);
     bucket_free(bucket);
-    if (node->buckets->cache.count >= BUCKETS_MAX)
+    if (node->buckets->cache.count >= node_limit(node, BUCKETS_MAX))
         bucket_evict(node);
     bucket = bucket_new(key->key);
     table_set(&node->buckets->cache, key->low, bucket);

@@ -75,7 +75,7 @@ void batch_prolong(struct node *node, struct op *op)
 // acknowledged in between.
 static bool is_open(const struct batch *batch)
 {
-    return batch->state < BATCH_READS && !batch->dot.counter && batch->joined < TASKS_MAX;
+    return batch->state < BATCH_READS && !batch->dot.counter;
 }
 
 static uint64_t line_name(const struct key *key, bool is_program)
@@ -89,7 +89,8 @@ struct batch *batch_find_open(const struct node *node, const struct key *key, bo
         table_find(&node->conditional->lines, line_name(key, is_program));
     struct batch *last = line ? (struct batch *)queue_last(line) : NULL;
 
-    if (!last || !is_open(last) || last->runs_programs != is_program)
+    if (!last || !is_open(last) || last->joined >= node_limit(node, TASKS_MAX) ||
+        last->runs_programs != is_program)
         return NULL;
     if (is_program && node->topology->shards <= SLOTS)
         return slice_equal(last->poll.key.bucket, key->bucket) ? last : NULL;
@@ -98,7 +99,7 @@ struct batch *batch_find_open(const struct node *node, const struct key *key, bo
 
 void batch_add(struct batch *batch, struct task *task)
 {
-    check(is_open(batch) && !batch->is_recovered && !task->held.size);
+    check(is_open(batch) && batch->joined < TASKS_MAX && !batch->is_recovered && !task->held.size);
     queue_remove(&task->member);
     queue_append(&batch->tasks, &task->member, &task->poll.op);
     task->rounds = &batch->poll;

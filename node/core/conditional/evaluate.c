@@ -361,7 +361,7 @@ static enum evaluation_stop task_evaluate(struct node *node, struct evaluation *
 
     check(!task->held.size && !task->dot.counter);
     // A fence waits for numbered proposals, and this one has no number yet.
-    if (run->work_bytes >= WORK_BYTES_MAX ||
+    if (run->work_bytes >= node_limit(node, WORK_BYTES_MAX) ||
         (premise_is_fence(request->premise) && !run->state.is_confirmed))
         return STOP_FULL;
     if (task_drop_abandoned(node, task))

@@ -46,7 +46,7 @@ static bool fence_passes(struct node *node, struct leading *leading, uint64_t ti
         leading->fenced_number = leading->number;
     }
     check(leading->fenced_number <= leading->number);
-    if (!leading->number && node->conditional->terms.count > IDLE_TERMS_MAX)
+    if (!leading->number && node->conditional->terms.count > node_limit(node, IDLE_TERMS_MAX))
         term_retire(node, leading);
     return leading->settled >= leading->fenced_number;
 }

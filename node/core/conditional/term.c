@@ -288,7 +288,7 @@ bool term_has_room(const struct node *node, const struct leading *leading, size_
 {
     size_t bytes_max = SIBLINGS_VALUES * node->settings.value_size_max;
 
-    return leading->number - leading->settled < OPENS_MAX - 1 &&
+    return leading->number - leading->settled < node_limit(node, OPENS_MAX - 1) &&
            (!leading->open_bytes || leading->open_bytes + value <= bytes_max);
 }
 

@@ -350,4 +350,10 @@ enum {
     SIBLINGS_VALUES = 2 // together at most so many of the largest values
 };
 
+// A limit that the simulator may shrink, so that small runs reach it.
+static inline uint32_t node_limit(const struct node *node, uint32_t limit)
+{
+    return limit >> node->settings.limit_shift > 2 ? limit >> node->settings.limit_shift : 2;
+}
+
 #endif

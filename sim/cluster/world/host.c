@@ -428,6 +428,7 @@ static int open_node(struct sim *sim, struct host *host)
     settings.finalizes = sim->settings.finalizes;
     settings.features = net_features(sim, host->index);
     settings.probes_disk = sim->settings.probes_disks;
+    settings.limit_shift = sim->settings.limit_shift;
     settings.fold_lives = sim->settings.fold_lives;
     settings.feeds = sim->settings.feed_bytes > 0;
     settings.siblings_max = sim->settings.siblings_max;

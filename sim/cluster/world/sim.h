@@ -93,6 +93,7 @@ struct sim_settings {
     uint64_t wan_bytes_per_s; // 0: as a node has it
     uint64_t repair_keys_per_s;
     uint32_t fill_page_items_shared;
+    uint32_t limit_shift;  // node_settings.limit_shift
     uint32_t diff_records; // node_settings.diff_records_max; 0: the default
     bool finalizes;        // node_settings.finalizes
     bool probes_disks;     // node_settings.probes_disk

@@ -62,6 +62,7 @@ static const struct {
     [KNOB_MAINTENANCE] = {8, {0, 0, 0, 0, 0, 0, 0, 3}},
     [KNOB_OUTAGE] = {4, {0, 0, 0, 1}},
     [KNOB_DIFF_RECORDS] = {4, {0, 0, 16, 256}},
+    [KNOB_LIMIT_SHIFT] = {8, {0, 0, 0, 0, 0, 0, 5, 10}},
     [KNOB_OPEN] = {5, {0, 0, 0, 1, 2}},
     [KNOB_WATCHERS] = {8, {0, 0, 0, 0, 0, 1, 2, 3}},
     [KNOB_FEED_KIB] = {6, {1, 4, 64, 16384, 16384, 16384}},
@@ -444,16 +445,16 @@ static void set_apply(struct knobs *knobs, const struct knobs_set *set)
 // Decides which clients the run has, and adapts the other knobs to them.
 static void clients_choose(struct knobs *knobs, uint64_t seed, const struct knobs_set *set)
 {
-    static const enum knob mixed[] = {KNOB_NATIVE,           KNOB_REDIS,       KNOB_DYNAMO,
-                                      KNOB_PROCESSES,        KNOB_OLD,         KNOB_EVERYWHERE,
-                                      KNOB_SPEED_UP,         KNOB_ROLLING,     KNOB_FAULT_RESTART,
-                                      KNOB_FAULT_CUT_OFF,    KNOB_LARGE,       KNOB_LINK_KIB,
-                                      KNOB_THIN_KIB,         KNOB_BALANCE,     KNOB_REDIS_WATCH,
-                                      KNOB_COMPRESS_MS,      KNOB_FINALIZED,   KNOB_RETRIERS,
-                                      KNOB_FAULT_LONG_PAUSE, KNOB_FAULT_LATE,  KNOB_FAULT_HANG,
-                                      KNOB_REDIS_SORTED,     KNOB_REDIS_TAGS,  KNOB_FAULT_SUSPEND,
-                                      KNOB_FAULT_PROPOSER,   KNOB_COPYSETS,    KNOB_MAINTENANCE,
-                                      KNOB_OUTAGE,           KNOB_DIFF_RECORDS};
+    static const enum knob mixed[] = {KNOB_NATIVE,           KNOB_REDIS,        KNOB_DYNAMO,
+                                      KNOB_PROCESSES,        KNOB_OLD,          KNOB_EVERYWHERE,
+                                      KNOB_SPEED_UP,         KNOB_ROLLING,      KNOB_FAULT_RESTART,
+                                      KNOB_FAULT_CUT_OFF,    KNOB_LARGE,        KNOB_LINK_KIB,
+                                      KNOB_THIN_KIB,         KNOB_BALANCE,      KNOB_REDIS_WATCH,
+                                      KNOB_COMPRESS_MS,      KNOB_FINALIZED,    KNOB_RETRIERS,
+                                      KNOB_FAULT_LONG_PAUSE, KNOB_FAULT_LATE,   KNOB_FAULT_HANG,
+                                      KNOB_REDIS_SORTED,     KNOB_REDIS_TAGS,   KNOB_FAULT_SUSPEND,
+                                      KNOB_FAULT_PROPOSER,   KNOB_COPYSETS,     KNOB_MAINTENANCE,
+                                      KNOB_OUTAGE,           KNOB_DIFF_RECORDS, KNOB_LIMIT_SHIFT};
     bool mixes = (!set->is[KNOB_MIX] || set->to[KNOB_MIX]) && !set->to[KNOB_BOOTSTRAP];
     struct knobs chosen;
 

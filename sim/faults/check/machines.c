@@ -39,6 +39,7 @@ void machines_make(const struct knobs *knobs, struct sim_settings *out)
         out->calm_us += 2 * LONG_PAUSE_US_MAX;
     out->repair_bytes_per_s = at[KNOB_REPAIR_KIB] << 10;
     out->repair_keys_per_s = at[KNOB_REPAIR_KEYS];
+    out->limit_shift = (uint32_t)at[KNOB_LIMIT_SHIFT];
     out->diff_records = (uint32_t)at[KNOB_DIFF_RECORDS];
     out->fill_page_items_shared = (uint32_t)at[KNOB_PAGE_KEYS];
     out->operations_max = (uint32_t)at[KNOB_OPERATIONS];
