@@ -2,8 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Pages for people (*.md): links lead somewhere, files that are named exist, no sentence has more than
-# 45 words. The manual stays within its budgets, so a new limit adds a row to limits.md, not a paragraph
-# to a guide.
+# 45 words. The manual stays within its budgets.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 . tests/check/files.sh

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Checks the bounds in docs/reference/limits.md, from the replies that clients get.
+// Checks the bounds in docs/guide/monitor.md, from the replies that clients get.
 #include "sim/faults/check/tenants.h"
 
 #include "base/check.h"
