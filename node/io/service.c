@@ -383,7 +383,7 @@ static int take_apart(struct service *service, int code)
     logins_close(&service->logins);
     admin_done(&service->admin);
     port_close(&service->clients.port);
-    port_close(&service->web.port);
+    web_close(&service->web);
     redis_close(&service->redis);
     inbound_close(&service->inbound);
     links_close(&service->links);

@@ -391,6 +391,17 @@ int web_open(struct web *web, const struct sockaddr *address, struct buffer *why
     return port_open(&web->port, &http, address, why);
 }
 
+// A listing must close its own timer before loop_done closes all remaining handles.
+void web_close(struct web *web)
+{
+    struct port_conn *conn;
+
+    port_close(&web->port);
+    TAILQ_FOREACH(conn, &web->port.all, entry) {
+        web_keys_forget((struct web_conn *)conn);
+    }
+}
+
 void web_done(struct web *web)
 {
     web_tables_done(web);

@@ -53,7 +53,10 @@ int web_open(struct web *web, const struct sockaddr *address, struct buffer *why
 // Gives this process's metrics to the other processes of the node, at most once a second.
 void web_metrics_publish(struct web *web);
 
-// After port_close, once the loop has run out.
+// Closes the port and its connections. Call it before loop_done.
+void web_close(struct web *web);
+
+// After web_close, once the loop has run out.
 void web_done(struct web *web);
 
 // ---- for whatever is served ---------------------------------------------------------------------

@@ -41,7 +41,16 @@ has '{"keys":[{"key":"199"}],"more":false}'
 has https://example.com/
 says 0 keys -b urls 199
 has 199
+
+# A node that is told twice to stop exits cleanly, although a listing still waits.
+exec 9<>"/dev/tcp/${node_webs[2]/://}"
+printf 'GET %s HTTP/1.1\r\nHost: %s\r\n\r\n' '/keys/urls?r=all&timeout=30s' "${node_webs[2]}" >&9
+curl -so /dev/null "${node_webs[2]}/metrics"
+kill -INT "${node_pids[2]}"
+node_stop 2
+exec 9<&-
 kill -CONT "${node_pids[5]}"
+five_start 2
 soon 0 cluster status
 
 answers 204 /kv/b/tag -X PUT -d a -H 'If-None-Match: *'
