@@ -14,7 +14,8 @@ enum succession_step {
     SUCCESSION_NOTICE,
     SUCCESSION_ASK,   // ticket
     SUCCESSION_GRANT, // ticket of the request, version of the locks, shard clock, locks
-    SUCCESSION_LAG    // names no shard; see route/returning.c
+    SUCCESSION_LAG,   // names no shard; see route/returning.c
+    SUCCESSION_INSIST // nothing follows; see returning_insist
 };
 
 enum tenure { TENURE_NONE, TENURE_ASKS, TENURE_LEADS, TENURE_DRAINS };

@@ -21,6 +21,7 @@
 #include "node/core/relay/transition.h"
 #include "node/core/repair/api.h"
 #include "node/core/route/read.h"
+#include "node/core/route/returning.h"
 #include "node/core/route/shutdown.h"
 #include "node/core/route/succession.h"
 #include "node/core/runtime/operation.h"
@@ -218,7 +219,10 @@ void forward_start(struct node *node, const struct origin *origin, const struct 
             cluster_differs(node, peer->id, true); // it may go by owners of the past
         succession_redirect(node, origin, request, key->shard);
         reply_error(node, origin, request->method, ERR_NOT_SERVING,
-                    "the chosen owner has no complete replica of the shard: try another node");
+                    returning_lacks_links(node, origin->peer, request, key->shard)
+                        ? RETURNING_DECLINED
+                        : "the chosen owner has no complete replica of the shard: "
+                          "try another node");
         return;
     }
     forward = forward_new(node, origin, request, key);
@@ -292,6 +296,18 @@ static void forward_resend(struct node *node, struct forward *forward, struct an
     }
 }
 
+// An owner that lacks links is still a better coordinator than a fallback node, which has no data.
+static bool forward_insist(struct node *node, struct forward *forward, uint64_t from,
+                           const struct reply *reply)
+{
+    if (reply->err != ERR_NOT_SERVING || !slice_is(reply->text, RETURNING_DECLINED) ||
+        forward->refusal || (request_is_led(&forward->request) && may_wait(node, forward)))
+        return false;
+    returning_insist(node, from);
+    forward_restart(node, forward, 1 + op_age_us(node, &forward->poll.op) / 8);
+    return true;
+}
+
 // Slices of the reply belong to the event: they are good until the step ends, like all actions.
 static void forward_answered(struct node *node, struct op *op, uint64_t from,
                              const struct message *message)
@@ -328,6 +344,8 @@ static void forward_answered(struct node *node, struct op *op, uint64_t from,
         return;
     }
     if (refusal_is_of_node(reply->err) && forward_further(node, forward))
+        return;
+    if (forward_insist(node, forward, from, reply))
         return;
     if (refusal_is_of_node(reply->err) && forward->refusal) {
         forward_refuse_all(node, forward);

@@ -49,6 +49,7 @@ bool returning_lacks_links(const struct node *node, uint64_t from, const struct 
     int level;
 
     if (!peer || node->now_us - peer->changed_us >= RELINK_US ||
+        node->now_us < node->route->needed_until_us || !peer_has(node, from, FEATURE_0_7) ||
         !bucket_class_of(request->bucket)->is_lockable)
         return false;
     bucket = bucket_last_known(node, request->bucket);
@@ -57,6 +58,14 @@ bool returning_lacks_links(const struct node *node, uint64_t from, const struct 
     ranks = locality_of(node, request, shard).allowed & ((1U << replicas) - 1);
     return level_resolve(level, replicas) > (int)replicas / 2 &&
            owners_reachable_among(node, shard, ranks) <= (uint32_t)__builtin_popcount(ranks) / 2;
+}
+
+void returning_insist(struct node *node, uint64_t id)
+{
+    static const uint8_t step = SUCCESSION_INSIST;
+    const struct message message = {.kind = MESSAGE_SUCCESSION, .payload = slice_of(&step, 1)};
+
+    node_send(node, id, &message);
 }
 
 static size_t bitmap_size(uint32_t shards)
@@ -129,9 +138,14 @@ bool returning_message(struct node *node, uint64_t from, struct slice payload)
 {
     struct reader reader = reader_of(payload);
     struct lag *lag = NULL;
+    uint8_t step = reader_u8(&reader);
     uint64_t shards;
 
-    if (reader_u8(&reader) != SUCCESSION_LAG)
+    if (step == SUCCESSION_INSIST) {
+        node->route->needed_until_us = node->now_us + RELINK_US;
+        return true;
+    }
+    if (step != SUCCESSION_LAG)
         return false;
     shards = reader_varint(&reader);
     if (reader.failed || shards > SHARDS_MAX || !member_is(node, from) ||

@@ -13,10 +13,16 @@ void returning_note(struct node *node, uint64_t id);
 bool returning_lacks_links(const struct node *node, uint64_t from, const struct request *request,
                            uint32_t shard);
 
+// The text of that refusal. Peers compare it, so it is part of the protocol.
+#define RETURNING_DECLINED "the chosen owner reaches no majority of the replicas: retry later"
+
+// Tells an owner that has sent this refusal that no other owner serves. It then stops refusing.
+void returning_insist(struct node *node, uint64_t id);
+
 // Measures the local replicas, reports those that are behind, and expires the reports of peers.
 void returning_upkeep(struct node *node);
 
-// Handles the payload of MESSAGE_SUCCESSION if it is such a report. Returns false otherwise.
+// Handles the payload of MESSAGE_SUCCESSION if this module has sent it. Returns false otherwise.
 bool returning_message(struct node *node, uint64_t from, struct slice payload);
 
 // Sends this node's report to a peer whose link has come up.
