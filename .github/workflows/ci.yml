@@ -34,7 +34,7 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
-      # The tests and Chromium's sandbox create user namespaces.
+      # The tests create user namespaces.
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       # The quick start, as a user runs it. The Debian job has the sanitizers and campaigns.
       - run: make demo WERROR=yes

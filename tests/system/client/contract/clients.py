@@ -85,4 +85,4 @@ def available():
         if client.name not in ("node", "go") or shutil.which(client.name):
             yield client
         else:
-            print(f"note: {client.name} is not installed, so its client is not tested")
+            print(f"skipped: {client.name} is not installed, so its client is not tested")

@@ -14,7 +14,7 @@ skipped = set()
 
 
 def skip(why, *situations):
-    print(f"note: {why}, so these cases are not tested: {', '.join(situations)}")
+    print(f"skipped: {why}, so these cases are not tested: {', '.join(situations)}")
     skipped.update(situations)
 
 
