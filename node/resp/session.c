@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "base/rng.h"
 #include "node/data/hash.h"
 #include "node/resp/ahead.h"
 #include "node/resp/lock.h"
@@ -624,6 +625,11 @@ void sessions_learn(struct sessions *all, const struct topology *topology, uint6
     all->has_programs = topology->finalized >= 6;
     all->seed = topology->seed;
     all->self = self;
+}
+
+uint64_t sessions_draw_seed(struct sessions *all)
+{
+    return rng_mix(rng_mix(all->self ^ all->now_ms) + ++all->seeds);
 }
 
 void sessions_done(struct sessions *all)

@@ -110,12 +110,16 @@ struct sessions {
     uint64_t last_id;
     uint64_t locks;        // ever taken
     uint64_t commands;     // ever begun
+    uint64_t seeds;        // ever drawn
     uint64_t hits, misses; // of the keys of GET and MGET
     struct refusals refusals;
     uint64_t unisolated; // blocks and commands that have run without isolation
     uint64_t nonatomic;  // requests that have run under locks instead of as one commit
 };
 void sessions_done(struct sessions *all);
+
+// A new seed for the random numbers of one run.
+uint64_t sessions_draw_seed(struct sessions *all);
 
 // The time that clients see, and against which a time to live is measured.
 static inline uint64_t sessions_time_ms(const struct sessions *all)

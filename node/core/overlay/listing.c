@@ -7,24 +7,17 @@
 // loaded records that a diff or a program has changed.
 #include "node/core/overlay/listing.h"
 
+#include "node/core/overlay/index.h"
 #include "node/core/types/api.h"
 #include "node/data/sorted/score.h"
 #include "node/data/tally.h"
-
-#include <stdlib.h>
 
 enum {
     PAGE_MIN = 8,
     PAGE_DOUBLINGS = 7,
     PAGE_BYTES = 256 << 10,
     RANK_ITEMS = 100, // about what store_rank reads at most
-    ITEM_STEPS = 10,
-    SORT_STEPS = 4
-};
-
-struct placed {
-    struct slice position; // first, for sorting
-    const struct record *record;
+    ITEM_STEPS = 10
 };
 
 // It follows every position in each order.
@@ -76,7 +69,7 @@ static struct store_omit omit_of(const struct overlay *overlay, const struct gro
 static void page_load(struct overlay *overlay, struct group *group, const struct store_page *page,
                       const struct store_omit *omit)
 {
-    overlay->run.steps += omit->passed;
+    overlay->run.steps += omit->passed + page->count;
     overlay->passed += omit->passed;
     overlay->remembered += omit->remembered;
     for (uint32_t i = 0; i < page->count && !overlay->run.err; i++) {
@@ -95,15 +88,27 @@ static void page_load(struct overlay *overlay, struct group *group, const struct
     overlay_fail(overlay, overlay->run.is_counting ? ERR_AGAIN : ERR_TOO_LARGE);
 }
 
-// Returns the group's extent in this order, after emptying it unless the span begins within it.
+static bool extent_has(const struct extent *extent, const struct key_span *span, struct slice start)
+{
+    return extent->reverse == span->reverse && span_order(span, start, extent->near) >= 0 &&
+           span_order(span, start, extent->far) <= 0;
+}
+
+// Returns the group's extent in this order, after replacing it unless the span begins within it.
+// The longest replaced extent is kept, for a program that alternates between two places.
 static struct extent *extent_at(struct overlay *overlay, struct group *group, enum order order,
                                 const struct key_span *span)
 {
     struct slice start = span->reverse ? span->to : span->from;
-    struct extent *extent = &group->extents[order];
+    struct extent *extent = &group->extents[order], spare = group->spare_extents[order];
 
-    if (extent->reverse != span->reverse || span_order(span, start, extent->near) < 0 ||
-        span_order(span, start, extent->far) > 0) {
+    if (extent_has(extent, span, start))
+        return extent;
+    if (extent_has(&spare, span, start) || extent->pages >= spare.pages)
+        group->spare_extents[order] = *extent;
+    if (extent_has(&spare, span, start)) {
+        *extent = spare;
+    } else {
         start = arena_copy(&overlay->node->arena, start);
         *extent = (struct extent){.reverse = span->reverse, .near = start, .far = start};
     }
@@ -189,25 +194,6 @@ static void extend_by_index(struct overlay *overlay, struct group *group, enum o
 
 // ---- counting -----------------------------------------------------------------------------------
 
-// Empty if this value gives the record no place in the order.
-static struct slice position_of(struct overlay *overlay, const struct record *record,
-                                struct value *value, enum order order)
-{
-    struct slice name = record->key.key, bytes = value->bytes;
-    size_t prefix = record->group->key.key.size;
-
-    if (!bytes.size || (order != ORDER_HASH && record->kind != GROUP_SORTED))
-        return (struct slice){0};
-    if (order == ORDER_HASH)
-        return slice_of(record->tree_key, TREE_KEY_SIZE);
-    if (order == ORDER_NAME)
-        return slice_of(name.data + prefix, name.size - prefix);
-    if (!value->position.size)
-        value->position =
-            member_position(&overlay->node->arena, name, slice_of(bytes.data + 1, bytes.size - 1));
-    return value->position;
-}
-
 // Takes the result of store_tally or store_rank, and returns whether that has succeeded.
 static bool count_check(struct overlay *overlay, struct group *group, int err)
 {
@@ -234,7 +220,6 @@ static uint64_t unloaded_count(struct overlay *overlay, struct group *group, enu
 {
     struct node *node = overlay->node;
     struct tally tally;
-    uint64_t count;
     int err;
 
     if (!is_countable(overlay, group))
@@ -242,12 +227,7 @@ static uint64_t unloaded_count(struct overlay *overlay, struct group *group, enu
     err = store_tally(node->store, &group->key, node->expiry_ms, &node->arena, &tally);
     if (!count_check(overlay, group, err))
         return 0;
-    count = tally_of(&tally, kind);
-    for (const struct record *record = group->records; record; record = record->next) {
-        overlay->run.steps += 1;
-        count -= record->kind == kind && record->local.bytes.size;
-    }
-    return count;
+    return tally_of(&tally, kind) - group->local[kind_index(kind)];
 }
 
 // Returns false if the whole group is loaded instead, or the overlay has failed.
@@ -264,37 +244,14 @@ static bool local_rank(struct overlay *overlay, struct group *group, struct key_
     return true;
 }
 
-// The loaded members of a span, compared with the local replica.
-struct difference {
-    uint64_t common, added, removed;
-};
-
-static struct difference loaded_compare(struct overlay *overlay, struct group *group,
-                                        enum order order, const struct key_span *span)
-{
-    struct difference found = {0};
-
-    check(span->from.size); // so it excludes the empty position
-    for (struct record *record = group->records; record; record = record->next) {
-        bool is_in = span_has(span, position_of(overlay, record, &record->is, order));
-        bool was_in = span_has(span, position_of(overlay, record, &record->local, order));
-
-        overlay->run.steps += 1;
-        found.common += is_in && was_in;
-        found.added += is_in && !was_in;
-        found.removed += !is_in && was_in;
-    }
-    return found;
-}
-
 static uint64_t span_count(struct overlay *overlay, struct group *group, enum order order,
                            struct key_span span)
 {
     struct store_ranked local;
     bool is_ranked = local_rank(overlay, group, span, UINT64_MAX, &local);
-    struct difference loaded = loaded_compare(overlay, group, order, &span);
+    struct index_count loaded = index_span(overlay, group, order, &span);
 
-    return (is_ranked ? local.count - loaded.removed : loaded.common) + loaded.added;
+    return (is_ranked ? local.count - loaded.local : 0) + loaded.present;
 }
 
 // Moves the beginning of the span past at most `skip` members, and returns how many remain to be
@@ -304,12 +261,12 @@ static uint64_t span_skip(struct overlay *overlay, struct group *group, enum ord
 {
     struct key_span passed = *span;
     struct store_ranked local;
-    struct difference loaded;
-    uint64_t changed = 0;
+    struct index_count loaded;
+    uint64_t room = group->rescored > 0;
 
-    for (const struct record *record = group->records; record; record = record->next)
-        changed += record->is.bytes.size && !slice_equal(record->is.bytes, record->local.bytes);
-    if (skip <= changed || !local_rank(overlay, group, *span, skip - changed, &local))
+    while (room < group->rescored) // a power of two, so that a loop seldom leaves its extent
+        room *= 2;
+    if (skip <= room || !local_rank(overlay, group, *span, skip - room, &local))
         return skip;
     if (!local.next.size)
         span->to = span->from;
@@ -318,35 +275,23 @@ static uint64_t span_skip(struct overlay *overlay, struct group *group, enum ord
             span_cursor(&(struct key_span){0}, local.next, &overlay->node->arena);
     else
         span->from = passed.to = local.next;
-    loaded = loaded_compare(overlay, group, order, &passed);
-    return skip - local.count - loaded.added + loaded.removed;
+    loaded = index_span(overlay, group, order, &passed);
+    return skip - local.count - loaded.present + loaded.local;
 }
 
 // ---- selecting ----------------------------------------------------------------------------------
 
-// Collects the loaded beginning of the span. Returns whether that is all of it.
-static bool loaded_select(struct overlay *overlay, struct group *group, enum order order,
-                          struct key_span span, struct buffer *out)
+// Counts the loaded beginning of the span. Returns whether that is all of it.
+static bool loaded_count(struct overlay *overlay, struct group *group, enum order order,
+                         struct key_span span, uint64_t *out)
 {
     struct slice far = extent_at(overlay, group, order, &span)->far;
     struct slice *end = span.reverse ? &span.from : &span.to;
     bool is_complete = group->is_whole || span_order(&span, far, *end) >= 0;
 
     *end = is_complete ? *end : far;
-    out->size = 0;
-    for (struct record *record = group->records; record && span.to.size; record = record->next) {
-        const struct placed placed = {position_of(overlay, record, &record->is, order), record};
-
-        overlay->run.steps += 1;
-        if (placed.position.size && span_has(&span, placed.position))
-            buffer_add(out, &placed, sizeof placed);
-    }
+    *out = index_span(overlay, group, order, &span).present;
     return is_complete;
-}
-
-static int position_compare(const void *a, const void *b)
-{
-    return slice_compare(*(const struct slice *)a, *(const struct slice *)b);
 }
 
 static struct key_span span_of(struct arena *arena, const struct request *request, enum order order)
@@ -371,40 +316,34 @@ static void page_serve(struct overlay *overlay, struct group *group, const struc
                        struct reply *reply)
 {
     enum order order = order_of(request);
-    uint64_t skip = request->list.skip;
-    size_t wanted = request->list.items_max ? request->list.items_max : SCAN_ITEMS_MAX, count;
+    uint64_t skip = request->list.skip, count, first;
+    size_t wanted = request->list.items_max ? request->list.items_max : SCAN_ITEMS_MAX;
     struct arena *arena = &overlay->node->arena;
     struct key_span span = span_of(arena, request, order);
-    struct buffer found = {0};
-    struct placed *placed;
 
     if (skip)
         skip = span_skip(overlay, group, order, &span, skip);
-    while (!loaded_select(overlay, group, order, span, &found) &&
-           found.size / sizeof *placed <= skip + wanted && !overlay->run.err) {
+    while (!loaded_count(overlay, group, order, span, &count) && count <= skip + wanted &&
+           !overlay->run.err) {
         if (order == ORDER_HASH)
             extend_by_hash(overlay, group, &group->extents[order]);
         else
             extend_by_index(overlay, group, order, span);
     }
-    placed = (void *)found.data;
-    count = found.size / sizeof *placed;
-    if (count)
-        qsort(placed, count, sizeof *placed, position_compare);
-    overlay->run.steps += count * SORT_STEPS;
+    first = index_below(overlay, group, order, span.reverse ? span.to : span.from).present;
     count -= skip < count ? skip : count;
     reply->more = count > wanted;
     reply->scan.item_count = (uint32_t)(reply->more ? wanted : count);
     reply->scan.items = arena_alloc(arena, reply->scan.item_count * sizeof *reply->scan.items);
     for (size_t i = 0; i < count && i < wanted; i++) {
-        const struct placed *next = &placed[span.reverse ? count - 1 - i : skip + i];
+        const struct index_entry *next =
+            index_at(overlay, group, order, span.reverse ? first - 1 - skip - i : first + skip + i);
 
         reply->scan.items[i] = record_item(overlay, next->record);
         if (reply->more && i + 1 == wanted)
             reply->after =
                 order == ORDER_HASH ? next->position : span_cursor(&span, next->position, arena);
     }
-    buffer_done(&found);
 }
 
 void group_list(struct overlay *overlay, struct group *group, const struct request *request,

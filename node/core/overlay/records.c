@@ -2,6 +2,7 @@
 // Loads records on demand, merges them with the diffs, and keeps an undo log of their changes.
 #include "node/core/overlay/records.h"
 
+#include "node/core/overlay/index.h"
 #include "node/core/quorum/answer.h"
 #include "node/core/runtime/action.h"
 #include "node/core/runtime/owners.h"
@@ -120,6 +121,12 @@ static size_t commit_bytes(const struct record *record)
     return record->is.derivation == VALUE_STORED ? 0 : record->key.key.size + record->is.bytes.size;
 }
 
+static bool is_rescored(const struct record *record)
+{
+    return record->kind == GROUP_SORTED && record->is.bytes.size &&
+           !slice_equal(record->is.bytes, record->local.bytes);
+}
+
 static void value_set(struct overlay *overlay, struct record *record, struct value value)
 {
     uint32_t *present = group_present(record->group, record->kind);
@@ -127,7 +134,11 @@ static void value_set(struct overlay *overlay, struct record *record, struct val
     *present -= record->is.bytes.size > 0;
     overlay->changed -= record->is.derivation != VALUE_STORED;
     overlay->changed_bytes -= commit_bytes(record);
+    record->group->rescored -= is_rescored(record);
+    index_update(overlay, record, (struct index_count){.present = -1u});
     record->is = value;
+    index_update(overlay, record, (struct index_count){.present = 1});
+    record->group->rescored += is_rescored(record);
     *present += record->is.bytes.size > 0;
     overlay->changed += record->is.derivation != VALUE_STORED;
     overlay->changed_bytes += commit_bytes(record);
@@ -317,6 +328,8 @@ static void record_load(struct overlay *overlay, struct record *record, struct o
         record->local = value_of(&overlay->node->arena, &local);
     }
     value_set(overlay, record, record->was);
+    index_update(overlay, record, (struct index_count){.local = 1});
+    group->local[kind_index(record->kind)] += record->local.bytes.size > 0;
     group->had_members |= record->kind != GROUP_TEXT && record->shown.count;
     if (is_stored && !record->shown.count) {
         record->next_gone = overlay->gone;

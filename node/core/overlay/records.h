@@ -64,6 +64,8 @@ struct group {
     struct key key; // of its string
     struct record *records;
     uint32_t present[KINDS]; // loaded records that have a value
+    uint32_t local[KINDS];   // loaded records that have a value in the local replica
+    uint32_t rescored;       // members of a sorted set whose score is not that of the local replica
     struct record *sample;   // the last one that got a value
     uint32_t gone_count;     // its members in overlay.gone
     bool is_whole;           // all records are loaded, except perhaps expired members and resets
@@ -71,7 +73,9 @@ struct group {
     bool is_disputed;        // the diffs may change records that are not loaded
     bool is_counting;        // the store has read one more part of it, which is enough for one step
     bool had_members;
-    struct extent extents[ORDERS];
+    struct extent extents[ORDERS], spare_extents[ORDERS];
+    bool is_indexed[ORDERS];
+    struct index_entry *indexes[ORDERS];
 
     struct key lifetime_key; // unnamed until the expiry register is loaded
     struct object lifetime_stored;
@@ -98,6 +102,7 @@ struct overlay {
     struct table by_name; // hash of a key's string -> struct group
     struct table records; // hash -> struct record
     struct group *groups;
+    uint64_t index_entries;
     size_t passed;     // expired members and resets that were read but not loaded
     size_t remembered; // see store_omit
     size_t loaded_bytes, arena_bytes_max;
@@ -133,12 +138,14 @@ void record_change(struct overlay *overlay, struct record *record, struct value 
 // A number as a typed text.
 struct slice number_bytes(struct arena *arena, int64_t number);
 
+static inline int kind_index(enum group_kind kind)
+{
+    return kind == GROUP_TEXT ? 0 : kind == GROUP_HASH ? 1 : kind == GROUP_SET ? 2 : 3;
+}
+
 static inline uint32_t *group_present(struct group *group, enum group_kind kind)
 {
-    return &group->present[kind == GROUP_TEXT   ? 0
-                           : kind == GROUP_HASH ? 1
-                           : kind == GROUP_SET  ? 2
-                                                : 3];
+    return &group->present[kind_index(kind)];
 }
 
 static inline uint32_t group_present_all(const struct group *group)

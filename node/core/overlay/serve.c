@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The requests of commands, with the same meaning as outside a program. Nothing else writes to
 // an overlay, so a record is always unchanged since a command has read it.
+#include "node/core/overlay/index.h"
 #include "node/core/overlay/listing.h"
 #include "node/core/quorum/answer.h"
 #include "node/core/runtime/owners.h"
@@ -31,12 +32,12 @@ static struct record *member_find(struct overlay *overlay, struct group *group)
 
     if (record && record->is.bytes.size && record->kind != GROUP_TEXT)
         return record;
-    for (record = group->records; record; record = record->next) {
-        overlay->run.steps += 1;
-        if (record->is.bytes.size && record->kind != GROUP_TEXT)
-            return group->sample = record;
-    }
-    return NULL;
+    if (group_present_all(group) == *group_present(group, GROUP_TEXT))
+        return NULL;
+    record = index_at(overlay, group, ORDER_HASH, 0)->record;
+    if (record->kind == GROUP_TEXT)
+        record = index_at(overlay, group, ORDER_HASH, 1)->record;
+    return group->sample = record;
 }
 
 // The deadline that a record has, or that a new member gets from its key.

@@ -3,7 +3,6 @@
 // A job that must read more and run again keeps its turn until its long runs add up to RUN_LONG_US.
 #include "node/resp/locked/atomic.h"
 
-#include "base/rng.h"
 #include "node/data/program.h"
 #include "node/resp/lock.h"
 #include "node/resp/locked/commit.h"
@@ -705,7 +704,6 @@ static void run(struct task *task)
 
 void atomic_start(struct task *task, const struct atomic_job *job)
 {
-    const struct sessions *all = task->session->all;
     struct key_list list = job->list;
     uint32_t count = list.count ? list.count : 1;
     struct atomic *first = arena_new(&task->arena, count * sizeof *first);
@@ -720,7 +718,7 @@ void atomic_start(struct task *task, const struct atomic_job *job)
         atomic->job = *job;
         atomic->draft.task = task;
         atomic->draft.key = list.count ? list.keys[i] : (struct slice){0};
-        atomic->draft.seed = rng_mix(all->self ^ all->now_ms) + all->commands;
+        atomic->draft.seed = sessions_draw_seed(task->session->all);
         atomic->is_watched = job->is_watched && job->is_watched(task, atomic->draft.key);
         atomic->wants_whole = atomic->is_watched;
         first->draft.drafts[i] = &atomic->draft;

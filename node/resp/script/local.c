@@ -2,7 +2,6 @@
 #include "node/resp/script/local.h"
 
 #include "base/check.h"
-#include "base/rng.h"
 #include "node/resp/script/api.h"
 
 enum {
@@ -90,7 +89,7 @@ static void run_once(struct local *self)
     self->execution = (struct execution){.code = buffer_slice(&code),
                                          .now_ms = sessions_time_ms(all),
                                          .expiry_ms = all->expiry_ms,
-                                         .seed = rng_mix(all->self ^ all->now_ms) + all->commands,
+                                         .seed = sessions_draw_seed(session->all),
                                          .value_max = all->value_max,
                                          .may_run_long = local_may_run_long(all),
                                          .serve = serve,

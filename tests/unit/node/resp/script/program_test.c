@@ -3,6 +3,8 @@
 // commands one by one.
 #include "base/rng.h"
 #include "node/data/group.h"
+#include "node/data/program.h"
+#include "node/resp/session.h"
 #include "tests/lib/fronts.h"
 
 #include <setjmp.h>
@@ -226,6 +228,60 @@ static void a_block_beyond_the_commit_limit_runs_once(void **state)
     buffer_done(&commands);
 }
 
+// Virtual time limits only a script's steps. Each loop exceeds that limit if one of its calls
+// takes a step for every earlier round.
+static void a_call_costs_no_more_after_many_others(void **state)
+{
+    static const struct {
+        int stored, rounds;
+        const char *body;
+    } loops[] = {
+        {0, 4000, "r('hset',k,i,i)r('expire',k,1000)"},
+        {0, 4000, "r('sadd',k,i)r('srem',k,i)"},
+        {0, 4000, "r('sadd',k,i)assert(r('spop',k)==i..'')"},
+        {0, 4000, "r('hset',k,i,i)assert(r('del',k)==1)"},
+        {0, 4000, "r('hset',k,0,0,i,i)r('hdel',k,i)r('hset',k,-i,i)r('hdel',k,-i)"},
+        {0, 4000, "r('zadd',k,i,i)assert(r('zrank',k,i)==i-1)"},
+        {0, 4000, "r('zadd',k,i,i)r('zremrangebyscore',k,0,i-9)"},
+        {0, 4000, "r('zadd',k,0,i)assert(r('zlexcount',k,'[0','+')==i)"},
+        {99, 4000, "r('zadd',k,i,-i)assert(r('zcard',k)==99+i)"},
+        {5000, 2400, "assert(r('zpopmin',k)[1]+r('zpopmax',k)[1]==5001)"},
+        {5000, 2000,
+         "r('zadd',k,9999,-i)assert(r('zrangebyscore',k,0,9999,'limit',2499,1)[1]=='2500')"}};
+    struct buffer text = {0};
+    int failed = 0;
+
+    for (size_t i = 0; i < sizeof loops / sizeof *loops; i++) {
+        struct slice reply;
+
+        text.size = 0;
+        buffer_add_format(&text,
+                          "eval for\ti=1,%d\tdo\tredis.call('zadd',KEYS[1],i,i)end 1 k%zu|"
+                          "eval local\tr,k=redis.call,KEYS[1]for\ti=1,%d\tdo\t%send 1 k%zu",
+                          loops[i].stored, i, loops[i].rounds, loops[i].body, i);
+        reply = run(*state, "", buffer_slice(&text), "");
+        if (!slice_is(reply, "$-1\r\n$-1\r\n")) {
+            print_error("%s: %.*s", loops[i].body, (int)reply.size, (const char *)reply.data);
+            failed += 1;
+        }
+    }
+    buffer_done(&text);
+    assert_int_equal(failed, 0);
+    expect_nonatomic(*state, '0');
+}
+
+static void queued_scripts_draw_different_numbers(void **state)
+{
+    const size_t size = strlen(":123456789\r\n");
+    const struct slice draw = slice_of_text("eval return(math.random(1e8,9e8)) 0");
+    struct slice reply;
+
+    fronts_session(*state)->script_us = RUN_LONG_US; // so both wait for the connection's next turn
+    reply = run(*state, "eval return(math.random(1e8,9e8)) 0|", draw, "");
+    assert_int_equal(reply.size, 2 * size);
+    assert_memory_not_equal(reply.data, reply.data + size, size);
+}
+
 static int begin(void **state)
 {
     *state = fronts_new();
@@ -253,6 +309,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_block_states_the_limit_on_names, begin, end),
         cmocka_unit_test_setup_teardown(watch_sees_commits, begin, end),
         cmocka_unit_test_setup_teardown(a_block_beyond_the_commit_limit_runs_once, begin, end),
+        cmocka_unit_test_setup_teardown(a_call_costs_no_more_after_many_others, begin, end),
+        cmocka_unit_test_setup_teardown(queued_scripts_draw_different_numbers, begin, end),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
