@@ -185,7 +185,7 @@ static int whole_add(struct answering *self, uint64_t low, uint32_t records_max,
     }
     if (err || page.more)
         return err ? err : ERR_TOO_LARGE;
-    group_add(self, low, DIFF_WHOLE, page.items, page.count);
+    group_add(self, low, self->knows_changes ? DIFF_CHANGES : DIFF_WHOLE, page.items, page.count);
     return 0;
 }
 
@@ -236,6 +236,7 @@ static int changes_add(struct answering *self, uint64_t low)
 }
 
 // A replica that is behind may store records that the leader has deleted (see overlay_purge).
+// It sends them beside its changes. With DIFF_WHOLE, the leader would have to load all its records.
 static int group_answer(struct answering *self, uint64_t low)
 {
     int err = ERR_TOO_LARGE;
@@ -243,7 +244,7 @@ static int group_answer(struct answering *self, uint64_t low)
     if (self->knows_changes) {
         if (self->is_behind && self->out.size < ANSWER_BYTES_MAX / 2)
             err = whole_add(self, low, SMALL_RECORDS, SMALL_BYTES);
-        if (err == ERR_TOO_LARGE)
+        if (!err || err == ERR_TOO_LARGE)
             err = changes_add(self, low);
     } else if (self->out.size < ANSWER_BYTES_MAX) {
         err = whole_add(self, low, self->records_left, ANSWER_BYTES_MAX);
