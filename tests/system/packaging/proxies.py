@@ -53,8 +53,9 @@ def long_context(port, path):
 
 def block_send(port, key, amount=1):
     link = socket.create_connection(("127.0.0.1", port), 60)
-    link.sendall(f"MULTI\r\nINCRBY {key} {amount}\r\nEXEC\r\n".encode())
-    link.shutdown(socket.SHUT_WR)
+    with contextlib.suppress(OSError):  # If the proxy resets, block_result() finds no reply.
+        link.sendall(f"MULTI\r\nINCRBY {key} {amount}\r\nEXEC\r\n".encode())
+        link.shutdown(socket.SHUT_WR)
     return link
 
 
