@@ -254,6 +254,39 @@ static int field_read(struct reading *reading, struct slice name, struct slice v
     return 0;
 }
 
+// Like http_part(), with a separator of several bytes. Returns false if `rest` has no separator.
+static bool cut_at(struct slice *rest, struct slice separator, struct slice *out_before)
+{
+    const uint8_t *at = memmem(rest->data, rest->size, separator.data, separator.size);
+
+    if (!at)
+        return false;
+    *out_before = slice_of(rest->data, (size_t)(at - rest->data));
+    *rest = slice_of(at + separator.size, rest->size - out_before->size - separator.size);
+    return true;
+}
+
+// Reads a multipart form (RFC 7578), whose first line is the boundary between its fields.
+static int multipart_read(struct reading *reading, struct slice body)
+{
+    struct slice boundary, part, headers, name;
+    int err = 0;
+
+    if (!cut_at(&body, slice_of_text("\r\n"), &boundary))
+        return 0;
+    while (!err && cut_at(&body, boundary, &part)) {
+        if (!cut_at(&part, slice_of_text("\r\n\r\n"), &headers) ||
+            !cut_at(&headers, slice_of_text("; name="), &name) || !headers.size)
+            continue;
+        bool is_quoted = headers.data[0] == '"';
+
+        headers = slice_of(headers.data + is_quoted, headers.size - is_quoted);
+        if (http_part(&headers, is_quoted ? '"' : '\r', &name) && text_trim(part).size)
+            err = field_read(reading, name, part);
+    }
+    return err;
+}
+
 // Also true for numbers that are no integers. A sign comes first, or begins an exponent.
 // Text with several points is an address, a version or a date.
 static bool looks_numeric(struct slice text)
@@ -288,6 +321,8 @@ static int body_read(struct reading *reading, struct slice body)
             err = amount_read(reading, json->text, false);
         for (const struct json *field = json->first; field && !err; field = field->next)
             err = field_read(reading, field->name, field->text);
+    } else if (body.size > 2 && memcmp(body.data, "--", 2) == 0) {
+        err = multipart_read(reading, body);
     } else {
         while (!err && http_part(&body, '&', &value))
             err =

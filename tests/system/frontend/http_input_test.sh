@@ -96,6 +96,10 @@ none & 99999999999999999999
 none & {"add": null}
 none & add=five
 END
+path='/counters/c/multipart?timeout=30s'
+answers 400 -F add=five
+answers 200 -F note=x -F add=5
+[ "$out" = 5 ] || fail "a multipart form with add=5 adds $out"
 path=/counters/c/1
 answers 200
 before=$tag
