@@ -25,10 +25,12 @@ gives() {
     [ "$code" = "$wanted" ] || fail "quorate $*: exit code $code instead of $wanted: $out"
 }
 
-# by USER CODE ARGUMENT...: as says, logged in.
+# by USER CODE ARGUMENT...: as says, logged in. A node hashes a wrong password every time, which is
+# slow on a busy machine, so a refusal gets a long timeout.
 by() {
     local user=$1
     shift
+    [ "$1" != 7 ] || set -- "$@" --timeout 30s
     QUORATE_USER=$user QUORATE_PASSWORD=${passwords[$user]} says "$@"
 }
 
@@ -60,7 +62,7 @@ has 'takes a BUCKET or --all'
 says 2 user grant bob fly people
 says 1 user grant eve read people
 by ada 0 put -b people a:1 v
-QUORATE_PASSWORD=wrong QUORATE_USER=ada says 7 get -b people a:1
+QUORATE_PASSWORD=wrong QUORATE_USER=ada says 7 get -b people a:1 --timeout 30s
 has 'the name or the password is wrong'
 
 # redis LINES COMMAND...: what a Redis client hears that sends all at once.

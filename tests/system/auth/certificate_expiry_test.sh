@@ -25,7 +25,7 @@ ready() { out=$(curl -sS --noproxy '*' -w '%{http_code}' "http://$(address "$1" 
 says 0 secrets s n1=127.0.0.1 n2=127.0.0.1
 lasts s/n1/node.pem 21
 lasts s/admin/admin.pem 11
-lasts s/n2/node.pem -1
+lasts s/n2/node.pem 0 && sleep 2 # OpenSSL 3.5 refuses a negative number of days
 valid s/n1 || fail "--check refuses a valid certificate: $out"
 valid s/n2 && fail '--check accepts an expired certificate'
 has 'node.pem or its CA has expired'

@@ -5,7 +5,7 @@
 set -eu
 cd "$(dirname "$0")/../../.."
 unset CI WERROR V MAKELEVEL MAKEFLAGS CPPFLAGS CFLAGS
-mkdir -p "${TMPDIR:?}"/{base,net,gossip,node,client,sim,build/src/{llhttp,lua-cjson},include,pc} \
+mkdir -p "${TMPDIR:?}"/{base,net,gossip,node,client,sim,build/src/{llhttp,lua-cjson},headers,pc} \
     "$TMPDIR"/tests/{unit,scenario,system,release}
 cp --parents Makefile libraries.mk package.json tests/deps.sh "$TMPDIR"
 cd "$TMPDIR"
@@ -30,16 +30,16 @@ compile
 grep -q unused-variable log
 
 # A library in a folder of its own is found through pkg-config.
-echo 'typedef int elsewhere;' >include/lmdb.h
-printf '%s\n' 'Name: lmdb' 'Description: test' 'Version: 0.9' "Cflags: -I$PWD/include" >pc/lmdb.pc
+echo 'typedef int elsewhere;' >headers/lmdb.h
+printf '%s\n' 'Name: lmdb' 'Description: test' 'Version: 0.9' "Cflags: -I$PWD/headers" >pc/lmdb.pc
 printf '#include <lmdb.h>\nelsewhere probe;\n' >base/probe.c
 fails compile
 compile PKG_CONFIG_PATH="$PWD/pc"
 
 # Only the tests need cmocka.
-echo '#error missing' >include/cmocka.h
-check CPPFLAGS=-Iinclude tests/deps.sh --check
-fails check CPPFLAGS=-Iinclude tests/deps.sh --check tests
+echo '#error missing' >headers/cmocka.h
+check CPPFLAGS=-Iheaders tests/deps.sh --check
+fails check CPPFLAGS=-Iheaders tests/deps.sh --check tests
 grep -q 'missing.* libcmocka-dev' log
 fails check CC=no-such-compiler tests/deps.sh --check
 grep -q 'CC=no-such-compiler' log

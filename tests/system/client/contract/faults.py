@@ -177,9 +177,9 @@ async def credentials(clients):
     await secure.check("wrong_authority", [node], secrets="foreign/admin")
     if shutil.which("openssl"):
         await run("sh", "-ec", """cd secrets; mkdir expired; cp admin/ca.crt expired
-            openssl req -new -key admin/admin.pem -subj /CN=admin | openssl x509 -req -days -1 \\
+            openssl req -new -key admin/admin.pem -subj /CN=admin | openssl x509 -req -days 0 \\
                 -CA ca/ca.crt -CAkey ca/ca.key -set_serial 1 -out expired/admin.pem
-            openssl pkey -in admin/admin.pem >>expired/admin.pem""")
+            openssl pkey -in admin/admin.pem >>expired/admin.pem; sleep 2""")
         await secure.check("expired", [node], secrets="secrets/expired")
     else:
         skip("openssl is not installed", "expired")
