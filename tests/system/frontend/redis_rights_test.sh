@@ -91,6 +91,8 @@ says 0 user grant reader read "\$redis.0"
 says 0 user grant writer write "\$redis.0"
 says 0 user grant both read,write "\$redis.0"
 says 0 access on
+# A first login hashes the password. On a busy machine, commands pipelined behind it would time out.
+for user in none reader writer both; do sends $user; done
 keys_reset
 
 while read -r need rest; do
