@@ -2,11 +2,11 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Five real nodes serve all APIs, three feed consumers and a continuous backup for MINUTES (60), with
-# RATE (50) native requests per second. They start on release 0.5 and are upgraded and finalized.
-# Then they are killed, restarted, paused and balanced and their disks hang, while a sixth node joins
-# and leaves. n1 never exits after its upgrade, so that a leak can show. The load includes a session
-# store, a rate limiter, a leaderboard and tagged transfers. It takes about ten minutes to reach a
-# steady state, so a run of under 30 minutes can fail the check for growth.
+# RATE (50) native requests per second. They start on release 0.6 and are upgraded. One is then down
+# for OUTAGE (300) seconds. Then they are killed, restarted, paused and balanced and their disks hang,
+# while a sixth node joins and leaves. n1 never exits after its upgrade, so that a leak can show. The
+# load includes a session store, a rate limiter, a leaderboard and tagged transfers. It takes about ten
+# minutes to reach a steady state, so a run of under 30 minutes can fail the check for growth.
 #
 # The run continues after a failure, and ends with one verdict for each check. It keeps its files if
 # a check fails or KEEP is set. It copies its programs first, so the tree can be rebuilt meanwhile.
@@ -23,8 +23,8 @@ export TMPDIR
 # shellcheck source=tests/lib/released.sh
 . tests/lib/released.sh
 need python3 curl
-released_build c328ad15 quorate quorate-node
-mkdir "$TMPDIR"/{old,new} && cp build/released/c328ad15/quorate{,-node} "$TMPDIR/old" &&
+released_build 63d01e6e quorate quorate-node
+mkdir "$TMPDIR"/{old,new} && cp build/released/63d01e6e/quorate{,-node} "$TMPDIR/old" &&
     cp "$QUORATE_BIN"/quorate{,-node} "$TMPDIR/new" && cp tests/soak/load.py "$TMPDIR" &&
     "${CC:-cc}" -D_GNU_SOURCE -shared -fPIC -o "$TMPDIR/slow_disk.so" tests/bench/slow_disk.c &&
     cd "$TMPDIR" || exit 1
@@ -117,6 +117,9 @@ sample() {
                 $1 == "descriptors" { put($1, $2) }
                 $1 == "RssAnon:" { put("memory_kib", $2) }
                 $1 == "quorate_keys" { put("keys", $2) }
+                node == "n1" && /^quorate_memory_used_bytes/ {
+                    split($1, label, "\""); put("n1_kib:" label[2], int($2 / 1024))
+                }
                 $2 == node "/log" { wal = $1 }
                 $2 == node { put("disk_kib", $1); put("data_kib", $1 - wal) }'
         done >>samples
@@ -138,11 +141,16 @@ upgrade() {
     restart "$1"
 }
 
+# crash NUMBER [SECONDS]
 crash() {
     prepare_fault "$1" || return
     { kill -KILL "${node_pids[$1]}" && wait "${node_pids[$1]}"; } 2>/dev/null
-    sleep $((RANDOM % 15))
+    sleep "${2:-$((RANDOM % 15))}"
     start "$1"
+}
+
+outage() {
+    crash "$1" "${OUTAGE:-300}"
 }
 
 # Only the longer pauses let gossip declare the node dead.
@@ -161,11 +169,6 @@ hang() {
     rm "hung$1"
 }
 
-finalize() {
-    patiently new/quorate cluster status --format json && has '"finalized":false'
-    patiently new/quorate cluster finalize && touch finalized
-}
-
 plan() {
     patiently new/quorate cluster plan "$@" --timeout 30s && grep -q '^staged' <<<"$out" &&
         says 0 cluster plan commit --wait --timeout 30s
@@ -180,7 +183,7 @@ verdict() {
 
 check_faults() {
     local name
-    for name in upgrade crash restart pause hang plan; do
+    for name in upgrade outage crash restart pause hang plan; do
         printf '%-14s %8d\n' "$name" "${counts[$name]:-0}"
         [ -n "${counts[$name]:-}" ] || fail "the run had no $name"
     done
@@ -237,7 +240,7 @@ sleep 10
 for n in {1..5}; do
     step upgrade "$n"
 done
-step finalize
+step outage 3
 step start 6
 for ((turn = 0; EPOCHSECONDS < began + ${MINUTES:-60} * 60; turn++)); do
     read -ra action <<<"${cycle[turn % ${#cycle[@]}]}"

@@ -322,7 +322,7 @@ class Linearizable(Total):
     """Several clients add 1 to a key at once, while another reads it. Each write returns its count.
 
     No count may be returned twice, and none may omit an acknowledged write. The cluster promises
-    this through all faults once it is finalized.
+    this through all faults.
     """
 
     feed = "strict"
@@ -369,10 +369,9 @@ class Linearizable(Total):
 
     def step(self) -> None:
         """It does not pause just before a fault, so that the fault hits requests in flight."""
-        if Path("finalized").exists():
+        super().step()
+        while is_fault_imminent():
             super().step()
-            while is_fault_imminent():
-                super().step()
 
 
 class RateLimiter(Linearizable):
@@ -498,6 +497,7 @@ def run():
         while not stop.wait(PAUSE_S):
             workload.step()
 
+    Path("imminent").touch()
     stop = threading.Event()
     signal.signal(signal.SIGTERM, lambda *_: stop.set())
     workloads = [kind() for kind in (Http, RedisString, RedisHash, RedisCounter, RedisSortedSet,
@@ -549,9 +549,10 @@ def growth() -> bool:
     is_steady = "keys" in levels
     for name, quarters in sorted(levels.items()):
         first, second, third, last = (quarters[quarter] for quarter in range(4))
-        grows = last > 1.05 * third and last > 1.2 * min(second, third)
-        print(f"{name:18}{first:9}{second:9}{third:9}{last:9}{'  grows' * grows}")
-        is_steady &= last > 0 and not grows
+        is_part = name.startswith("n1_kib:")  # these rows only explain n1's total
+        grows = not is_part and last > 1.05 * third and last > 1.2 * min(second, third)
+        print(f"{name:22}{first:9}{second:9}{third:9}{last:9}{'  grows' * grows}")
+        is_steady &= is_part or (last > 0 and not grows)
     return is_steady
 
 
