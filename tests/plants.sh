@@ -62,7 +62,7 @@ knobs() {
     [[ $1 == feed-* ]] || printf watchers=0,
     [[ $1 == hosts-* ]] && printf hosts=3, || printf hosts=0,
     case $1 in # a finalized cluster rarely or never runs the code of these bugs
-    redis-expire-* | redis-script-* | redis-tags-untrue | sum-no-base) printf finalized=0, ;;
+    redis-expire-* | redis-tags-untrue | sum-no-base) printf finalized=0, ;;
     esac
     case $1 in
     one-source) # one disk is emptied often, and partitions keep writes on two copies of three
@@ -123,12 +123,7 @@ seconds=60,nodes=3
 seconds=120,delay-us=200,disk-us=200,tail-us=0,operations=4096,memtable-keys=1000,memtable-kib=256
         ;;
     dynamo-*) echo dynamo=4,moves-ms=0,fold-ms=0,old=0 ;;
-    redis-script-overwrites) # fallback nodes acknowledge increments on the minority side
-        echo redis=8,native=0,nodes=5,replicas=3,moves-ms=0,fold-ms=0,old=0,fault-ms=1500,\
-fault-length-ms=3000,halves=100,rot=0,rollback=0,empty=0,hide=0,loss=0,corrupt=0,clock=0,\
-delay-us=200,disk-us=500,detect-ms=200,break-ms=200,seconds=30
-        ;;
-    redis-flush-* | redis-keys-* | redis-script-*) # short partitions of a small cluster
+    redis-flush-* | redis-keys-*) # short partitions of a small cluster
         echo redis=4,nodes=3,replicas=3,moves-ms=0,old=0,fault-ms=1500,fault-length-ms=1000,\
 halves=50,isolate=50,rot=0,rollback=0,empty=0,hide=0
         ;;

@@ -407,7 +407,7 @@ static void set_take(struct task *task, uint32_t part, const struct reply *reply
     task->set->used_ms = task->session->all->now_ms;
     if (!reply->err)
         task->set->hashes = (struct slice){0};
-    else if (task->set->is_required || reply->err == ERR_OVERLOADED)
+    else if (task->session->all->requires_isolation || reply->err == ERR_OVERLOADED)
         task_fail(task, err_outcome_unknown(reply->err) ? ERR_UNAVAILABLE : reply->err,
                   reply->text);
 }
@@ -420,7 +420,7 @@ static void set_end(struct task *task)
         task->when_locked(task);
 }
 
-void task_lock_set(struct task *task, struct key_list list, enum lock_mode mode, bool is_required,
+void task_lock_set(struct task *task, struct key_list list, enum lock_mode mode,
                    void (*then)(struct task *task))
 {
     static const struct round round = {
@@ -434,7 +434,6 @@ void task_lock_set(struct task *task, struct key_list list, enum lock_mode mode,
         .lock = {.id = id_new(all), .mode = (uint8_t)mode, .is_bare = true, .is_set = true},
         .scope = task->scope,
         .hashes = hashes,
-        .is_required = is_required || all->requires_isolation,
         .key_size = list.keys->size};
     memcpy(task->set->key, list.keys->data, list.keys->size);
     task->owns_set = true;
@@ -461,7 +460,7 @@ bool lock_set_start(struct task *task)
     if (why)
         return !task_forgo_isolation(task, why);
     task_keep_args(task);
-    task_lock_set(task, list, command->flags & COMMAND_WRITES ? LOCK_EXCLUSIVE : LOCK_SHARED, false,
+    task_lock_set(task, list, command->flags & COMMAND_WRITES ? LOCK_EXCLUSIVE : LOCK_SHARED,
                   command->start);
     return true;
 }

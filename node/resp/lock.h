@@ -56,8 +56,7 @@ struct lock_set {
     struct scope scope;
     uint64_t used_ms;
     struct slice hashes; // of the keys, until they are locked
-    bool is_required;
-    bool has_written; // an earlier command of its block has or may have taken effect
+    bool has_written;    // an earlier command of its block has or may have taken effect
     size_t key_size;
     uint8_t key[]; // the first one, by which the set's requests are routed
 };
@@ -65,9 +64,9 @@ struct lock_set {
 // Returns why these keys, at least one, cannot form a lock set, or NULL.
 const char *lock_set_obstacle(const struct session *session, struct key_list list);
 
-// Locks the keys, which are authorized, until the task ends, and calls `then`. If that fails and
-// the locks are not required, task_forgo_isolation decides, and `then` finds no task->set.
-void task_lock_set(struct task *task, struct key_list list, enum lock_mode mode, bool is_required,
+// Locks the keys, which are authorized, until the task ends, and calls `then`. If that fails,
+// task_forgo_isolation decides, and `then` finds no task->set.
+void task_lock_set(struct task *task, struct key_list list, enum lock_mode mode,
                    void (*then)(struct task *task));
 void task_unlock_set(struct task *task);
 void lock_set_release(struct session *session, const struct lock_set *set);

@@ -76,10 +76,9 @@ static void records_ask(struct task *task, const struct round *round,
 // ---- the journal --------------------------------------------------------------------------------
 
 // It is a string under the source's name, in a bucket beside the database.
-void rename_journal_request(struct task *task, enum method method, struct slice source,
-                            struct request *out)
+static void journal_request(struct task *task, enum method method, struct request *out)
 {
-    task_request(task, method, source, out);
+    task_request(task, method, task->args[SOURCE], out);
     out->bucket =
         slice_of_text(arena_text(&task->arena, "$redis.%u.renames", task->scope.database));
     out->lock = (struct lock_use){0};
@@ -88,54 +87,40 @@ void rename_journal_request(struct task *task, enum method method, struct slice 
     out->is_follow_up = out->may_overfill = true; // the database's quotas have admitted the command
 }
 
-void rename_journal_value(struct task *task, uint64_t newest, struct slice target,
-                          struct request *out)
-{
-    struct buffer entry = {0};
-
-    buffer_add_u64(&entry, newest);
-    buffer_add_slice(&entry, target);
-    task_value(task, buffer_slice(&entry), out);
-    buffer_done(&entry);
-}
-
-struct rename_journal rename_journal_read(const struct reply *reply)
-{
-    struct reader reader = reader_of(view_of(reply).text);
-    uint64_t newest = reader_u64(&reader);
-
-    return (struct rename_journal){reply->kv.found, newest,
-                                   reader_slice(&reader, reader_left(&reader))};
-}
-
 static void journal_get_make(struct task *task, uint32_t part, struct request *out)
 {
     (void)part;
-    rename_journal_request(task, METHOD_GET, task->args[SOURCE], out);
+    journal_request(task, METHOD_GET, out);
 }
 
 static void journal_get_take(struct task *task, uint32_t part, const struct reply *reply)
 {
     struct rename *rename = task->state;
-    struct rename_journal journal = rename_journal_read(reply);
+    struct reader entry = reader_of(view_of(reply).text);
+    uint64_t newest = reader_u64(&entry); // stamp among the records that were copied
 
     (void)part;
-    rename->has_journal = journal.exists;
-    rename->resumes = journal.exists && rename->oldest <= journal.newest &&
-                      slice_equal(journal.target, task->args[TARGET]);
+    rename->has_journal = reply->kv.found;
+    rename->resumes = reply->kv.found && rename->oldest <= newest &&
+                      slice_equal(reader_slice(&entry, reader_left(&entry)), task->args[TARGET]);
 }
 
 static void journal_put_make(struct task *task, uint32_t part, struct request *out)
 {
+    struct buffer entry = {0};
+
     (void)part;
-    rename_journal_request(task, METHOD_PUT, task->args[SOURCE], out);
-    rename_journal_value(task, ((struct rename *)task->state)->newest, task->args[TARGET], out);
+    journal_request(task, METHOD_PUT, out);
+    buffer_add_u64(&entry, ((struct rename *)task->state)->newest);
+    buffer_add_slice(&entry, task->args[TARGET]);
+    task_value(task, buffer_slice(&entry), out);
+    buffer_done(&entry);
 }
 
 static void journal_delete_make(struct task *task, uint32_t part, struct request *out)
 {
     (void)part;
-    rename_journal_request(task, METHOD_DELETE, task->args[SOURCE], out);
+    journal_request(task, METHOD_DELETE, out);
 }
 
 // The rename is complete whether or not this succeeds: no record of the journal's age is left.

@@ -4,7 +4,9 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "node/data/group.h"
+#include "node/data/program.h"
 #include "node/data/typed.h"
+#include "node/resp/script/api.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -96,7 +98,7 @@ static bool is_other_kind(const struct typed_store *store, const struct request 
 
 static void show(struct typed_record *record, struct version *version, struct reply *reply)
 {
-    *version = (struct version){.dot = {1, 1},
+    *version = (struct version){.dot = {NODE, 1},
                                 .stamp = record->generation,
                                 .expires_ms = record->expires_ms,
                                 .value = buffer_slice(&record->value)};
@@ -277,10 +279,157 @@ static void log_in(struct typed_store *store, const struct request *request, str
     store->is_ada |= reply->login.is_user;
 }
 
+static void data_serve(struct typed_store *store, const struct request *request,
+                       struct reply *reply)
+{
+    if (request->method == METHOD_GROUP && request->list.counts)
+        count(store, request, reply);
+    else if (request->method == METHOD_GROUP)
+        list(store, request, reply);
+    else if (!request->lock.is_bare)
+        one(store, request, reply);
+}
+
+// ---- programs -----------------------------------------------------------------------------------
+
+// The real executor runs a program on a copy of the records.
+struct running {
+    struct execution execution; // first, for its callbacks
+    struct typed_store *store;
+    struct typed_store copy;
+    struct slice groups;
+    struct arena *arena;
+    bool has_written;
+};
+
+static void records_copy(struct typed_store *to, const struct typed_store *from)
+{
+    while (to->count)
+        drop(to, to->count - 1);
+    for (uint32_t i = 0; i < from->count; i++) {
+        const struct typed_record *record = &from->records[i];
+        struct typed_record *copy =
+            add(to, &(struct request){.bucket = buffer_slice(&record->bucket),
+                                      .key = buffer_slice(&record->key)});
+
+        buffer_add_slice(&copy->value, buffer_slice(&record->value));
+        copy->expires_ms = record->expires_ms;
+        copy->generation = record->generation;
+    }
+    to->generation = from->generation;
+}
+
+static void deadline_inherit(const struct typed_store *store, struct request *request)
+{
+    char kind;
+
+    for (uint32_t i = 0; i < store->count && !request->set && !request->write.ttl_ms; i++) {
+        if (is_neighbour(store, &store->records[i], request, &kind) && kind) {
+            request->write.expires_ms = store->records[i].expires_ms;
+            request->set = PUT_SET_EXPIRES;
+        }
+    }
+}
+
+static enum serving program_serve(struct execution *execution, const struct request *request,
+                                  struct reply *out)
+{
+    struct running *self = (struct running *)execution;
+    struct typed_store *store = &self->copy;
+    struct request inheriting = *request;
+    uint8_t low[sizeof(uint64_t)];
+    struct key key;
+    char kind;
+
+    *out = (struct reply){.method = request->method};
+    out->err = key_make(SEED, SHARDS, execution->bucket, request->key, &key);
+    if (out->err)
+        return SERVING_DONE;
+    bytes_put_u64(low, key.low);
+    if (!memmem(self->groups.data, self->groups.size, low, sizeof low))
+        return SERVING_UNDECLARED;
+    if (request->method == METHOD_PUT || request->method == METHOD_ADD)
+        deadline_inherit(store, &inheriting);
+    data_serve(store, &inheriting, out);
+    if (request->method == METHOD_GET && out->kv.version_count) { // it must outlast later writes
+        out->kv.versions = memcpy(arena_alloc(self->arena, sizeof *out->kv.versions),
+                                  out->kv.versions, sizeof *out->kv.versions);
+        out->kv.versions->value = arena_copy(self->arena, out->kv.versions->value);
+    }
+    for (uint32_t i = 0; request->method == METHOD_EXPIRE && i < store->count; i++) {
+        if (is_neighbour(store, &store->records[i], request, &kind))
+            store->records[i].expires_ms = deadline(store, request);
+    }
+    self->has_written |= method_writes(request->method) && !out->err;
+    return SERVING_DONE;
+}
+
+static void program_end_part(struct execution *execution, bool keeps)
+{
+    struct running *self = (struct running *)execution;
+
+    records_copy(keeps ? self->store : &self->copy, keeps ? &self->copy : self->store);
+    self->has_written &= keeps;
+}
+
+static int program_refusal(struct execution *execution, const struct request *request,
+                           const char **out_why)
+{
+    struct typed_store *store = ((struct running *)execution)->store;
+
+    return store->all.calls->refusal(store, request, out_why);
+}
+
+static bool program_has_memory(struct execution *execution, size_t size)
+{
+    (void)size;
+    return !((struct running *)execution)->store->is_full;
+}
+
+static void program_run(struct typed_store *store, const struct request *request,
+                        struct arena *arena, struct reply *reply)
+{
+    struct running self = {.execution = {.bucket = request->bucket,
+                                         .code = program_of(request).code,
+                                         .topology = store->topology,
+                                         .now_ms = sessions_time_ms(&store->all),
+                                         .expiry_ms = store->all.expiry_ms,
+                                         .value_max = store->all.value_max,
+                                         .may_run_long = true,
+                                         .serve = program_serve,
+                                         .end_part = program_end_part,
+                                         .refusal = program_refusal,
+                                         .has_memory = program_has_memory},
+                           .store = store,
+                           .copy.all.now_ms = store->all.now_ms,
+                           .groups = program_of(request).groups,
+                           .arena = arena};
+    struct program_result result = {0};
+    struct buffer bytes = {0};
+
+    records_copy(&self.copy, store);
+    executor_run(&self.execution, NULL);
+    program_end_part(&self.execution, self.execution.end == EXECUTION_COMMITS);
+    result.outcome = self.execution.end == EXECUTION_DECLINED ? PROGRAM_TOO_LARGE : PROGRAM_RAN;
+    result.acks = self.has_written;
+    result.output = buffer_slice(&self.execution.output);
+    program_result_encode(&result, &bytes);
+    reply->kv.version_count = 1;
+    reply->kv.versions = arena_new(arena, sizeof *reply->kv.versions);
+    reply->kv.versions->value = arena_copy(arena, buffer_slice(&bytes));
+    records_copy(&self.copy, &(struct typed_store){0});
+    free(self.copy.records);
+    buffer_done(&self.execution.output);
+    buffer_done(&bytes);
+}
+
+// ---- requests -----------------------------------------------------------------------------------
+
 static void answer(struct typed_store *store, uint32_t id, const struct request *request)
 {
     struct reply reply = {.method = request->method, .err = store->fails};
     struct member_view self = {.state = MEMBER_ALIVE};
+    struct arena arena = {0};
 
     self.member.id = NODE;
     if (store->fails)
@@ -293,13 +442,12 @@ static void answer(struct typed_store *store, uint32_t id, const struct request 
         reply.cluster.member_count = 1;
     } else if (request->method == METHOD_STATUS || request->method == METHOD_SIZES)
         reply.err = ERR_UNAVAILABLE;
-    else if (request->method == METHOD_GROUP && request->list.counts)
-        count(store, request, &reply);
-    else if (request->method == METHOD_GROUP)
-        list(store, request, &reply);
-    else if (!request->lock.is_bare)
-        one(store, request, &reply);
+    else if (request_is_program(request))
+        program_run(store, request, &arena, &reply);
+    else
+        data_serve(store, request, &reply);
     session_reply(&store->session, id, &reply);
+    arena_done(&arena);
 }
 
 static void hold(struct typed_store *store, uint32_t id, const struct request *request)

@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// Runs a request at the client's node, under the locks of its keys, if it cannot run as a program.
+// Runs a block at the client's node, under the locks of its keys, if it cannot run as a program.
 #ifndef NODE_RESP_LOCKED_API_H
 #define NODE_RESP_LOCKED_API_H
 
 #include "node/resp/lock.h"
 
-// These serve as submission.declined (script/submit.h).
-void locked_script(struct task *task, struct key_list list);
-void locked_block(struct task *task, struct key_list list);
-void locked_watch(struct task *task, struct key_list list); // WATCH, or a read of watched keys
+// Serves as submission.declined (script/submit.h).
+void locked_block(struct task *task, struct key_list submitted);
 
 // While session->block is set, each task passes through these before it starts and after it ends.
 void block_enter(struct task *task);

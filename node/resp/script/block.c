@@ -170,7 +170,7 @@ static void scripts_fetch(struct task *task)
     shared_fetch(task, distinct.keys, distinct.count, program_submit);
 }
 
-// A block that is watched or like a script would need a majority under locks too.
+// A block that is watched or like a script needs a majority at every level.
 static void start(struct task *task)
 {
     struct session *session = task->session;
@@ -182,7 +182,7 @@ static void start(struct task *task)
         .need = session->watch || survey.is_like_script ? NEED_ALWAYS : NEED_WITH_MAJORITY,
         .writes = survey.writes,
         .list = survey.list,
-        .declined = locked_block};
+        .declined = session->watch ? NULL : locked_block};
     session->queued_at = session->queued.size;
     if (survey.fits_program && survey.list.count)
         task->scope.database = survey.database;
@@ -193,8 +193,7 @@ static void start(struct task *task)
     if (task->is_done)
         return;
     task->state = submission;
-    if (session->all->has_programs && survey.fits_program &&
-        key_list_fits_program(session, submission->list))
+    if (session->watch || (survey.fits_program && key_list_fits_program(session, submission->list)))
         scripts_fetch(task);
     else
         locked_block(task, submission->list);

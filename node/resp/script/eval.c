@@ -2,7 +2,6 @@
 // EVAL, EVALSHA, their read-only forms, and SCRIPT.
 #include "node/resp/script/api.h"
 
-#include "node/resp/locked/api.h"
 #include "node/resp/script/bridge.h"
 #include "node/resp/script/local.h"
 #include "node/resp/script/shared.h"
@@ -51,8 +50,7 @@ static void submit_on(struct task *task, struct key_list list)
     submit(task, &(struct submission){.kind = CODE_SCRIPT,
                                       .need = NEED_ALWAYS,
                                       .writes = task->command->flags & COMMAND_WRITES,
-                                      .list = list,
-                                      .declined = locked_script});
+                                      .list = list});
 }
 
 static void key_found(struct task *task, struct key_list list)

@@ -19,15 +19,23 @@ struct local {
 
 // ---- sharing the loop ---------------------------------------------------------------------------
 
-bool local_may_run_long(const struct sessions *all)
+static bool may_run_long(const struct sessions *all)
 {
     return all->now_ms >= all->rest_until_ms || all->rest_until_ms - all->now_ms > REST_MS_MAX;
 }
 
-bool local_is_ready(struct session *session, uint64_t since_ms)
+static bool is_late(const struct local *self)
 {
-    if (since_ms && !local_may_run_long(session->all) &&
-        session->all->now_ms - since_ms <= WAIT_MS_MAX) {
+    return self->waits_since_ms &&
+           self->task->session->all->now_ms - self->waits_since_ms > WAIT_MS_MAX;
+}
+
+static bool is_ready(struct task *task)
+{
+    const struct local *self = task->state;
+    struct session *session = task->session;
+
+    if (self->waits_since_ms && !may_run_long(session->all) && !is_late(self)) {
         session->is_paused = true;
         return false;
     }
@@ -35,25 +43,11 @@ bool local_is_ready(struct session *session, uint64_t since_ms)
     return session->script_us <= RUN_SHORT_US;
 }
 
-bool local_wait_end(struct task *task, uint64_t since_ms)
+static void run_charge(struct session *session, const struct execution *run)
 {
-    task->is_ready = NULL;
-    if (since_ms && task->session->all->now_ms - since_ms > WAIT_MS_MAX)
-        say_failure(task, ERR_OVERLOADED,
-                    slice_of_text("this node is busy with long scripts: nothing was written"));
-    return !task->is_done;
-}
-
-bool local_charge(struct session *session, uint64_t us, bool may_be_long)
-{
-    struct sessions *all = session->all;
-
-    session->script_us += us;
-    if (us <= RUN_SHORT_US || !may_be_long)
-        return false;
-    all->rest_until_ms =
-        (local_may_run_long(all) ? all->now_ms : all->rest_until_ms) + 2 * us / 1000;
-    return true;
+    session->script_us += run->elapsed_us;
+    if (run->may_run_long && run->elapsed_us > RUN_SHORT_US)
+        session->all->rest_until_ms = session->all->now_ms + 2 * run->elapsed_us / 1000;
 }
 
 // ---- running ------------------------------------------------------------------------------------
@@ -91,11 +85,11 @@ static void run_once(struct local *self)
                                          .expiry_ms = all->expiry_ms,
                                          .seed = sessions_draw_seed(session->all),
                                          .value_max = all->value_max,
-                                         .may_run_long = local_may_run_long(all),
+                                         .may_run_long = may_run_long(all),
                                          .serve = serve,
                                          .has_memory = has_memory};
     executor_run(&self->execution, all->calls->cpu_us);
-    (void)local_charge(session, self->execution.elapsed_us, self->execution.may_run_long);
+    run_charge(session, &self->execution);
     buffer_done(&code);
 }
 
@@ -105,8 +99,12 @@ static void run(struct task *task)
 {
     struct local *self = task->state;
 
-    if (!local_wait_end(task, self->waits_since_ms))
+    task->is_ready = NULL;
+    if (is_late(self)) {
+        say_failure(task, ERR_OVERLOADED,
+                    slice_of_text("this node is busy with long scripts: nothing was written"));
         return;
+    }
     run_once(self);
     if (self->used.count) {
         self->submission->declined(task, self->used);
@@ -118,11 +116,6 @@ static void run(struct task *task)
         submission_answer(task, self->submission, reader_of(buffer_slice(&self->execution.output)));
     }
     buffer_done(&self->execution.output);
-}
-
-static bool is_ready(struct task *task)
-{
-    return local_is_ready(task->session, ((struct local *)task->state)->waits_since_ms);
 }
 
 static void run_when_ready(struct task *task)

@@ -13,15 +13,4 @@
 // it tries to use.
 void local_start(struct task *task, const struct submission *submission);
 
-bool local_may_run_long(const struct sessions *all);
-
-// For task.is_ready. The task has waited for a long run since `since_ms`, unless that is 0.
-bool local_is_ready(struct session *session, uint64_t since_ms);
-
-// Ends that wait. Returns false if it was too long, and the task has answered.
-bool local_wait_end(struct task *task, uint64_t since_ms);
-
-// Accounts for a run. Returns whether it delays the next long run.
-bool local_charge(struct session *session, uint64_t us, bool may_be_long);
-
 #endif

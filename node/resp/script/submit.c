@@ -197,6 +197,10 @@ static void decline(struct task *task, enum program_outcome outcome)
     task->state = submission->state;
     if (submission->backlog.size)
         say_failure(task, ERR_TOO_LARGE, (struct slice){0}); // INCOMPLETE
+    else if (!submission->declined)
+        say_failure(
+            task, ERR_UNAVAILABLE,
+            slice_of_text(arena_text(&task->arena, "%s: nothing was written", reason_of(outcome))));
     else if (submission->is_optional || task_forgo_atomicity(task, reason_of(outcome)))
         submission->declined(task, submission->list);
 }
@@ -256,10 +260,14 @@ void submit(struct task *task, const struct submission *submission)
     struct submitted *self;
 
     check(submission->list.count);
-    if (all->has_programs)
+    if (all->has_programs || !submission->declined)
         list = permitted_keys(task, submission->list);
     if (!list.count) {
-        submission->declined(task, submission->list);
+        if (submission->declined)
+            submission->declined(task, submission->list);
+        else // this answers with the reason
+            check(!task_authorize(task, *submission->list.keys,
+                                  submission->writes ? ACCESS_WRITE : ACCESS_READ, 0));
         return;
     }
     task->state = self = arena_alloc(&task->arena, sizeof *self);

@@ -18,7 +18,7 @@ struct submission {
     const uint64_t *fingerprints; // by that list
     // Takes the executor's answer. NULL: the client gets it as it is.
     void (*ran)(struct task *task, struct key_list list, struct reader answer);
-    // Runs the request under the keys' locks instead.
+    // Runs the request under the keys' locks instead. NULL: it can run only at the leader.
     void (*declined)(struct task *task, struct key_list list);
     void *state;          // of the task, for `declined`
     struct slice backlog; // the progress of a script's earlier runs
@@ -29,8 +29,7 @@ static inline bool key_list_fits_program(const struct session *session, struct k
     return list.count == 1 || (list.count && !lock_set_obstacle(session, list));
 }
 
-// The task keeps its arguments, and its state is taken over. The request is declined at once before
-// the cluster is finalized, or if the user may use none of the keys.
+// The task keeps its arguments, and its state is taken over.
 void submit(struct task *task, const struct submission *submission);
 
 // What the executor reads, and what becomes of its output.

@@ -10,7 +10,6 @@
 #include "base/check.h"
 #include "base/rng.h"
 #include "node/data/hash.h"
-#include "node/resp/locked/api.h"
 #include "node/resp/script/api.h"
 #include "node/resp/script/bridge.h"
 
@@ -85,7 +84,7 @@ uint64_t watched_fingerprint(const struct scan_item *item)
     return sum;
 }
 
-bool watched_key_is(const struct session *session, struct slice key)
+static bool watched_key_is(const struct session *session, struct slice key)
 {
     return session->watch && key_list_find(session->watch->list, key) < session->watch->list.count;
 }
@@ -108,7 +107,8 @@ static void key_remember(struct session *session, struct slice key, uint64_t fin
     session->all->held += key.size + sizeof key;
 }
 
-bool watched_key_note(struct session *session, struct slice key, uint64_t fingerprint)
+// Watches the key, or compares the fingerprint if it is watched already.
+static void watched_key_note(struct session *session, struct slice key, uint64_t fingerprint)
 {
     struct watched_key *watch = session->watch;
     uint32_t at = key_list_find(watch->list, key);
@@ -118,7 +118,6 @@ bool watched_key_note(struct session *session, struct slice key, uint64_t finger
     else
         watch->has_changed |= watch->fingerprints[at] != fingerprint;
     watch->is_read = true;
-    return !watch->has_changed;
 }
 
 static void fingerprints_take(struct task *task, struct key_list list, struct reader answer)
@@ -127,7 +126,7 @@ static void fingerprints_take(struct task *task, struct key_list list, struct re
         uint64_t fingerprint = reader_u64(&answer);
 
         if (task->session->watch) // an UNWATCH can overtake a read
-            (void)watched_key_note(task->session, list.keys[i], fingerprint);
+            watched_key_note(task->session, list.keys[i], fingerprint);
     }
     say_raw(task, reader_slice(&answer, reader_left(&answer)));
 }
@@ -142,8 +141,7 @@ static void fingerprints_read(struct task *task, struct key_list list)
                                       .is_optional = true,
                                       .list = list,
                                       .watched = list,
-                                      .ran = fingerprints_take,
-                                      .declined = locked_watch});
+                                      .ran = fingerprints_take});
 }
 
 // ---- WATCH and UNWATCH --------------------------------------------------------------------------

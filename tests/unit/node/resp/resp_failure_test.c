@@ -312,51 +312,13 @@ static void test_string_between_pages(void **state)
     typed_store_done(&store);
 }
 
-// Whichever write of a script fails, the values x and y that it renames are still under some key.
-static void test_script_renames_a_key_that_it_has_written(void **state)
-{
-    static const char *const rows[][2] = {
-        {"r('expire', a, 99) r('rename', a, c)", "$-1\r\n$1\r\ny\r\n$1\r\nx\r\n$-1\r\n"},
-        {"r('expire', a, 99) r('copy', a, c) r('copy', a, d) r('del', a)",
-         "$-1\r\n$1\r\ny\r\n$1\r\nx\r\n$1\r\nx\r\n"},
-        {"r('rename', a, c) r('renamenx', c, d)", "$-1\r\n$1\r\ny\r\n$-1\r\n$1\r\nx\r\n"},
-        {"r('rename', a, d) r('rename', b, c) r('rename', d, b) r('set', a, 'z')",
-         "$1\r\nz\r\n$1\r\nx\r\n$1\r\ny\r\n$-1\r\n"}};
-    char command[256];
-
-    (void)state;
-    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
-        struct text values;
-        bool failed = true;
-
-        snprintf(command, sizeof command,
-                 "EVAL \"local r, a, b, c, d = redis.call, unpack(KEYS) %s\" "
-                 "4 {t}a {t}b {t}c {t}d\r\n",
-                 rows[i][0]);
-        for (uint32_t n = 1; failed; n++) {
-            struct typed_store store;
-
-            begin(&store);
-            typed_store_say(&store, "MSET {t}a x {t}b y\r\n");
-            failed = run(&store, command, n, ERR_UNAVAILABLE);
-            typed_store_say(&store, "");
-            values = say(&store, "GET {t}a\r\nGET {t}b\r\nGET {t}c\r\nGET {t}d\r\n");
-            assert_true(strchr(values.bytes, 'x') && strchr(values.bytes, 'y'));
-            typed_store_done(&store);
-        }
-        assert_string_equal(values.bytes, rows[i][1]);
-    }
-}
-
 #define SCRIPT(text)                                                                               \
     "EVAL \"local r, a, b, c = redis.call, unpack(KEYS) " text "\" 3 {t}a {t}b {t}c\r\n"
 #define TAGGED_SETS "SADD {t}a 1 2 3 4\r\nSADD {t}b 4 5\r\n"
 #define SIZES       "SCARD {t}a\r\nSCARD {t}b\r\nSCARD {t}c\r\n"
 
-static const char *const renames[] = {
-    "RENAME {t}a {t}b\r\n", SCRIPT("r('rename', a, b)"),
-    SCRIPT("r('expire', a, 99) r('rename', a, c) r('rename', c, b)"),
-    "WATCH {t}a\r\nMULTI\r\nRENAME {t}a {t}b\r\nEXEC\r\n"};
+static const char *const renames[] = {"RENAME {t}a {t}b\r\n", SCRIPT("r('rename', a, b)"),
+                                      "WATCH {t}a\r\nMULTI\r\nRENAME {t}a {t}b\r\nEXEC\r\n"};
 
 // Fails each request of each form of RENAME, then runs `next` and compares the sizes of the sets.
 static void interrupt_renames(const char *next, const char *sizes)
@@ -375,8 +337,7 @@ static void interrupt_renames(const char *next, const char *sizes)
                      renames[i]);
             typed_store_say(&store, before);
             failed = run(&store, exec ? exec : renames[i], n, ERR_UNAVAILABLE);
-            if (strstr(say(&store, next).bytes, "first repeat it by itself: nothing was written"))
-                typed_store_say(&store, renames[0]);
+            typed_store_say(&store, next);
             assert_string_equal(say(&store, SIZES).bytes, sizes);
             typed_store_done(&store);
         }
@@ -423,27 +384,6 @@ static void test_script_ignores_a_stale_journal(void **state)
                       ":0\r\n:2\r\n:0\r\n");
     interrupt_renames("DEL {t}a\r\nSADD {t}a 8 9\r\n" SCRIPT("r('rename', a, b)"),
                       ":0\r\n:2\r\n:0\r\n");
-}
-
-static void test_script_swaps_keys(void **state)
-{
-    static const char *const swaps[] = {
-        SCRIPT("r('rename', a, c) r('rename', b, a) r('rename', c, b)"),
-        SCRIPT("r('copy', a, c) r('rename', b, a) r('rename', c, b)"),
-        ("WATCH {t}a\r\nMULTI\r\nRENAME {t}a {t}c\r\nRENAME {t}b {t}a\r\n"
-         "RENAME {t}c {t}b\r\nEXEC\r\n")};
-    struct typed_store store;
-
-    (void)state;
-    begin(&store);
-    typed_store_say(&store, TAGGED_SETS);
-    for (size_t i = 0; i < sizeof swaps / sizeof *swaps; i++) {
-        assert_non_null(strstr(say(&store, swaps[i]).bytes, "cannot swap keys; use MULTI"));
-        assert_string_equal(say(&store, SIZES).bytes, ":4\r\n:2\r\n:0\r\n");
-    }
-    typed_store_say(&store, strstr(swaps[2], "MULTI"));
-    assert_string_equal(say(&store, SIZES).bytes, ":2\r\n:4\r\n:0\r\n");
-    typed_store_done(&store);
 }
 
 // Until the cluster is finalized, a change of expiry writes a copy, which can undo a delete.
@@ -516,12 +456,10 @@ int main(void)
         cmocka_unit_test(test_hash_between_read_and_write),
         cmocka_unit_test(test_string_between_condition_and_listing),
         cmocka_unit_test(test_string_between_put_and_lock),
-        cmocka_unit_test(test_script_renames_a_key_that_it_has_written),
         cmocka_unit_test(test_any_rename_finishes_any_other),
         cmocka_unit_test(test_script_copies_a_divided_value),
         cmocka_unit_test(test_script_ignores_a_stale_journal),
         cmocka_unit_test(test_string_between_pages),
-        cmocka_unit_test(test_script_swaps_keys),
         cmocka_unit_test(test_getex_leaves_fields_beside_its_string),
         cmocka_unit_test(test_wrong_clock),
     };

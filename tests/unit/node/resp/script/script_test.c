@@ -31,7 +31,7 @@ static struct node *node;
 static struct session *session;
 static struct session_calls calls;
 static struct buffer said;
-static bool uses_leader, can_lock_sets;
+static bool can_lock_sets;
 static uint64_t clock_us, tick_us, leader_runs;
 
 static uint64_t cpu_us(void)
@@ -55,7 +55,6 @@ static int set_up(void **state)
 {
     (void)state;
     fronts = fronts_new();
-    fronts_use_programs(fronts, uses_leader);
     world = fronts_world(fronts);
     node = world_node(world, 0)->turn.node;
     node->settings.execute = execute;
@@ -104,12 +103,12 @@ static const char *eval(const char *script)
             fail_msg("'%.300s' lacks '%s'", text, (part));                                         \
     } while (0)
 
-static void scripts_and_blocks_use_the_chosen_engine(void **state)
+static void scripts_and_blocks_run_at_the_leader(void **state)
 {
     (void)state;
     assert_string_equal(eval("return redis.call('incr', KEYS[1])"), ":1\r\n");
     assert_has(say(TAGGED_BLOCK), "*3\r\n+OK\r\n+OK\r\n+OK\r\n");
-    assert_int_equal(leader_runs, uses_leader ? 2 : 0);
+    assert_int_equal(leader_runs, 2);
 }
 
 // ---- no effect ----------------------------------------------------------------------------------
@@ -451,7 +450,7 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {
-        TEST(scripts_and_blocks_use_the_chosen_engine),
+        TEST(scripts_and_blocks_run_at_the_leader),
         TEST(a_script_that_fails_has_no_effect),
         TEST(time_stops_instructions_on_long_strings),
         TEST(the_hash_part_of_a_table_is_bounded),
@@ -470,8 +469,6 @@ int main(void)
         TEST(a_loaded_script_reaches_other_nodes_but_not_other_users),
         TEST(both_caches_are_bounded),
     };
-    int failed = cmocka_run_group_tests_name("under locks", tests, NULL, NULL);
 
-    uses_leader = true;
-    return failed + cmocka_run_group_tests_name("at the leader", tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }
