@@ -219,9 +219,9 @@ static bool is_kept_out(struct node *node, const struct origin *origin,
     return queue != NULL;
 }
 
-// Returns false if the program has been declined, or waits for its database's properties.
+// Returns false if the program was declined or rerouted, or waits for its database's properties.
 static bool program_admit(struct node *node, const struct origin *origin,
-                          const struct request *request, uint32_t shard)
+                          const struct request *request, const struct key *key)
 {
     struct bucket_properties properties;
     uint64_t waits_for;
@@ -232,9 +232,9 @@ static bool program_admit(struct node *node, const struct origin *origin,
     err = bucket_lookup(node, request->bucket, &properties, &waits_for);
     if (err == ERR_AGAIN)
         park_request(node, origin, request, waits_for);
-    else if (leader_suits(node, request, shard,
+    else if (leader_suits(node, request, key->shard,
                           err ? bucket_last_known(node, request->bucket) : &properties))
-        return true;
+        return !forward_declined(node, origin, request, key);
     else
         reply_send(node, origin, reply_new(node, request->method));
     return false;
@@ -266,7 +266,7 @@ static void data_request(struct node *node, const struct origin *origin,
         request = leader_include(node, request, key.shard);
     if (err)
         reply_error(node, origin, request->method, err, text);
-    else if ((request_is_program(request) && !program_admit(node, origin, request, key.shard)) ||
+    else if ((request_is_program(request) && !program_admit(node, origin, request, &key)) ||
              (cluster_has_regions(node) && !locality_admit(node, origin, request, key.shard)) ||
              (request->lock.releases && succession_keep_order(node, origin, request, key.shard)))
         return;

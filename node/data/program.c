@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/err.h"
 
+enum { RETRY_UNIT = 8 }; // `need` and `retry` share the first byte
 enum { REPLACES = 1, REMOVES_OTHERS = 2 };
 
 static void sized_add(struct slice bytes, struct buffer *out)
@@ -14,7 +15,7 @@ static void sized_add(struct slice bytes, struct buffer *out)
 
 void program_encode(const struct program *program, struct buffer *out)
 {
-    buffer_add_u8(out, (uint8_t)program->need);
+    buffer_add_u8(out, (uint8_t)(program->need + program->retry * RETRY_UNIT));
     buffer_add_u32(out, (uint32_t)program->r);
     buffer_add_u32(out, (uint32_t)program->pr);
     buffer_add_u8(out, program->is_over_quota);
@@ -26,7 +27,9 @@ void program_encode(const struct program *program, struct buffer *out)
 int program_decode(struct slice bytes, struct program *out)
 {
     struct reader reader = reader_of(bytes);
-    struct program program = {.need = (enum program_need)reader_u8(&reader)};
+    uint8_t first = reader_u8(&reader);
+    struct program program = {.need = (enum program_need)(first % RETRY_UNIT),
+                              .retry = first / RETRY_UNIT};
 
     program.r = (int)reader_u32(&reader);
     program.pr = (int)reader_u32(&reader);
@@ -40,6 +43,11 @@ int program_decode(struct slice bytes, struct program *out)
         return ERR_PROTOCOL;
     *out = program;
     return 0;
+}
+
+void program_set_retry(uint8_t *encoded, unsigned retry)
+{
+    *encoded = (uint8_t)(*encoded % RETRY_UNIT + retry * RETRY_UNIT);
 }
 
 struct program program_of(const struct request *request)

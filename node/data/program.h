@@ -7,8 +7,8 @@
 //      resp/script/submit ─program─▶ core/conditional/execute ─▶ resp/script/executor
 //                         ◀─result──         core/overlay ◀──requests──┘
 //
-// If the program is declined, nothing has happened, and the front end runs the commands itself
-// under the keys' locks (resp/locked).
+// If the program is declined, nothing has happened. The front end then sends it again with a
+// program_retry, or runs an unwatched block or a command step by step.
 #ifndef NODE_DATA_PROGRAM_H
 #define NODE_DATA_PROGRAM_H
 
@@ -23,9 +23,19 @@ enum program_need {
     NEED_WITH_MAJORITY, // as NEED_AT_QUORUM, unless only fallback nodes can complete a quorum
 };
 
+// What a program asks for after it was declined. With any of these, it avoids a 0.6 leader.
+enum program_retry {
+    RETRY_UPGRADED = 1,     // nothing more
+    RETRY_IN_PARTS = 2,     // it has larger limits, and may take several commits
+    RETRY_WITHOUT_TERM = 4, // it runs at once, and is postponed if it writes
+    RETRY_AWAITS_TERM = 8,  // even on stalled disks
+    RETRY_ELSEWHERE = 16    // at another owner than the leader
+};
+
 struct program {
     struct slice groups; // the low halves of its keys' hashes as u64, in the order of their names
     enum program_need need;
+    unsigned retry;     // enum program_retry
     int r, pr;          // the client's levels, for which a put has no place
     bool is_over_quota; // the database is full, so the program must not add data
     struct slice user;  // whose permissions apply
@@ -34,6 +44,7 @@ struct program {
 
 enum {
     PROGRAM_SIZE_MAX = 16 << 20,
+    IN_PARTS_FACTOR = 8, // by which RETRY_IN_PARTS raises that limit, and those on reading
     COMMIT_RECORDS_MAX = 16384,
     COMMIT_BYTES_MAX = 4 << 20, // of keys and values, unless the commit has only one record
 };
@@ -41,6 +52,7 @@ enum {
 // The code comes last, so the caller may append more of it.
 void program_encode(const struct program *program, struct buffer *out);
 int program_decode(struct slice bytes, struct program *out); // ERR_PROTOCOL
+void program_set_retry(uint8_t *encoded, unsigned retry);
 
 static inline bool request_is_program(const struct request *request)
 {
@@ -71,8 +83,10 @@ enum program_outcome {
     PROGRAM_CORRUPT,    // the same, while the leader tries to rebuild one of its records
     // It is declined.
     PROGRAM_TOO_LARGE,
-    PROGRAM_DISKS_FULL, // they accept its deletes, but no proposal
-    PROGRAM_OTHER_LEVEL // the owners alone cannot provide its levels; also a reply without a result
+    PROGRAM_DISKS_FULL,  // it only deletes, but owners with release 0.6 would refuse its proposal
+    PROGRAM_OTHER_LEVEL, // the owners cannot provide its levels; also a reply without a result
+    PROGRAM_STALLED,     // stalled disks keep the leader from beginning a term
+    PROGRAM_LAGGING      // the leader has missed too much of a key
 };
 
 struct program_result {

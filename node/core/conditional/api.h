@@ -42,12 +42,18 @@ void leftover_report(struct node *node, const struct key *key);
 int premises_protect(struct node *node, const struct request **request, bool is_of_client,
                      const char **out_text);
 
-// ---- task.c -------------------------------------------------------------------------------------
+// ---- levels.c -----------------------------------------------------------------------------------
 
-// Whether a program should go to the leader, given its consistency levels. A leader waits for just
-// a majority of all owners, and a write at `local` may not have reached that majority.
+// Whether a program should go to the leader, given its consistency levels.
 bool leader_suits(const struct node *node, const struct request *request, uint32_t shard,
                   const struct bucket_properties *properties);
+
+// A leader with release 0.6 does not wait for regions, so this asks it for all owners instead.
+// While one is down, `local` becomes a majority. The new program is in the step's arena.
+void program_adapt_to_0_6(struct node *node, struct request *request, uint32_t shard,
+                          const struct bucket_properties *properties);
+
+// ---- task.c -------------------------------------------------------------------------------------
 
 // For a bucket whose class is_led. Returns the request, or a copy in the step's arena that the
 // leader cannot miss. A plain write goes through the leader if possible, or else to all owners.

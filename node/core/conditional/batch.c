@@ -270,12 +270,15 @@ bool batch_is_barred(const struct leading *leading, const struct batch *batch)
 // Tasks are evaluated in order, so those with a held reply come first.
 void batch_commit(struct node *node, struct batch *batch)
 {
-    uint32_t acks = batch->state == BATCH_APPLIES ? quorum_count(&batch->poll.quorum) : 0;
     struct task *task;
 
     check(batch->dot.counter || batch->is_recovered || batch->runs_programs);
     while ((task = batch_first(batch)) && task->held.size) {
-        if (task->dot.counter && task->owners_needed > acks)
+        bool is_met = batch->state == BATCH_APPLIES
+                          ? program_levels_met(node, task->levels, &batch->poll)
+                          : !task->levels.owners && !task->levels.needs_each;
+
+        if (task->dot.counter && !is_met)
             task_reply_short(node, task);
         else
             task_reply_held(node, task);

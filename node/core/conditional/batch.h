@@ -31,12 +31,15 @@ struct batch {
     bool has_lost_task;      // since it made its proposal
     bool bars_others;
     bool runs_programs;
+    bool is_termless;   // it has one program with RETRY_WITHOUT_TERM, and is in no line
     bool is_recovered;  // it applies a proposal of an earlier term, and has no tasks
     bool was_finalized; // the cluster, when the read began (complete.c)
     // The proposal. It outlives its term until a later term shows whether it was decided.
     struct buffer proposal; // a commit (node/data/term.h)
     struct dot dot;         // of its last write; counter 0: this batch has proposed nothing
     uint64_t number;        // in `term`; 0: it is not open there
+    struct buffer parts;    // of a program that needs several proposals (overlay_seal_parts)
+    size_t parts_at;        // where the next of them begins
 };
 
 static inline struct task *batch_first(const struct batch *batch)

@@ -5,6 +5,7 @@
 #define NODE_CORE_CONDITIONAL_EXECUTE_H
 
 #include "node/core/conditional/evaluate.h"
+#include "node/data/program.h"
 
 // The payload of MESSAGE_DIFF. In BATCH_CONFIRMS it names no keys.
 struct slice execute_question(struct node *node, const struct batch *batch);
@@ -31,6 +32,9 @@ bool execute_is_confirmed(struct node *node, const struct batch *batch);
 // Whether the read or apply round should wait for more than a majority, because of full disks or a
 // program's consistency level.
 bool execute_awaits_owners(struct node *node, const struct batch *batch);
+
+// Ends a task whose program has not run.
+void execute_decline(struct node *node, struct task *task, enum program_outcome outcome);
 
 // As `evaluate`, but holds every result. If it holds none, it returns why the first task must wait.
 enum evaluation_stop execute(struct node *node, struct batch *batch);

@@ -7,6 +7,7 @@
 //                  └─ complete.h ─────┘
 //
 // A batch of programs takes the same path, but may pass through CONFIRMS if none of them writes.
+// A program that is too large for one proposal repeats ACCEPTS and APPLIES for each part.
 //
 // A majority accepts a proposal before any replica applies it. Otherwise anti-entropy could spread
 // a write of a deposed leader.
@@ -43,7 +44,8 @@
 
 enum {
     TERM_PATIENCE_US = 500000, // after which a stalled disk counts as the reason for a late term
-    TERM_LOOK_US = 50000
+    TERM_LOOK_US = 50000,
+    TERMLESS_US = 400000 // that a program which may write holds its locks without a term
 };
 
 static const struct op_form batch_form, task_form; // at the end of this file
@@ -144,12 +146,36 @@ static void apply_begin(struct node *node, struct batch *batch)
     apply_ask(node, batch);
 }
 
+static void accept_begin(struct node *node, struct batch *batch);
+
+// The batch keeps its place and its locks. In another term, others may have written the keys.
+static void part_next(struct node *node, struct batch *batch)
+{
+    const struct leading *leading = batch_term(node, batch);
+    const struct task *task = batch_first(batch);
+
+    if (!leading || leading->phase != TERM_LEADS || !task ||
+        !program_levels_met(node, task->levels, &batch->poll)) {
+        batch_fail(node, batch, ERR_TIMEOUT, NULL);
+        return;
+    }
+    queue_remove(&batch->open);
+    batch->number = batch->proposal.size = 0;
+    overlay_next_part(node, buffer_slice(&batch->parts), &batch->parts_at, &batch->proposal);
+    accept_begin(node, batch);
+}
+
 static void apply_end(struct node *node, struct batch *batch)
 {
     struct leading *leading = batch_term(node, batch);
     struct poll *poll = &batch->poll;
+    bool has_more = batch->parts_at < batch->parts.size;
 
     if (batch->runs_programs && execute_awaits_owners(node, batch))
+        return;
+    // The next part needs a number, and only the oldest open proposal frees one.
+    if (has_more && leading && leading->phase == TERM_LEADS &&
+        batch->number > leading->settled + 1 && !term_has_room(node, leading, 0))
         return;
     if (leading) {
         complete_note_applied(node, batch);
@@ -157,7 +183,10 @@ static void apply_end(struct node *node, struct batch *batch)
         room_offer(node, &leading->waiting);
     }
     trace(poll, "written: %u of %u owners have it", quorum_count(&poll->quorum), poll->owner_count);
-    batch_finish(node, batch);
+    if (has_more)
+        part_next(node, batch);
+    else
+        batch_finish(node, batch);
 }
 
 // ---- the accept round ---------------------------------------------------------------------------
@@ -203,7 +232,8 @@ static void read_ask(struct node *node, struct batch *batch, uint32_t count)
         message.kind = MESSAGE_DIFF;
         message.payload = execute_question(node, batch);
     }
-    for (const struct task *task = batch_first(batch); task; task = task_next(task))
+    for (const struct task *task = batch_first(batch); task && !batch->is_termless;
+         task = task_next(task))
         (void)forwarder_confirms(node, term_find(node, batch->poll.key.shard), task);
     round_ask(node, &batch->poll, &message, count);
 }
@@ -329,7 +359,7 @@ static void diff_end(struct node *node, struct batch *batch)
     stop = execute(node, batch);
     if (batch->dot.counter || !batch_first(batch) || !batch_first(batch)->held.size) {
         evaluation_end(node, batch, stop);
-    } else if (execute_is_confirmed(node, batch)) {
+    } else if (batch->is_termless || execute_is_confirmed(node, batch)) {
         batch_finish(node, batch);
     } else {
         room_leave(node, batch);
@@ -391,6 +421,33 @@ static void batch_start(struct node *node, struct batch *batch)
         batch_end(node, batch);
 }
 
+// A majority has every acknowledged write. Without a term, though, the program can also see a part
+// of a commit that is still open.
+static void termless_start(struct node *node, struct task *task)
+{
+    struct batch *batch = batch_new(node, &batch_form, &task->poll.key);
+
+    batch_add(batch, task);
+    batch->is_termless = true;
+    batch->term = (struct term){UINT64_MAX, UINT64_MAX}; // no owner has promised a later one
+    if (task->poll.op.method == METHOD_PUT)
+        op_look_at(node, &task->poll.op, node->now_us + TERMLESS_US);
+    read_begin(node, batch, BATCH_READS);
+}
+
+// Conditional commands are linearizable even if they write nothing, and increments always write.
+// A node with release 0.6 would run a declined write under locks.
+static bool may_skip_term(const struct node *node, const struct task *task)
+{
+    const struct program program = program_of(task_request(task));
+    uint64_t peer = task->poll.op.origin.peer;
+
+    return task->poll.op.method == METHOD_GET ||
+           (!term_leads(node, task->poll.key.shard) && program.need != NEED_CONDITIONAL &&
+            program.need != NEED_IF_STRICT && !(program.retry & RETRY_AWAITS_TERM) &&
+            (!peer || peer_has(node, peer, FEATURE_0_7)));
+}
+
 void leader_start(struct node *node, const struct origin *origin, const struct request *request,
                   const struct key *key, const struct bucket_properties *properties)
 {
@@ -413,9 +470,13 @@ void leader_start(struct node *node, const struct origin *origin, const struct r
     }
     task = task_new(node, &task_form, origin, request, key);
     task_set_properties(node, task, properties);
+    if (request_is_program(request) && program_of(request).retry & RETRY_WITHOUT_TERM) {
+        termless_start(node, task);
+        return;
+    }
     if (!term_leads(node, key->shard))
         task_withdraw(node, task);
-    if (request->method == METHOD_GET && request_is_program(request))
+    if (request_is_program(request) && may_skip_term(node, task))
         op_look_at(node, &task->poll.op, node->now_us + TERM_LOOK_US);
     if (batch) {
         batch_add(batch, task);
@@ -435,7 +496,7 @@ static bool is_in_round(const struct node *node, const struct batch *batch)
 {
     const struct leading *leading = batch_term(node, batch);
 
-    return batch->state == BATCH_APPLIES ||
+    return batch->state == BATCH_APPLIES || batch->is_termless ||
            (batch->state >= BATCH_READS && leading && leading->phase == TERM_LEADS);
 }
 
@@ -547,6 +608,8 @@ static void batch_renewed(struct node *node, struct op *op)
     node->conditional->terms_changed = true;
     if (batch->state == BATCH_APPLIES)
         apply_begin(node, batch);
+    else if (batch->is_termless)
+        batch_move(node, batch);
     else if (divided_proposal(node, batch))
         batch_fail(node, batch, ERR_UNAVAILABLE, "the shard has doubled: nothing was done; retry");
     else if (batch->state == BATCH_MOVED)
@@ -569,15 +632,15 @@ static bool term_is_stalled(const struct node *node, const struct leading *leadi
     return readers >= leading->poll.quorum.needed;
 }
 
-// A program that only reads can run under locks, which need no term. That is slow for a large key
-// and is not atomic, so the program keeps waiting if its term is late for any other reason.
+// A run without a term is not atomic, so a program waits if its term is late for any other reason.
 static void task_look(struct node *node, struct op *op)
 {
     struct task *task = (struct task *)op;
     struct batch *batch = (struct batch *)task->rounds;
 
-    if (term_is_stalled(node, term_find(node, batch->poll.key.shard))) {
-        task_reply(node, task, reply_new(node, op->method)); // PROGRAM_OTHER_LEVEL
+    if (batch->is_termless ||
+        (!task->dot.counter && term_is_stalled(node, term_find(node, batch->poll.key.shard)))) {
+        execute_decline(node, task, batch->is_termless ? PROGRAM_POSTPONED : PROGRAM_STALLED);
         batch_shrunk(node, batch);
     } else {
         op_look_at(node, op, node->now_us + TERM_LOOK_US);
@@ -660,12 +723,16 @@ static void batch_follow(struct node *node, struct op *op)
     bool has_failed = leading && leading->phase == TERM_FAILED;
     bool leads = batch_term(node, batch) && leading && leading->phase == TERM_LEADS;
 
+    if (batch->is_termless)
+        return;
     batch_withdraw(node, batch);
     if (batch->state < BATCH_WAITS || (batch->state > BATCH_WAITS && leads) ||
         (batch->state == BATCH_APPLIES && !has_failed && !is_handed_over(node, batch)))
         return;
     batch->number = 0;
-    if (!batch_stays(node, batch)) {
+    if (batch->parts.size) { // some may be decided, so the program must not run again
+        batch_fail(node, batch, ERR_TIMEOUT, NULL);
+    } else if (!batch_stays(node, batch)) {
         batch_move(node, batch);
     } else if (has_failed) {
         batch_lacks_majority(node, batch);
@@ -789,7 +856,7 @@ static const struct op_form task_form = {
 static const struct op_form batch_form = {
     .kind = OP_BATCH,
     .size = sizeof(struct batch),
-    .buffers = {offsetof(struct batch, proposal)},
+    .buffers = {offsetof(struct batch, proposal), offsetof(struct batch, parts)},
     .answers = {MESSAGE_OBJECT, MESSAGE_DIFFED, MESSAGE_DECIDED, MESSAGE_APPLIED,
                 MESSAGE_FORWARDED},
     .answered = batch_answered,

@@ -4,7 +4,7 @@
 #ifndef NODE_CORE_CONDITIONAL_TASK_H
 #define NODE_CORE_CONDITIONAL_TASK_H
 
-#include "node/core/quorum/poll.h"
+#include "node/core/conditional/levels.h"
 #include "node/core/runtime/queue.h"
 
 struct task {
@@ -15,8 +15,8 @@ struct task {
     struct buffer held;    // the reply that is true if the batch's proposal is decided, or empty
     struct dot dot;        // of its write in that proposal; counter 0: it has none
     uint64_t claim;        // see task_keep_claim
-    uint8_t owners_needed; // by a program's consistency levels; 0: a majority
-    bool has_withdrawn;    // from its lock, so it must restart before it runs
+    struct program_levels levels;
+    bool has_withdrawn; // from its lock, so it must restart before it runs
 };
 
 // Returns 0, or why the request is invalid.
@@ -61,7 +61,7 @@ bool task_drop_abandoned(struct node *node, struct task *task);
 void task_end(struct node *node, struct task *task); // without a reply
 void task_reply(struct node *node, struct task *task, struct reply *reply);
 void task_reply_held(struct node *node, struct task *task);
-void task_reply_short(struct node *node, struct task *task); // of owners_needed
+void task_reply_short(struct node *node, struct task *task); // of its levels
 void task_restart(struct node *node,
                   struct task *task); // as a new request, perhaps at another node
 

@@ -42,17 +42,20 @@ struct overlay *overlay_new(struct node *node, const struct key *key, const stru
                             uint32_t count, bool only_reads);
 void overlay_free(struct overlay *overlay);
 
+// Raises the limits for one program with RETRY_IN_PARTS.
+void overlay_enlarge(struct overlay *overlay);
+
 // Begins a program on these groups. New values get `ttl_ms` unless they have another expiry.
 void overlay_begin(struct overlay *overlay, struct slice groups, uint64_t ttl_ms);
 
 // What has happened since overlay_begin.
 struct overlay_run {
     // After an error, the program must be rolled back. ERR_TOO_LARGE: it does not fit this overlay.
-    // Any other error means that the local replica cannot answer yet.
+    // ERR_STALE: the diffs are incomplete. Otherwise the local replica cannot answer yet.
     int err;
     bool is_counting; // the error is an unfinished count or scan; other programs can still run
+    bool needs_purge; // the error is that it has passed too many expired members
     bool has_written;
-    bool has_stored;       // a value
     int64_t growth;        // bytes of keys and values
     uint64_t deadline_ms;  // the earliest one that it has given to a value; 0: none
     uint64_t steps;        // of work
@@ -60,6 +63,7 @@ struct overlay_run {
 };
 
 const struct overlay_run *overlay_run(const struct overlay *overlay);
+bool overlay_only_deletes(const struct overlay *overlay);   // since overlay_begin
 void overlay_roll_back(struct overlay *overlay);            // to overlay_begin
 void overlay_end_part(struct overlay *overlay, bool keeps); // see struct execution
 
@@ -77,5 +81,11 @@ void overlay_purge(struct overlay *overlay, struct execution *execution);
 
 // Issues dots for the changes, beginning with store_mint, and appends the commit (data/term.h).
 void overlay_seal(struct overlay *overlay, struct buffer *out);
+
+// If the changes of an enlarged overlay exceed one commit, seals them as parts and returns true.
+bool overlay_seal_parts(struct overlay *overlay, struct buffer *out);
+
+// Appends the commit of the part at `*at`, which is 0 for the first, and moves past it.
+void overlay_next_part(struct node *node, struct slice parts, size_t *at, struct buffer *out);
 
 #endif

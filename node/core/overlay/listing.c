@@ -80,11 +80,13 @@ static void page_load(struct overlay *overlay, struct group *group, const struct
                                alias_resolve(&overlay->node->arena, item->bucket, item->key),
                                &item->object);
     }
-    if (overlay->passed <= overlay->node->settings.loaded_records_max || overlay->run.err)
+    if (overlay->passed <= overlay->factor * overlay->node->settings.loaded_records_max ||
+        overlay->run.err)
         return;
     // Another attempt gets further, unless the runs are too short or too many for the store.
     overlay->run.is_counting =
         overlay->remembered > overlay->passed / 4 && overlay->records.count <= COMMIT_RECORDS_MAX;
+    overlay->run.needs_purge = !overlay->run.is_counting;
     overlay_fail(overlay, overlay->run.is_counting ? ERR_AGAIN : ERR_TOO_LARGE);
 }
 

@@ -8,6 +8,8 @@
 #include "node/data/expiry/renewal.h"
 #include "node/data/term.h"
 
+#include <stdlib.h>
+
 // The sums in commits form a series of their own. A plain increment at this node must not continue
 // it: that increment cannot see an undecided proposal, so both would include the previous sum.
 static struct typed_adder adder_of(const struct overlay *overlay)
@@ -35,7 +37,20 @@ static struct delta delta_begin(struct overlay *overlay, const struct object *st
     return delta;
 }
 
-static void delta_end(struct overlay *overlay, const struct key *key, const struct delta *delta,
+static bool needs_parts(const struct overlay *overlay)
+{
+    return overlay->factor > 1 && !commit_fits(overlay, overlay->changed, overlay->changed_bytes);
+}
+
+// The shard clock can be far larger than a record, so parts share one copy while they wait.
+static void context_shorten(const struct overlay *overlay, struct delta *delta)
+{
+    clock_subtract(&delta->context, &overlay->context);
+    for (uint32_t i = 0; i < delta->count; i++)
+        clock_add(&delta->context, delta->versions[i].dot);
+}
+
+static void delta_end(struct overlay *overlay, const struct key *key, struct delta *delta,
                       struct buffer *out)
 {
     struct node *node = overlay->node;
@@ -44,6 +59,8 @@ static void delta_end(struct overlay *overlay, const struct key *key, const stru
     store_skip(node->store, overlay->shard, delta->dots.runs->last);
     if (node->settings.watch)
         node->settings.watch(node->settings.watch_data, key, delta);
+    if (needs_parts(overlay))
+        context_shorten(overlay, delta);
     written_encode(&(struct written){key->bucket, key->key, *delta}, out);
     overlay->scratch = delta->context;
 }
@@ -165,4 +182,113 @@ void overlay_seal(struct overlay *overlay, struct buffer *out)
                 record_seal(overlay, record, out);
         }
     }
+}
+
+// ---- parts --------------------------------------------------------------------------------------
+//
+// Their encoding is the shard clock, and then the deltas of each part followed by PART_END. A fault
+// can stop the parts anywhere, so their order avoids losing a value that a RENAME moves.
+
+enum { PART_END = 0 }; // a delta begins with the size of its bucket's name
+
+struct part_size {
+    size_t records, bytes;
+};
+
+struct ranked_group {
+    uint64_t rank;
+    const struct group *group;
+    struct part_size size;
+};
+
+// The target of a RENAME loses its old value before the source does. Keys that only lose come last.
+static struct ranked_group group_rank(const struct group *group)
+{
+    struct ranked_group ranked = {.rank = UINT64_MAX, .group = group};
+
+    for (const struct record *record = group->records; record; record = record->next) {
+        ranked.size.records += record->is.derivation != VALUE_STORED;
+        ranked.size.bytes += commit_bytes(record);
+        if (record->is.derivation != VALUE_STORED && record->is.bytes.size)
+            ranked.rank = group->loss_stamp;
+    }
+    return ranked;
+}
+
+static int rank_compare(const void *a, const void *b)
+{
+    const struct ranked_group *left = a, *right = b;
+
+    if (left->rank != right->rank)
+        return left->rank < right->rank ? -1 : 1;
+    return slice_compare(left->group->key.key, right->group->key.key);
+}
+
+// Ends the part unless it has room for so much more.
+static void part_reserve(const struct overlay *overlay, struct part_size *part,
+                         struct part_size more, struct buffer *out)
+{
+    if (!part->records || !more.records ||
+        commit_fits(overlay, part->records + more.records, part->bytes + more.bytes))
+        return;
+    buffer_add_u8(out, PART_END);
+    *part = (struct part_size){0};
+}
+
+// A key is divided only if it exceeds a part. It then loses its old type before it gets a new one.
+static void group_seal_parts(struct overlay *overlay, const struct ranked_group *ranked,
+                             struct part_size *part, struct buffer *out)
+{
+    part_reserve(overlay, part, ranked->size, out);
+    lifetime_seal(overlay, ranked->group, out);
+    for (int stores = 0; stores < 2; stores++) {
+        for (const struct record *record = ranked->group->records; record; record = record->next) {
+            if (record->is.derivation == VALUE_STORED || (record->is.bytes.size > 0) != stores)
+                continue;
+            part_reserve(overlay, part, (struct part_size){1, commit_bytes(record)}, out);
+            part->records += 1;
+            part->bytes += commit_bytes(record);
+            record_seal(overlay, record, out);
+        }
+    }
+}
+
+bool overlay_seal_parts(struct overlay *overlay, struct buffer *out)
+{
+    struct part_size part = {0};
+    struct ranked_group *ranked;
+    size_t count = 0;
+
+    if (!needs_parts(overlay))
+        return false;
+    ranked = arena_alloc(&overlay->node->arena, overlay->by_name.count * sizeof *ranked);
+    for (const struct group *group = overlay->groups; group; group = group->next)
+        ranked[count++] = group_rank(group);
+    qsort(ranked, count, sizeof *ranked, rank_compare);
+    clock_encode(&overlay->context, out);
+    for (size_t i = 0; i < count; i++)
+        group_seal_parts(overlay, &ranked[i], &part, out);
+    buffer_add_u8(out, PART_END);
+    return true;
+}
+
+void overlay_next_part(struct node *node, struct slice parts, size_t *at, struct buffer *out)
+{
+    struct clock shared = clock_in(&node->arena), context = {0};
+    struct reader reader = reader_of(parts);
+    struct written written;
+
+    check(*at < parts.size && clock_decode(&reader, &shared) == 0);
+    if (*at)
+        reader.at = parts.data + *at;
+    do {
+        check(written_next(&reader, &node->arena, &written));
+        clock_copy(&context, &shared);
+        clock_join(&context, &written.delta.context);
+        written.delta.context = context;
+        written.delta.encoded.size = 0;
+        written_encode(&written, out);
+    } while (*reader.at != PART_END);
+    *at = (size_t)(reader.at - parts.data) + 1;
+    clock_done(&context);
 }

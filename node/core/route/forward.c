@@ -34,6 +34,7 @@
 #include "node/core/shard/first.h"
 #include "node/core/topology/api.h"
 #include "node/data/advice.h"
+#include "node/data/program.h"
 
 // As in other buckets, a blind delete removes a table's record that no replica can read. The leader
 // repeats its read until the record has been rebuilt.
@@ -232,6 +233,44 @@ void forward_start(struct node *node, const struct origin *origin, const struct 
         bucket_remember(node, request->bucket);
     if (!forward_next(node, forward))
         forward_nobody(node, forward);
+}
+
+bool forward_declined(struct node *node, const struct origin *origin, const struct request *request,
+                      const struct key *key)
+{
+    unsigned retry = program_of(request).retry;
+    uint64_t owners[REPLICAS_MAX], chosen,
+        leader = retry ? leader_among(node, key->shard, RANKS_ALL) : 0;
+    uint32_t ranks = RANKS_ALL;
+    struct forward *forward;
+
+    if (!leader || owner_rank(node, key->shard, leader) < 0)
+        return false;
+    for (uint32_t rank = owners_list(node, key->shard, owners); rank-- > 0;) {
+        if ((owners[rank] != node->settings.self.id &&
+             !peer_has(node, owners[rank], FEATURE_0_7)) ||
+            (owners[rank] == leader && retry & RETRY_ELSEWHERE) ||
+            (owners[rank] == node->settings.self.id && !node_serves(node, key->shard)))
+            ranks &= ~(1u << rank);
+    }
+    chosen = leader_among(node, key->shard, ranks);
+    if (ranks >> owner_rank(node, key->shard, leader) & 1 || (!chosen && retry & RETRY_ELSEWHERE))
+        return false;
+    if (!chosen) {
+        reply_error(node, origin, request->method, ERR_OVERLOADED,
+                    "it needs an owner of its keys that runs release 0.7, and none is ready: "
+                    "nothing was written; continue the upgrade");
+    } else if (chosen == node->settings.self.id) {
+        request_coordinate(node, origin, request, key);
+    } else {
+        forward = forward_new(node, origin, request, key);
+        for (uint32_t rank = 0; rank < forward->poll.answer_count; rank++) {
+            if (!(ranks >> rank & 1))
+                forward->poll.answers[rank].state = ANSWER_FAILED;
+        }
+        forward_send(node, forward, &forward->poll.answers[poll_rank(&forward->poll, chosen)]);
+    }
+    return true;
 }
 
 // Whether a refusal is best answered by choosing the leader again, instead of by asking the next

@@ -22,4 +22,9 @@ void coordinator_note_bucket(struct node *node, struct slice bucket);
 void forward_start(struct node *node, const struct origin *origin, const struct request *request,
                    const struct key *key);
 
+// Sends a declined program (enum program_retry) to another owner if the leader would decline it
+// again. Returns false if it should take the usual route.
+bool forward_declined(struct node *node, const struct origin *origin, const struct request *request,
+                      const struct key *key);
+
 #endif

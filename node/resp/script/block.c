@@ -134,7 +134,8 @@ static void program_submit(struct task *task)
     struct resp_args args = {0};
     struct buffer code = {0};
 
-    for (size_t at = 0; code.size <= PROGRAM_SIZE_MAX && block_next(task->session, &at, &args);) {
+    for (size_t at = 0;
+         code.size <= submission_size_max(submission) && block_next(task->session, &at, &args);) {
         const struct command *command = command_for(&args);
 
         script_resolve(task->session, command, &args);

@@ -11,6 +11,7 @@
 #include "node/resp/text.h"
 
 enum { POSTPONED_MS_MAX = 5000, REBUILD_MS_MAX = 2500, UNFINISHED_MS_MAX = 600000 };
+enum { IN_PARTS_TIMEOUT_MS = 20000 };
 enum { SMALL_BYTES = 64 << 10 }; // of a result that needs no share of the memory budget
 
 struct submitted {
@@ -19,6 +20,7 @@ struct submitted {
     struct key_list permitted;    // it is routed by the first of these keys
     const char *quota_refusal;    // NULL unless the database is full
     enum program_outcome outcome; // of the last attempt
+    unsigned retry;               // enum program_retry
     uint64_t since_ms;
     uint64_t unfinished_ms; // of the time since then, up to the last PROGRAM_UNFINISHED
 };
@@ -68,6 +70,7 @@ static struct slice program_make(struct task *task)
     const struct session *session = task->session;
     const struct program program = {.groups = key_list_hashes(task, self->permitted),
                                     .need = self->submission.need,
+                                    .retry = self->retry,
                                     .r = task->scope.r,
                                     .pr = task->scope.pr,
                                     .is_over_quota = self->quota_refusal,
@@ -77,7 +80,7 @@ static struct slice program_make(struct task *task)
 
     program_encode(&program, &bytes);
     submission_encode(task, &self->submission, &bytes);
-    if (bytes.size <= PROGRAM_SIZE_MAX)
+    if (bytes.size <= submission_size_max(&self->submission))
         copy = arena_copy(&task->pages, buffer_slice(&bytes));
     buffer_done(&bytes);
     return copy;
@@ -95,6 +98,8 @@ static void request_make(struct task *task, uint32_t part, struct request *out)
     out->write.is_program = out->is_authorized = true;
     out->write.condition = writes ? CONDITION_ANY : CONDITION_NONE;
     out->latest = !writes;
+    if (((struct submitted *)task->state)->retry & RETRY_IN_PARTS)
+        out->timeout_ms = IN_PARTS_TIMEOUT_MS;
     task->has_stored = true;
 }
 
@@ -179,30 +184,125 @@ static void reply_take(struct task *task, uint32_t part, const struct reply *rep
         self->unfinished_ms = task->session->all->now_ms - self->since_ms;
 }
 
+// ---- declined programs --------------------------------------------------------------------------
+
+static void round_end(struct task *task);
+
+static const struct round program_round = {
+    .make = request_make, .take = reply_take, .end = round_end};
+
 static const char *reason_of(enum program_outcome outcome)
 {
     if (outcome == PROGRAM_TOO_LARGE)
         return "it is too large for one commit";
     if (outcome == PROGRAM_DISKS_FULL)
         return "too many owners have a full disk";
-    if (outcome == PROGRAM_CORRUPT)
-        return "the leader cannot rebuild a corrupt record";
+    if (outcome == PROGRAM_STALLED)
+        return "stalled disks keep its leader from beginning a term";
     return "its consistency level is weak or regional, or too few owners answer";
+}
+
+// Counts the request once it is known that it ran, or may have run, without atomicity.
+static void retry_take(struct task *task, uint32_t part, const struct reply *reply)
+{
+    struct submitted *self = task->state;
+    bool is_partial =
+        self->retry & RETRY_IN_PARTS && self->submission.writes && err_outcome_unknown(reply->err);
+    bool has_run = !reply->err && program_result_of(reply, &(struct program_result){0});
+
+    if ((has_run || is_partial) && self->retry & (RETRY_IN_PARTS | RETRY_WITHOUT_TERM) &&
+        !self->submission.is_optional)
+        (void)task_forgo_atomicity(
+            task, reason_of(self->retry & RETRY_IN_PARTS ? PROGRAM_TOO_LARGE : PROGRAM_STALLED));
+    task->has_written |= is_partial;
+    if (reply->err)
+        task_fail(task, reply->err, reply->text);
+    else
+        reply_take(task, part, reply);
+}
+
+static const struct round retry_round = {
+    .make = request_make, .take = retry_take, .end = round_end, .wants_errors = true};
+
+static void retry_with(struct task *task, enum program_retry retry)
+{
+    struct submitted *self = task->state;
+
+    if (task->session->is_abandoned) { // its client may have sent it again by now
+        say_failure(task, ERR_CLOSED, (struct slice){0});
+        return;
+    }
+    self->retry = (self->retry & ~(unsigned)RETRY_WITHOUT_TERM) | retry;
+    self->since_ms = task->session->all->now_ms - self->unfinished_ms;
+    program_set_retry((uint8_t *)(uintptr_t)self->program.data, self->retry);
+    task_ask(task, &retry_round, 1);
+}
+
+// Whether the request continues step by step. A fault of the leader is a reason only if that cannot
+// leave it half applied.
+static bool falls_back(const struct submission *submission, enum program_outcome outcome)
+{
+    if (!submission->declined || outcome == PROGRAM_STALLED)
+        return false;
+    if (submission->need == NEED_CONDITIONAL)
+        return outcome == PROGRAM_TOO_LARGE;
+    return submission->is_optional || (outcome != PROGRAM_CORRUPT && outcome != PROGRAM_LAGGING);
+}
+
+static enum program_retry retry_for(enum program_outcome outcome)
+{
+    if (outcome == PROGRAM_TOO_LARGE)
+        return RETRY_IN_PARTS;
+    if (outcome == PROGRAM_STALLED)
+        return RETRY_WITHOUT_TERM;
+    return outcome == PROGRAM_CORRUPT ? RETRY_ELSEWHERE : RETRY_UPGRADED;
+}
+
+static void refuse(struct task *task, enum program_outcome outcome)
+{
+    enum code_kind kind = ((struct submitted *)task->state)->submission.kind;
+
+    if (outcome == PROGRAM_TOO_LARGE && !task->has_written)
+        say_refused(
+            task, kind >= CODE_WATCH ? "NOTSUPPORTED" : "ERR",
+            "a script or WATCH can use at most 262144 entries, 128 MiB and five million steps");
+    else if (outcome == PROGRAM_TOO_LARGE)
+        say_failure(task, ERR_TOO_LARGE, (struct slice){0}); // INCOMPLETE
+    else if (outcome == PROGRAM_CORRUPT)
+        say_failure(
+            task, ERR_DAMAGED,
+            slice_of_text(
+                "a key has a corrupt record that cannot be rebuilt now: nothing was written"));
+    else if (outcome == PROGRAM_DISKS_FULL)
+        say_failure(
+            task, ERR_DISK_FULL,
+            slice_of_text("too many owners of the key have a full disk: nothing was written"));
+    else
+        say_failure(
+            task, ERR_UNAVAILABLE,
+            slice_of_text(
+                "fewer owners answer than its consistency level needs: nothing was written"));
 }
 
 static void decline(struct task *task, enum program_outcome outcome)
 {
-    const struct submission *submission = &((struct submitted *)task->state)->submission;
+    const struct submitted *self = task->state;
+    const struct submission *submission = &self->submission;
+    enum program_retry retry = retry_for(outcome);
+    bool is_forbidden = retry & (RETRY_IN_PARTS | RETRY_WITHOUT_TERM) && !submission->is_optional &&
+                        task->session->all->requires_atomicity;
 
-    task->state = submission->state;
-    if (submission->backlog.size)
-        say_failure(task, ERR_TOO_LARGE, (struct slice){0}); // INCOMPLETE
-    else if (!submission->declined)
-        say_failure(
-            task, ERR_UNAVAILABLE,
-            slice_of_text(arena_text(&task->arena, "%s: nothing was written", reason_of(outcome))));
-    else if (submission->is_optional || task_forgo_atomicity(task, reason_of(outcome)))
-        submission->declined(task, submission->list);
+    if (falls_back(submission, outcome)) {
+        task->state = submission->state;
+        if (submission->is_optional || task_forgo_atomicity(task, reason_of(outcome)))
+            submission->declined(task, submission->list);
+    } else if (is_forbidden && outcome == PROGRAM_STALLED && submission->writes) {
+        retry_with(task, RETRY_AWAITS_TERM);
+    } else if (self->retry & retry || !self->program.size || (is_forbidden && task->has_written)) {
+        refuse(task, outcome);
+    } else if (!is_forbidden || task_forgo_atomicity(task, reason_of(outcome))) {
+        retry_with(task, retry);
+    }
 }
 
 static bool has_paused(struct task *task)
@@ -210,29 +310,35 @@ static bool has_paused(struct task *task)
     return !task->session->is_paused;
 }
 
-static void round_end(struct task *task);
-
-static const struct round program_round = {
-    .make = request_make, .take = reply_take, .end = round_end};
+static bool is_declined(const struct submitted *self, uint64_t waited_ms)
+{
+    if (self->outcome == PROGRAM_CORRUPT)
+        return waited_ms > REBUILD_MS_MAX || self->retry & RETRY_ELSEWHERE;
+    if (self->outcome == PROGRAM_LAGGING)
+        return falls_back(&self->submission, self->outcome);
+    return self->outcome > PROGRAM_CORRUPT ||
+           (waited_ms > POSTPONED_MS_MAX && self->submission.kind == CODE_COMMAND &&
+            !self->submission.writes);
+}
 
 static void round_end(struct task *task)
 {
     struct submitted *self = task->state;
     uint64_t waited_ms = task->session->all->now_ms - self->since_ms - self->unfinished_ms;
-    bool is_late = waited_ms > POSTPONED_MS_MAX;
-    bool is_read = self->submission.kind == CODE_COMMAND && !self->submission.writes;
 
     check(self->outcome != PROGRAM_RAN);
     task->is_ready = NULL;
     if (self->outcome == PROGRAM_OVER_QUOTA && self->quota_refusal) {
         say_failure(task, ERR_DISK_FULL, slice_of_text(self->quota_refusal));
-    } else if (self->outcome > PROGRAM_CORRUPT || (is_late && is_read) ||
-               (self->outcome == PROGRAM_CORRUPT && waited_ms > REBUILD_MS_MAX)) {
+    } else if (self->retry & RETRY_WITHOUT_TERM && self->submission.writes &&
+               self->outcome != PROGRAM_UNFINISHED) {
+        retry_with(task, RETRY_AWAITS_TERM);
+    } else if (is_declined(self, waited_ms)) {
         decline(task, self->outcome);
     } else if (self->unfinished_ms > UNFINISHED_MS_MAX) { // reading under the lock would be slower
         say_failure(task, ERR_OVERLOADED,
                     slice_of_text("the key's leader is still counting it: nothing was written"));
-    } else if (task->session->is_abandoned || is_late) {
+    } else if (task->session->is_abandoned || waited_ms > POSTPONED_MS_MAX) {
         say_failure(
             task, ERR_OVERLOADED,
             slice_of_text(
@@ -240,9 +346,11 @@ static void round_end(struct task *task)
     } else {
         task->session->is_paused |= self->outcome != PROGRAM_UNFINISHED;
         task->is_ready = has_paused;
-        task_ask(task, &program_round, 1);
+        task_ask(task, self->retry ? &retry_round : &program_round, 1);
     }
 }
+
+// ---- submitting ---------------------------------------------------------------------------------
 
 static struct key_list permitted_keys(struct task *task, struct key_list list)
 {
@@ -274,7 +382,7 @@ void submit(struct task *task, const struct submission *submission)
     *self = (struct submitted){*submission, .permitted = list, .since_ms = all->now_ms,
                                .quota_refusal = submission->writes ? quota_refusal(task) : NULL};
     self->program = program_make(task);
-    if (self->program.size)
+    if (self->program.size && self->program.size <= PROGRAM_SIZE_MAX)
         task_ask(task, &program_round, 1);
     else
         decline(task, PROGRAM_TOO_LARGE);
@@ -282,7 +390,7 @@ void submit(struct task *task, const struct submission *submission)
 
 bool submit_is_pending(const struct task *task)
 {
-    return !task->is_done && task->round == &program_round;
+    return !task->is_done && (task->round == &program_round || task->round == &retry_round);
 }
 
 // ---- single commands ----------------------------------------------------------------------------
@@ -324,6 +432,18 @@ static enum program_need need_of(const struct command *command)
     return command->flags & COMMAND_COMPARES ? NEED_CONDITIONAL : NEED_AT_QUORUM;
 }
 
+// Of the conditional commands, only a SET that may replace a large collection can run in steps.
+static bool may_run_in_steps(const struct task *task)
+{
+    if (task->command->start != text_set)
+        return !(task->command->flags & COMMAND_COMPARES);
+    for (uint32_t at = 3; at < task->count; at++) {
+        if (word_is(task->args[at], "nx") || word_is(task->args[at], "get"))
+            return false;
+    }
+    return true;
+}
+
 static void command_declined(struct task *task, struct key_list list)
 {
     if (list.count == 1 || !lock_set_start(task))
@@ -348,7 +468,7 @@ bool submit_command(struct task *task)
                                 .is_optional = command->flags & (COMMAND_ADDS | COMMAND_COMPARES |
                                                                  COMMAND_IF_OPTIONS),
                                 .list = list,
-                                .declined = command_declined});
+                                .declined = may_run_in_steps(task) ? command_declined : NULL});
     return true;
 }
 

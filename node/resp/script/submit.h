@@ -24,6 +24,11 @@ struct submission {
     struct slice backlog; // the progress of a script's earlier runs
 };
 
+static inline size_t submission_size_max(const struct submission *submission)
+{
+    return (size_t)PROGRAM_SIZE_MAX * (submission->declined ? 1 : IN_PARTS_FACTOR);
+}
+
 static inline bool key_list_fits_program(const struct session *session, struct key_list list)
 {
     return list.count == 1 || (list.count && !lock_set_obstacle(session, list));

@@ -259,3 +259,10 @@ int room_admit_put(const struct store *store, struct slice bucket)
         return store_admit(store, LOG_USE_RESERVE);
     return err;
 }
+
+int room_append_refusal(const struct store *store, int err)
+{
+    bool soon = store->checkpoint.state != CHECKPOINT_WAITING;
+
+    return err == ERR_DISK_FULL && soon ? ERR_OVERLOADED : err;
+}

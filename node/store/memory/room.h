@@ -82,4 +82,7 @@ uint32_t room_filled(const struct store *store, uint64_t position);
 // Bytes of the tree's pages that the keys of a memtable fall on. A transaction copies each.
 uint64_t room_copied(const struct store *store, const struct memtable *table);
 
+// A log without another segment gets one back from the next checkpoint, unless that has no room.
+int room_append_refusal(const struct store *store, int err);
+
 #endif

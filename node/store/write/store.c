@@ -108,14 +108,6 @@ static enum log_use append_use(const struct store *store, enum log_use use)
     return store->log.full ? LOG_USE_RESERVE : use;
 }
 
-// A log without another segment gets one back from the next checkpoint, unless that has no room.
-static int append_refusal(const struct store *store, int err)
-{
-    bool soon = store->checkpoint.state != CHECKPOINT_WAITING;
-
-    return err == ERR_DISK_FULL && soon ? ERR_OVERLOADED : err;
-}
-
 static void apply_logged(struct store *store, struct change *change, const struct log_apply *apply)
 {
     const struct key *key = apply->key;
@@ -152,7 +144,7 @@ int store_apply(struct store *store, const struct key *key, const struct delta *
         return err;
     err = log_append_all(&store->log, &apply, 1, append_use(store, use));
     if (err)
-        return append_refusal(store, err);
+        return room_append_refusal(store, err);
     apply_logged(store, &change, &apply);
     *out_position = apply.position;
     return 0;
@@ -238,8 +230,9 @@ int store_apply_all(struct store *store, const struct store_write *writes, uint3
         err = commit_admit(store, &writes[i], arena, &admitted);
     }
     if (!err && admitted.count)
-        err = append_refusal(store, log_append_all(&store->log, admitted.records, admitted.count,
-                                                   append_use(store, admitted.use)));
+        err =
+            room_append_refusal(store, log_append_all(&store->log, admitted.records, admitted.count,
+                                                      append_use(store, admitted.use)));
     if (err)
         return err;
     for (uint32_t i = 0; i < admitted.count; i++) {

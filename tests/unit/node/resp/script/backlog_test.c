@@ -46,8 +46,11 @@ static void a_cleanup_script_catches_up(void **state)
            "local\tn=0;for\ti=1,100\tdo\tn=n+r('zrank','z','m09000')+r('zcount','z',1,17000)"
            "+#r('zrange','z',9000,9001)end;return(n)",
            ":2600200\r\n");
-    // A removal in advance would change the first result.
-    expect(fronts, "return{r('zcard','z'),r('zremrangebyscore','z',0,16999)}", "at most 16384");
+    // A removal in advance would change the first result, so this one is committed in parts.
+    expect(fronts, "return{r('zcard','z'),r('zremrangebyscore','z',0,16999)}",
+           ":18000\r\n:17000\r\n");
+    expect(fronts, "return(r('zremrangebyrank','z',0,-1))", ":1000\r\n");
+    fill(fronts);
     expect(fronts,
            "return{r('incr','{z}n'),0+r('zincrby','z',20000,'m00005'),0+r('zscore','z','m00006'),"
            "r('zremrangebyscore','z',0,16999),r('zcard','z')}",
