@@ -2,6 +2,7 @@
 #include "node/resp/command.h"
 
 #include "node/resp/cluster.h"
+#include "node/resp/conditional.h"
 #include "node/resp/connection.h"
 #include "node/resp/expiry.h"
 #include "node/resp/fields.h"
@@ -13,7 +14,6 @@
 #include "node/resp/script/api.h"
 #include "node/resp/sorted/api.h"
 #include "node/resp/text.h"
-#include "node/resp/winner.h"
 
 enum {
     ALL = COMMAND_ALL,
@@ -33,7 +33,7 @@ enum {
 
 // Arity, first and last key and the step between keys are those of Redis.
 const struct command commands[] = {
-    {"append", 3, 1, 1, 1, COMPARES, winner_append},
+    {"append", 3, 1, 1, 1, COMPARES, conditional_append},
     {"asking", 1, 0, 0, 0, 0, connection_ok},
     {"auth", -2, 0, 0, 0, LOGIN, connection_auth},
     {"client", -2, 0, 0, 0, 0, connection_client},
@@ -59,17 +59,17 @@ const struct command commands[] = {
     {"flushall", -1, 0, 0, 0, ERASES, scan_flushall},
     {"flushdb", -1, 0, 0, 0, ERASES, scan_flushdb},
     {"get", 2, 1, 1, 1, 0, text_get},
-    {"getdel", 2, 1, 1, 1, COMPARES, winner_getdel},
+    {"getdel", 2, 1, 1, 1, COMPARES, conditional_getdel},
     {"getex", -2, 1, 1, 1, CHANGES, expiry_getex},
     {"getrange", 4, 1, 1, 1, 0, text_getrange},
-    {"getset", 3, 1, 1, 1, COMPARES, winner_getset},
+    {"getset", 3, 1, 1, 1, COMPARES, conditional_getset},
     {"hdel", -3, 1, 1, 1, WRITES, hash_hdel},
     {"hello", -1, 0, 0, 0, LOGIN, connection_hello},
     {"hexists", 3, 1, 1, 1, 0, hash_hexists},
     {"hget", 3, 1, 1, 1, 0, hash_hget},
     {"hgetall", 2, 1, 1, 1, KEEPS, hash_hgetall},
     {"hincrby", 4, 1, 1, 1, ADDS, hash_hincrby},
-    {"hincrbyfloat", 4, 1, 1, 1, COMPARES, winner_hincrbyfloat},
+    {"hincrbyfloat", 4, 1, 1, 1, COMPARES, conditional_hincrbyfloat},
     {"hkeys", 2, 1, 1, 1, KEEPS, hash_hkeys},
     {"hlen", 2, 1, 1, 1, KEEPS, hash_hlen},
     {"hmget", -3, 1, 1, 1, 0, hash_hmget},
@@ -78,12 +78,12 @@ const struct command commands[] = {
     {"hrandfield", -2, 1, 1, 1, KEEPS, pick_hrandfield},
     {"hscan", -3, 1, 1, 1, KEEPS, scan_hscan},
     {"hset", -4, 1, 1, 1, WRITES, hash_hset},
-    {"hsetnx", 4, 1, 1, 1, COMPARES, winner_hsetnx},
+    {"hsetnx", 4, 1, 1, 1, COMPARES, conditional_hsetnx},
     {"hstrlen", 3, 1, 1, 1, 0, hash_hstrlen},
     {"hvals", 2, 1, 1, 1, KEEPS, hash_hvals},
     {"incr", 2, 1, 1, 1, ADDS, text_incr},
     {"incrby", 3, 1, 1, 1, ADDS, text_incrby},
-    {"incrbyfloat", 3, 1, 1, 1, COMPARES, winner_incrbyfloat},
+    {"incrbyfloat", 3, 1, 1, 1, COMPARES, conditional_incrbyfloat},
     {"info", -1, 0, 0, 0, 0, info_info},
     {"keys", 2, 0, 0, 0, ALL, scan_keys},
     {"memory", -2, 2, 2, 1, KEEPS, key_memory},
@@ -114,8 +114,8 @@ const struct command commands[] = {
     {"select", 2, 0, 0, 0, 0, connection_select},
     {"set", -3, 1, 1, 1, COMPARES | IF_OPTIONS, text_set},
     {"setex", 4, 1, 1, 1, CHANGES, text_setex},
-    {"setnx", 3, 1, 1, 1, COMPARES, winner_setnx},
-    {"setrange", 4, 1, 1, 1, COMPARES, winner_setrange},
+    {"setnx", 3, 1, 1, 1, COMPARES, conditional_setnx},
+    {"setrange", 4, 1, 1, 1, COMPARES, conditional_setrange},
     {"sinter", -2, 1, -1, 1, KEEPS, set_sinter},
     {"sintercard", -3, 2, -1, 1, KEEPS, set_sintercard},
     {"sismember", 3, 1, 1, 1, 0, set_sismember},

@@ -68,6 +68,8 @@ struct session_calls {
     void (*note_nonatomic)(void *client, const char *name, const char *why);
     // See node_may_be_strict. NULL: no database is.
     bool (*may_be_strict)(void *client, struct slice bucket);
+    // Answers an authorized request at once, from a program's draft. NULL outside a program.
+    void (*serve)(void *client, const struct request *request, struct reply *out);
 };
 
 // What all sessions of a node share. What stands before `args` is the driver's to set and to keep.

@@ -130,6 +130,12 @@ void acks_note(struct session *session, uint32_t acks);
 // Copies the arguments, unless it has done so already, so that they stay valid until the end.
 void task_keep_args(struct task *task);
 
+// Whether the command runs at the leader, as a program or a part of one (script/executor.c).
+static inline bool task_is_in_program(const struct task *task)
+{
+    return task->session->all->calls->serve;
+}
+
 // ---- requests -----------------------------------------------------------------------------------
 
 struct slice database_bucket(uint8_t database);

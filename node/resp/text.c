@@ -2,10 +2,10 @@
 // Texts and counters: GET, SET and what is made of them.
 #include "node/resp/text.h"
 
+#include "node/resp/conditional.h"
 #include "node/resp/expiry.h"
 #include "node/resp/replace.h"
 #include "node/resp/single.h"
-#include "node/resp/winner.h"
 
 // ---- reading ------------------------------------------------------------------------------------
 
@@ -73,17 +73,43 @@ void text_mset(struct task *task)
     replace_start(task);
 }
 
+// Returns false if it has answered with an error. A time becomes the expiry of the task.
+static bool read_option(struct task *task, uint32_t *at, struct set_options *out)
+{
+    struct slice word = task->args[*at];
+    int unit = expiry_option(word);
+
+    if (unit >= 0 && *at + 1 < task->count && !task->ttl_ms && !out->keeps_ttl)
+        return expiry_read(task, ++*at, (enum expiry_unit)unit);
+    if (word_is(word, "nx") && !out->if_present)
+        out->if_absent = true;
+    else if (word_is(word, "xx") && !out->if_absent)
+        out->if_present = true;
+    else if (word_is(word, "get"))
+        out->gets = true;
+    else if (word_is(word, "keepttl") && !task->ttl_ms)
+        out->keeps_ttl = true;
+    else {
+        say_syntax(task);
+        return false;
+    }
+    return true;
+}
+
 void text_set(struct task *task)
 {
-    struct set_wish wish = {0};
+    struct set_options options = {0};
 
-    if (task->count > 3 && !set_wish_read(task, &wish))
+    for (uint32_t at = 3; at < task->count; at++) {
+        if (!read_option(task, &at, &options))
+            return;
+    }
+    if (options.if_absent || options.if_present || options.gets || options.keeps_ttl) {
+        conditional_set(task, options);
         return;
+    }
     task->count = 3;
-    if (wish.absent || wish.present || wish.gets || wish.keeps_ttl)
-        winner_set(task, &wish);
-    else
-        replace_start(task);
+    replace_start(task);
 }
 
 // The time stands between key and value.

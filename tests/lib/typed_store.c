@@ -107,18 +107,6 @@ static void show(struct typed_record *record, struct version *version, struct re
     reply->kv.token = slice_of(&record->generation, sizeof record->generation);
 }
 
-static int judge(const struct request *request, const struct typed_record *record)
-{
-    bool is_unchanged = record && request->write.has_token &&
-                        memcmp(request->write.token.data, &record->generation, 8) == 0;
-
-    if ((request->write.condition == CONDITION_ABSENT && record) ||
-        (request->write.condition == CONDITION_PRESENT && !record) ||
-        (request->write.condition == CONDITION_UNCHANGED && !is_unchanged))
-        return ERR_PRECONDITION;
-    return 0;
-}
-
 static uint64_t deadline(const struct typed_store *store, const struct request *request)
 {
     if (request->set & PUT_SET_EXPIRES)
@@ -169,12 +157,10 @@ static void one(struct typed_store *store, const struct request *request, struct
     if (request->method != METHOD_DELETE && request->method != METHOD_EXPIRE &&
         is_other_kind(store, request))
         reply->err = ERR_KIND;
-    else if (judge(request, record))
+    else if (request->write.condition == CONDITION_ABSENT && record)
         reply->err = ERR_PRECONDITION;
     if (record && (request->method == METHOD_GET || reply->err == ERR_PRECONDITION))
         show(record, &version, reply);
-    else if (reply->err == ERR_PRECONDITION)
-        reply->kv.token = slice_of_text("nothing");
     if (reply->err)
         return;
     if (request->method == METHOD_PUT)
@@ -409,6 +395,10 @@ static void program_run(struct typed_store *store, const struct request *request
 
     records_copy(&self.copy, store);
     executor_run(&self.execution, NULL);
+    if (store->oversized) {
+        store->oversized -= 1;
+        self.execution.end = EXECUTION_DECLINED;
+    }
     program_end_part(&self.execution, self.execution.end == EXECUTION_COMMITS);
     result.outcome = self.execution.end == EXECUTION_DECLINED ? PROGRAM_TOO_LARGE : PROGRAM_RAN;
     result.acks = self.has_written;

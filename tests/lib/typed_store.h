@@ -37,11 +37,12 @@ struct typed_store {
     bool is_ada;        // the client has logged in
     bool is_read_only;  // the client lacks the permission to write
     bool lacks_lock_sets;
-    bool holds;       // requests are held back
-    bool holds_locks; // so are those that only acquire or release a lock
-    bool is_full;     // there is no memory for long answers
-    int counts_on;    // so often the owners are still counting
-    bool disagrees;   // they never agree how many records there are
+    uint32_t oversized; // so many programs are declined as too large
+    bool holds;         // requests are held back
+    bool holds_locks;   // so are those that only acquire or release a lock
+    bool is_full;       // there is no memory for long answers
+    int counts_on;      // so often the owners are still counting
+    bool disagrees;     // they never agree how many records there are
     struct held_ask *held;
     uint32_t held_count;
     struct slice deleted; // a page of one record is empty, and ends at this tree key

@@ -64,8 +64,9 @@ static void store_ask(struct executor *self, const struct request *request, stru
         self->budget.us_max += budget_elapsed_us(&self->budget) - before_us;
 }
 
-static void serve(struct executor *self, const struct request *request, struct reply *out)
+static void serve(void *client, const struct request *request, struct reply *out)
 {
+    struct executor *self = client;
     size_t bytes = request->key.size + request_write(request)->value.size;
 
     if (may_continue(self)) {
@@ -125,8 +126,12 @@ static bool has_memory(const struct budget *budget)
 
 static void session_open(struct executor *self, uint8_t database, bool is_3)
 {
-    static const struct session_calls calls = {
-        .ask = ask, .refusal = refusal, .output = output, .has_room = has_room, .knows = knows};
+    static const struct session_calls calls = {.ask = ask,
+                                               .refusal = refusal,
+                                               .output = output,
+                                               .has_room = has_room,
+                                               .knows = knows,
+                                               .serve = serve};
     const struct execution *execution = self->execution;
 
     self->all = (struct sessions){.calls = &calls,

@@ -368,7 +368,7 @@ void submit(struct task *task, const struct submission *submission)
     struct submitted *self;
 
     check(submission->list.count);
-    if (all->has_programs || !submission->declined)
+    if (all->has_programs || !submission->declined || submission->need == NEED_CONDITIONAL)
         list = permitted_keys(task, submission->list);
     if (!list.count) {
         if (submission->declined)
@@ -444,9 +444,16 @@ static bool may_run_in_steps(const struct task *task)
     return true;
 }
 
+// ZADD with INCR needs the leader at any level, like ZINCRBY.
 static void command_declined(struct task *task, struct key_list list)
 {
-    if (list.count == 1 || !lock_set_start(task))
+    if (sorted_zadd_increments(task))
+        submit(task, &(struct submission){.kind = CODE_COMMAND,
+                                          .need = NEED_CONDITIONAL,
+                                          .writes = true,
+                                          .is_optional = true,
+                                          .list = list});
+    else if (list.count == 1 || !lock_set_start(task))
         task->command->start(task);
 }
 
@@ -455,7 +462,7 @@ bool submit_command(struct task *task)
     const struct command *command = task->command;
     struct key_list list;
 
-    if (!task->session->all->has_programs || is_plain(task))
+    if (task_is_in_program(task) || is_plain(task))
         return false;
     list = key_list_of_task(task);
     if (!key_list_fits_program(task->session, list))
@@ -466,7 +473,8 @@ bool submit_command(struct task *task)
                                 .need = need_of(command),
                                 .writes = true,
                                 .is_optional = command->flags & (COMMAND_ADDS | COMMAND_COMPARES |
-                                                                 COMMAND_IF_OPTIONS),
+                                                                 COMMAND_IF_OPTIONS) ||
+                                               sorted_zadd_increments(task),
                                 .list = list,
                                 .declined = may_run_in_steps(task) ? command_declined : NULL});
     return true;

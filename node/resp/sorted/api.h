@@ -16,4 +16,7 @@ void sorted_range(struct task *task); // lists, counts or removes a range
 void sorted_pop(struct task *task);   // ZPOPMIN, ZPOPMAX
 void sorted_rank(struct task *task);  // ZRANK, ZREVRANK
 
+// Whether a command that has not started is a ZADD with the option INCR.
+bool sorted_zadd_increments(const struct task *task);
+
 #endif

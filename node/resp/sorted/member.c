@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // A plain ZADD writes without reading, like HSET. With a condition or CH it first reads the members
-// under the key's lock. An increment is a compare-and-set, so that a lost lock cannot lose it.
+// under the key's lock. An increment always runs at the leader, so that it cannot be lost.
 // Even a write of one member takes the lock, because ranges and ranks read in several requests.
 #include "node/resp/sorted/api.h"
 
 #include "node/data/sorted/score.h"
+#include "node/resp/draft.h"
 #include "node/resp/lock.h"
 #include "node/resp/single.h"
 #include "node/resp/size.h"
-#include "node/resp/winner.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -124,16 +124,26 @@ static void addition_start(struct task *task)
 
 // ---- increments ---------------------------------------------------------------------------------
 
-static const char *increment(struct task *task, struct slice text, struct slice *out)
+static void increment(struct task *task)
 {
-    double old = score_of(text), sum = (isnan(old) ? 0 : old) + score_of(task->args[3]);
+    char memory[SCORE_TEXT_MAX];
+    struct draft_value old;
+    double score, sum;
 
-    if (!is_allowed(task->options, old, sum))
-        return NULL;
-    if (isnan(sum))
-        return "ERR resulting score is not a number (NaN)";
-    *out = score_format(sum, arena_alloc(&task->pages, SCORE_TEXT_MAX));
-    return NULL;
+    if (!draft_get(task, &old))
+        return;
+    score = score_of(old.text);
+    sum = (isnan(score) ? 0 : score) + score_of(task->args[3]);
+    if (!is_allowed(task->options, score, sum)) {
+        say_null(task);
+    } else if (isnan(sum)) {
+        say_error(task, "ERR resulting score is not a number (NaN)");
+    } else {
+        const struct typed_view view = {.kind = TYPED_TEXT, .text = score_format(sum, memory)};
+
+        if (draft_put(task, view.text, old.expires_ms))
+            say_view(task, &view);
+    }
 }
 
 // ---- arguments ----------------------------------------------------------------------------------
@@ -205,11 +215,22 @@ void sorted_zadd(struct task *task)
         say_failure(task, ERR_NOT_SERVING,
                     slice_of_text("sorted sets need a cluster that is finalized for release 0.5"));
     else if (task->options & INCR)
-        winner_update(task, increment);
+        increment(task);
     else if (!task->options)
         single_put(task, GROUP_SORTED);
     else
         addition_start(task);
+}
+
+bool sorted_zadd_increments(const struct task *task)
+{
+    uint32_t options = 0;
+
+    if (task->command->start != sorted_zadd)
+        return false;
+    for (uint32_t at = 2; at < task->count && option_of(task->args[at]); at++)
+        options |= option_of(task->args[at]);
+    return options & INCR;
 }
 
 void sorted_zincrby(struct task *task)

@@ -43,6 +43,7 @@ static bool run(struct typed_store *store, const char *command, uint32_t n, int 
     uint32_t count = 0;
 
     store->holds = true;
+    store->oversized = strstr(command, "KEEPTTL") != NULL;
     session_take(&store->session, slice_of_text(command));
     while (!session_is_idle(&store->session)) {
         if (store->session.is_due) {
@@ -209,65 +210,42 @@ static void test_refusal_is_no_failed_condition(void **state)
     typed_store_done(&store);
 }
 
-// The command reads nothing, and its write finds a hash that has 50 seconds to live.
-static struct text hash_comes_between(const char *command)
+// Returns the replies to a SET of k that the leader declines so often, and to GET and TTL.
+static struct text declined_set(const char *setup, const char *command, uint32_t declines)
 {
     struct typed_store store;
-    struct text answers;
+    struct text text;
 
     typed_store_init(&store);
-    typed_store_say(&store, "HSET k f 1\r\n");
-    store.records[0].expires_ms = store.all.now_ms;
-    store.holds = true;
-    typed_store_say(&store, command);
-    typed_store_release(&store, 0);
-    assert_string_equal(typed_store_heard(&store), "");
-    store.records[0].expires_ms += 50000;
-    store.holds = false;
-    assert_int_equal(store.held_count, 1);
-    typed_store_release(&store, 0);
-    while (store.session.is_due)
-        session_work(&store.session);
-    answers = say(&store, "TYPE k\r\nTTL k\r\n");
+    typed_store_say(&store, setup);
+    store.oversized = declines;
+    snprintf(text.bytes, sizeof text.bytes, "%s\r\nGET k\r\nTTL k\r\n", command);
+    text = say(&store, text.bytes);
     typed_store_done(&store);
-    return answers;
+    return text;
 }
 
-static void test_hash_between_read_and_write(void **state)
+static void test_set_replaces_a_large_hash(void **state)
 {
-    static const char wrong[] = "-WRONGTYPE Operation against a key holding the wrong kind of "
-                                "value\r\n+hash\r\n:50\r\n";
+    static const char hash[] = "HSET k f 1\r\nEXPIRE k 50\r\n";
 
     (void)state;
-    assert_string_equal(hash_comes_between("SET k v KEEPTTL\r\n").bytes,
-                        "+OK\r\n+string\r\n:50\r\n");
-    assert_string_equal(hash_comes_between("SET k v NX KEEPTTL\r\n").bytes,
-                        "$-1\r\n+hash\r\n:50\r\n");
-    assert_string_equal(hash_comes_between("SET k v GET\r\n").bytes, wrong);
-    assert_string_equal(hash_comes_between("APPEND k v\r\n").bytes, wrong);
+    assert_string_equal(declined_set(hash, "SET k v KEEPTTL", 99).bytes,
+                        "+OK\r\n$1\r\nv\r\n:50\r\n");
+    assert_string_equal(declined_set(hash, "SET k v XX EX 7", 99).bytes,
+                        "+OK\r\n$1\r\nv\r\n:7\r\n");
 }
 
-// Without a lock, a string can appear after the condition has failed. It is not a value of another
-// type, so the key must exist after every step.
-static void test_string_between_condition_and_listing(void **state)
+// Another client has replaced or deleted the large hash before this one has the key's lock.
+static void test_declined_set_returns_to_the_leader(void **state)
 {
-    struct typed_store store;
-
     (void)state;
-    typed_store_init(&store);
-    typed_store_say(&store, "SET k other\r\n");
-    store.records[0].expires_ms = store.all.now_ms;
-    store.holds = true;
-    typed_store_say(&store, "SET k v XX\r\n");
-    typed_store_release(&store, 0);
-    store.records[0].expires_ms = 0;
-    while (!*typed_store_heard(&store)) {
-        typed_store_release(&store, 0);
-        assert_int_equal(store.count, 1);
-    }
-    store.holds = false;
-    assert_string_equal(say(&store, "GET k\r\n").bytes, "$1\r\nv\r\n");
-    typed_store_done(&store);
+    assert_string_equal(declined_set("SET k w\r\n", "SET k v XX EX 7", 2).bytes,
+                        "+OK\r\n$1\r\nv\r\n:7\r\n");
+    assert_string_equal(declined_set("", "SET k v XX", 1).bytes, "$-1\r\n$-1\r\n:-2\r\n");
+    assert_string_equal(
+        declined_set("SET k w\r\n", "SET k v XX", 99).bytes,
+        "-TRYAGAIN the key's leader cannot run it now: nothing was written\r\n$1\r\nw\r\n:-1\r\n");
 }
 
 // The first put finds a hash, which another client replaces with a string before the key is locked.
@@ -453,8 +431,8 @@ int main(void)
         cmocka_unit_test(test_waiting_block_ends_with_its_connection),
         cmocka_unit_test(test_checks_come_first),
         cmocka_unit_test(test_refusal_is_no_failed_condition),
-        cmocka_unit_test(test_hash_between_read_and_write),
-        cmocka_unit_test(test_string_between_condition_and_listing),
+        cmocka_unit_test(test_set_replaces_a_large_hash),
+        cmocka_unit_test(test_declined_set_returns_to_the_leader),
         cmocka_unit_test(test_string_between_put_and_lock),
         cmocka_unit_test(test_any_rename_finishes_any_other),
         cmocka_unit_test(test_script_copies_a_divided_value),

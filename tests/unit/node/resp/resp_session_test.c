@@ -275,26 +275,6 @@ static void test_long_answers(void **state)
     expect(store, "GET b\r\n", "$5\r\nshort\r\n");
 }
 
-// Somebody writes between the read and the write of an APPEND.
-static void test_somebody_came_first(void **state)
-{
-    struct typed_store *store = *state;
-
-    expect(store, "SET a x\r\n", "+OK\r\n");
-    store->holds = true;
-    expect(store, "APPEND a z\r\n", "");
-    typed_store_release(store, 0); // it has read x
-    typed_store_heard(store);
-    store->records[0].value.data[1] = 'y';
-    store->records[0].generation++;
-    typed_store_release(store, 0); // refused
-    typed_store_heard(store);
-    typed_store_release(store, 0);
-    assert_string_equal(typed_store_heard(store), ":2\r\n");
-    store->holds = false;
-    expect(store, "GET a\r\n", "$2\r\nyz\r\n");
-}
-
 static void test_last_of_equal_keys(void **state)
 {
     struct typed_store *store = *state;
@@ -567,7 +547,6 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_resp3, begin, end),
         cmocka_unit_test_setup_teardown(test_failures, begin, end),
         cmocka_unit_test_setup_teardown(test_long_answers, begin, end),
-        cmocka_unit_test_setup_teardown(test_somebody_came_first, begin, end),
         cmocka_unit_test_setup_teardown(test_last_of_equal_keys, begin, end),
         cmocka_unit_test_setup_teardown(test_nothing_to_delete, begin, end),
         cmocka_unit_test_setup_teardown(test_long_groups, begin, end),
