@@ -488,6 +488,8 @@ bool node_may_be_strict(const struct node *node, struct slice name)
     const struct bucket *bucket = bucket_at_hand(node, name);
     struct key key;
 
+    if (!node->topology)
+        return false;
     if (!bucket && bucket_key(node, name, &key) == 0)
         bucket = bucket_find(node, &key);
     if (bucket && bucket->known && !bucket->stale && !bucket->set)
