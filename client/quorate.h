@@ -562,8 +562,7 @@ int quorate_defaults_show(struct quorate_client *client, struct quorate_result *
 int quorate_defaults_set(struct quorate_client *client, unsigned set,
                          const struct quorate_bucket *properties, struct quorate_result **out);
 
-/* Replaces both quotas of a bucket. Fails with QUORATE_PRECONDITION until an upgrade to release 0.4
-   has been finalized. */
+/* Replaces both quotas of a bucket. Fails until an upgrade from release 0.3 is finalized. */
 int quorate_quota_set(struct quorate_client *client, struct quorate_bytes bucket,
                       struct quorate_quota quota, struct quorate_result **out);
 

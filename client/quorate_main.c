@@ -145,8 +145,8 @@ static const struct command commands[] = {
      OPTIONS_SHOW, 0, INT32_MAX, command_cluster_can_stop, &cluster_can_stop_table},
     {"cluster finalize", "",
      "Complete an upgrade, which rules out a downgrade\v"
-     "Enables the features whose data earlier releases cannot read. Every member must be up and "
-     "run this release. A new cluster starts finalized.",
+     "Run it on release 0.6, with every member up, before a rolling upgrade to 0.7. A new cluster "
+     "starts finalized, and 0.7 finalizes older data by itself after a full stop.",
      OPTIONS_SHOW, 0, 0, command_cluster_finalize, NULL},
     {"cluster plan", "STEP",
      "Change the topology and rebalance\n\n"

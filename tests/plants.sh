@@ -45,7 +45,7 @@ reads=60,deletes=50,open=2,roam=100,disk-us=50,empty=100"
     feed-both-halves) echo "moves-ms=100,bury=0,fold-ms=0,$log,shards=1,keys=100,fault-ms=3600000" ;;
     feed-fold-taken) echo "moves-ms=0,fold-ms=500,$log,keys=100,fault-ms=3600000" ;;
     feed-torn-*) # lost messages leave commits to anti-entropy and read repair
-        echo "$steady,$log,$intact,redis=1,redis-tags=1,finalized=1,shards=1,loss=100000,\
+        echo "$steady,$log,$intact,redis=1,redis-tags=1,shards=1,loss=100000,\
 fault-ms=3600000,delay-us=200,disk-us=200"
         ;;
     feed-unsynced) echo "$steady,keys=30,disk-us=5000,delay-us=50" ;;
@@ -61,9 +61,6 @@ knobs() {
     [[ $1 == regions-* ]] || printf regions=0,
     [[ $1 == feed-* ]] || printf watchers=0,
     [[ $1 == hosts-* ]] && printf hosts=3, || printf hosts=0,
-    case $1 in # a finalized cluster rarely or never runs the code of these bugs
-    redis-expire-* | redis-tags-untrue | sum-no-base) printf finalized=0, ;;
-    esac
     case $1 in
     one-source) # one disk is emptied often, and partitions keep writes on two copies of three
         echo moves-ms=0,fold-ms=0,old=0,nodes=3,replicas=3,w=2,sloppy=0,keys=30,fault-ms=200,\
@@ -106,9 +103,6 @@ seconds=8,think-us=20000,fault-ms=500,isolate=30,halves=30,detect-ms=200
 seconds=60,nodes=3
         ;;
     dynamo-feed-mark) echo dynamo=4,balance=1,fold-ms=0,old=0,fault-ms=3600000,loss=0,nodes=3 ;;
-    dynamo-deleted-table)
-        echo "dynamo=8,$small,$healthy,delay-us=200,disk-us=1000,seconds=20,finalized=0"
-        ;;
     dynamo-fence-ignored)
         echo "dynamo=8,$small,$healthy,delay-us=200,disk-us=1000,seconds=20"
         ;;
@@ -133,9 +127,6 @@ halves=50,isolate=50,rot=0,rollback=0,empty=0,hide=0
     redis-rename-untrue) # overloaded nodes refuse a later step of a rename
         echo "redis=2,$small,operations=4,fault-ms=300,fault-length-ms=300,seconds=20,rot=0,\
 rollback=0,empty=0,hide=0"
-        ;;
-    redis-expire-loses | redis-expire-revives) # after a fault, redis-unfinalized exempts the key
-        echo "redis=8,$small,$healthy,seconds=10"
         ;;
     redis-diff-empty) # short partitions leave returning leaders behind
         echo "redis=4,redis-tags=1,$small,rot=0,rollback=0,empty=0,hide=0,clock=0,\

@@ -350,8 +350,9 @@ context, which tables label _token_ and options call TOKEN. Colour and progress 
 	_staged_ lists the steps of a plan that has not been committed. In JSON, it is null if the plan cannot be read.
 
 *cluster finalize*
-	Completes an upgrade, and enables the features whose data the previous release cannot read. Every member must be
-	up and run this release. No member can be downgraded afterwards. A new cluster starts finalized.
+	Completes an upgrade, and enables the features whose data the previous release cannot read. Run it on release 0.6,
+	with every member up, before a rolling upgrade to 0.7. No member can return to 0.5 afterwards. A new cluster
+	starts finalized, and 0.7 finalizes older data by itself after a full stop.
 
 *cluster can-stop* [NODE...] [*--zone*=ZONE]... [*--wait*=TIME]
 	Exits with 0 if every shard keeps a majority of healthy, caught-up replicas without these nodes.

@@ -55,6 +55,7 @@ struct event {
     const struct message *message;
     bool up;
     bool era_unknown;  // link: the peer did not know the era when the link came up
+    bool is_outdated;  // link: the handshake failed because the peer runs an older release
     bool is_refused;   // link: nothing listens at the peer's address, so its process has exited
     uint32_t features; // link: FEATURE_* that both sides have; 0 when it is down
     uint64_t epoch;    // link: of the record that the other had when it came up; 0: none

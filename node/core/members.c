@@ -65,8 +65,10 @@ void peer_link(struct node *node, const struct event *event)
 {
     struct peer *peer = peer_take(node, event->from);
 
-    if (peer && (event->up || event->why.size))
+    if (peer && (event->up || event->why.size)) {
         link_why_keep(peer, event->why);
+        peer->is_outdated = event->up ? !(event->features & FEATURE_0_7) : event->is_outdated;
+    }
     if (peer && (event->up || event->is_refused))
         peer->has_exited = event->is_refused;
     if (!peer || peer->linked == event->up)

@@ -56,6 +56,7 @@
 #include "node/core/time/clocks.h"
 #include "node/core/topology/cluster.h"
 #include "node/core/topology/cluster_init.h"
+#include "node/core/topology/finalize.h"
 #include "node/core/topology/fold.h"
 #include "node/core/topology/moves.h"
 #include "node/core/topology/past.h"
@@ -85,6 +86,7 @@ void node_settings_init(struct node_settings *settings)
                                        .slow_us = 100000,
                                        .fold_lives = 6,
                                        .feeds = true,
+                                       .finalizes = true,
                                        .features = FEATURES_ALL,
                                        .build = "",
                                        .durability = "sync"};
@@ -383,6 +385,7 @@ static void upkeep(struct node *node)
     users_upkeep(node);
     buckets_save(node);
     release_store(node);
+    finalize_upkeep(node);
     moves_upkeep(node);
     proposer_upkeep(node);
     fold_upkeep(node, batches_have_old_write(node));

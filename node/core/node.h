@@ -61,7 +61,7 @@ struct node_settings {
     // Only tests and simulations without a feed turn it off.
     bool feeds;
     bool probes_disk;       // writes to an idle disk every few seconds, to notice a hang
-    bool finalizes;         // a cluster that it forms of nodes of this release starts finalized
+    bool finalizes;         // false: it leaves its cluster unfinalized, to simulate old data
     uint32_t features;      // FEATURE_* that this node has; all, unless it is told otherwise
     const char *build;      // kept by reference
     const char *durability; // "sync", "interval=1000"; kept by reference

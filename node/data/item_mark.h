@@ -28,7 +28,7 @@ struct item_mark {
     uint64_t attempt;
     struct item_image old;
     struct item_image new;
-    bool is_placeholder; // of an absent item, in a finalized cluster: the feed has no event for it
+    bool is_placeholder; // of an absent item: the feed has no event for it
 };
 
 enum transact_state {

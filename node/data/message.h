@@ -535,12 +535,15 @@ size_t reply_values_size(const struct reply *reply);
 // have it.
 enum {
     FEATURE_SEALS = 256, // has the cluster's key, and seals contexts once that is switched on
-    FEATURE_0_6 = 32768, // runs release 0.6 or later (core/runtime/release.h)
     FEATURE_0_7 = 65536, // runs release 0.7 or later
     FEATURES_ALL = 131071,
-    // Every node of release 0.5 has these, and the handshake refuses a peer that lacks one.
-    FEATURES_REQUIRED = FEATURES_ALL & ~(FEATURE_SEALS | FEATURE_0_6 | FEATURE_0_7)
+    // Every node of release 0.6 has these, and the handshake refuses a peer that lacks one.
+    FEATURES_REQUIRED = FEATURES_ALL & ~(FEATURE_SEALS | FEATURE_0_7)
 };
+
+#define UPGRADE_ADVICE                                                                             \
+    "release 0.7 needs a finalized 0.6 cluster: run 0.6 on all nodes and `quorate cluster "        \
+    "finalize` first, or stop all nodes and start 0.7 on their data"
 
 // Messages are one-way and may be lost; `op` ties an answer to its question. Answers to an op that
 // the receiver does not know (late, or of an older life) are dropped.

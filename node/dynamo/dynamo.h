@@ -27,7 +27,6 @@ struct dynamo_duty {
     uint64_t monotonic_ms;
     bool is_keeper; // this node does the background work on tables
     bool has_regions;
-    bool is_finalized;        // no member can return to release 0.3
     bool is_idle;             // it refreshes no descriptions, so a simulation can come to rest
     uint64_t expiry_ms;       // as in a request
     struct slice provisional; // from node_take_provisional; valid during the tick

@@ -405,8 +405,7 @@ hundreds, the disk is saturated. Each fault in quorate_loop_major_faults_total d
 
 - With *durability* interval=MS, writers wait if the disk falls further behind than MS.
 - A write without a causal context also gets SIBLINGS if the siblings would exceed twice *value-max*.
-- *fold-runs* applies once the cluster is finalized or its topology has changed, and *compression*
-  once it is finalized. Dictionaries can contain parts of deleted values until *dictionary-age*.
+- The dictionaries of *compression* can contain parts of deleted values until *dictionary-age*.
 - The node lowers *connections-max* to fit *ulimit -n*. Further clients get OVERLOADED.
 - A write takes 64 bytes of *sync-log-max* until all owners have it. A fallback node refuses
   writes when that is full.

@@ -9,7 +9,7 @@
 // of the next page passes the deleted range on a quorum, and finds whatever is left in it. It skips
 // that range if the previous read has found the replicas in sync.
 //
-// In a finalized cluster, one request for the first record changes the expiry of the whole key.
+// One request for the first record changes the expiry of the whole key.
 #include "node/resp/rewrite.h"
 
 #include "node/data/key.h"
@@ -26,14 +26,12 @@ struct rewriting {
     uint32_t live;      // the first ones; the others are gone
     uint32_t items_max; // of the next page; 0: as many as fit
     bool has_changed;
-    bool renews; // the first record stands for all
 };
 
 static void record_make(struct task *task, uint32_t part, struct request *out)
 {
     const struct rewrite *wish = &task->rewriting->wish;
     const struct record *record = task->rewriting->records[part];
-    char memory[VIEW_DIGITS];
 
     task_record(task, wish->expires ? METHOD_EXPIRE : METHOD_DELETE, task->args[wish->arg],
                 record->rest, out);
@@ -44,8 +42,6 @@ static void record_make(struct task *task, uint32_t part, struct request *out)
         out->write.prepares = &task->rewriting->bucket;
     if (!wish->expires)
         return;
-    if (!task->rewriting->renews)
-        task_value(task, view_text(&record->view, memory), out);
     out->set = EXPIRE_SET_TTL;
     task_expiry(task, out);
     out->write.follows_read = true;
@@ -89,7 +85,7 @@ static void page_end(struct task *task)
     struct rewriting *rewriting = task->rewriting;
     const struct gathered *page = &task->gather->groups[0];
 
-    if (rewriting->renews || !page->more || page->after.size != TREE_KEY_SIZE) {
+    if (rewriting->wish.expires || !page->more || page->after.size != TREE_KEY_SIZE) {
         task->number = rewriting->has_changed;
         rewriting->wish.then(task);
         return;
@@ -105,7 +101,6 @@ static void page_write(struct task *task)
     const struct gathered *page = &task->gather->groups[0];
     const struct record **records =
         arena_alloc(&task->pages, (page->count + page->gone_count) * sizeof *records);
-    bool renews = task->rewriting->renews;
     uint32_t count = 0;
 
     if (page->first && !task->number && wish->approve && !wish->approve(task, page->first))
@@ -122,12 +117,12 @@ static void page_write(struct task *task)
         records[count++] = gone;
     task->rewriting->records = records;
     if (wish->expires)
-        task_ask(task, &write_round, renews ? count > 0 : count);
+        task_ask(task, &write_round, count > 0);
     else if (page->more && !wish->spares)
         task_ask_open_ended(task, &write_round, count);
     else
         task_ask_commit(task, &write_round, count);
-    task->is_last_round = wish->is_last && (renews || !page->more);
+    task->is_last_round = wish->is_last && (wish->expires || !page->more);
 }
 
 static void page_read(struct task *task, struct slice after)
@@ -152,9 +147,7 @@ void rewrite_start(struct task *task, const struct rewrite *wish)
 {
     task->rewriting = arena_new(&task->arena, sizeof *task->rewriting);
     task->rewriting->wish = *wish;
-    task->rewriting->renews = wish->expires && task->session->all->has_renewals;
-    task->rewriting->items_max =
-        wish->expires ? task->rewriting->renews : task->session->all->delete_items;
+    task->rewriting->items_max = wish->expires ? 1 : task->session->all->delete_items;
     task->rewriting->bucket = database_bucket(task->scope.database);
     task->number = 0;
     page_read(task, (struct slice){0});

@@ -620,9 +620,8 @@ void sessions_learn(struct sessions *all, const struct topology *topology, uint6
     all->shards = topology_first_shards(topology);
     all->replicas = topology->replicas;
     all->has_regions = topology->regions.count;
-    all->has_renewals = topology->finalized;
-    all->has_sorted_sets = topology->finalized >= 5;
-    all->has_programs = topology->finalized >= 6;
+    all->may_submit = true;
+    all->has_old_formats = topology->finalized < FINALIZED_0_6;
     all->seed = topology->seed;
     all->self = self;
 }

@@ -88,9 +88,8 @@ struct sessions {
     uint32_t shards;       // that a scan counts by; 0: no cluster yet
     uint32_t replicas;     // the replication factor
     bool has_regions;
-    bool has_renewals;    // the cluster is finalized (node/data/expiry/renewal.h)
-    bool has_sorted_sets; // it is finalized for release 0.5
-    bool has_programs;    // and for release 0.6
+    bool has_old_formats; // an upgrade is not finalized yet, so there are no plain commits
+    bool may_submit;      // commands may send programs and commits; false inside a program
     uint64_t seed;        // of the hash of keys
     uint64_t now_ms;      // since 1970
     int64_t ahead_ms;     // the error of now_ms, if the members outvote this clock

@@ -20,7 +20,7 @@
 //
 //      u8 0xc1, u8 0, varint lease_end_us (not 0)
 enum { MARK = 0xc1, MODE = 3, RELEASES = 4, BARE = 8, REWRITES = 16, CONTINUED = 32, ADDS = 64 };
-enum { UPDATES = 128 }; // a put with `is_update`, in a cluster that is finalized for 0.5
+enum { UPDATES = 128 }; // a put with `is_update`
 // Since 0.5. The id is followed by a varint size and the hashes of the keys.
 enum { LOCK_SET = BARE | UPDATES };
 
@@ -131,7 +131,7 @@ static struct premise premise_read(struct reader *reader, uint8_t *out_flags)
     return premise;
 }
 
-// In a cluster that is finalized for 0.6, a program follows the lease. Its frame has no value.
+// A program follows the lease. Its frame has no value.
 //
 //      u8 0xc1, u8 PROGRAM, varint size, program
 //

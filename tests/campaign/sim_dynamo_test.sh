@@ -11,5 +11,3 @@ seeds=50
 campaign_run --seeds $seeds --set mix=0,dynamo=4
 campaign_reached $seeds 'a DynamoDB transaction committed' 'a DynamoDB table was verified for a leader'
 campaign_reached $((50 * seeds)) acknowledged
-campaign_run --seeds $((seeds / 5)) --set mix=0,dynamo=4,balance=2 # upgraded clusters
-campaign_reached 1 'a running cluster was finalized'

@@ -11,6 +11,6 @@ seeds=50
 campaign_run --seeds $seeds --set mix=0,redis=4
 campaign_reached $((10 * seeds)) 'a leader committed a Redis program'
 campaign_reached $((50 * seeds)) ordered # commands that were checked for linearizability
-campaign_run --seeds $((seeds / 5)) --set mix=0,redis=4,balance=2 # upgraded clusters
+campaign_run --seeds $((seeds / 5)) --set mix=0,redis=4,balance=1,finalized=0 # with an upgrade
 campaign_reached 1 'a running cluster was finalized'
 campaign_run --seeds $((seeds / 2)) --faults none --set mix=0,outage=1,nodes=3,regions=0,seconds=1

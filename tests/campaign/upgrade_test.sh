@@ -1,17 +1,16 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# A rolling upgrade: three nodes of release 0.5, or of the commit RELEASE, become this build one by
+# A rolling upgrade: three nodes of release 0.6, or of the commit RELEASE, become this build one by
 # one, and that release again one by one, while clients read and write at r = w = 2. Nothing wrong is read,
 # nothing fails but what was in flight at the node that stopped, and all copies are equal at the end.
 # In the middle, with nodes of both kinds, a disk is emptied: the others fill it as they ever did.
-# Finally the cluster is upgraded and finalized, after which the old release refuses its data.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/says.sh
 . tests/lib/says.sh
 
-release=${RELEASE:-c328ad15}
+release=${RELEASE:-63d01e6e}
 new=${QUORATE_BIN:?}/quorate-node
 old=$PWD/build/released/$release/quorate-node
 connections=6
@@ -96,7 +95,7 @@ node_ready 1 || exit 1
 all_serve 'n1 with an empty disk beside old nodes'
 dynamo_connect "$http"
 dynamo_ask CreateTable "$dynamo_links" 200 byOwner
-SOON_HAS='needs release 0.6 on every member' soon 7 cluster finalize -e "127.0.0.1:${node_clients[1]}"
+says 0 cluster finalize # it is already, so the downgrade stays possible
 becomes "$new" 2 3
 becomes "$old" 1 2 3
 
@@ -115,13 +114,4 @@ python3 -c 'import json, sys
 b = json.load(open(sys.argv[1]))
 print("note: upgraded and back:", b["operations"], "requests,", b["failed"], "failed", b["errors"])' "$TMPDIR/load"
 
-nodes_restart "$new" 1 2 3
-SOON_HAS='"finalized":false' soon 0 cluster status --format json
-soon 0 cluster finalize
-SOON_HAS='"finalized":true' soon 0 cluster status --format json -e "127.0.0.1:${node_clients[1]}"
-node_stop 1 2 3
-node_start 1 "$old"
-wait "${node_pids[1]}" && fail 'the old release accepted a finalized data directory'
-node_pids[1]=
-grep -q 'created by a newer version' "$TMPDIR/n1.log" || fail "no refusal: $(tail -n 1 "$TMPDIR/n1.log")"
 [ "$failures" = 0 ]

@@ -175,7 +175,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     bench = (struct bench){0};
     sim_settings_init(&settings);
     settings.segment_bytes = 1 << 20;
-    settings.finalizes = settings.indexed = size % 2;
+    settings.indexed = size % 2;
     settings.calls =
         (struct sim_calls){.local_reply = on_local_reply, .resume = on_resume, .closed = on_closed};
     sim = sim_new(&settings);

@@ -133,3 +133,12 @@ void consumer_plan(struct consumer *consumer, const char *steps)
     assert_int_equal(query(consumer->world, 1, &request).err, 0);
     world_run(consumer->world, 40 * SECOND_US);
 }
+
+void cursor_encode(const struct cursor *cursor, struct buffer *out)
+{
+    struct sections sections = {0};
+
+    cursor_encode_relative(cursor, &sections);
+    buffer_add_slice(out, buffer_slice(&sections.bytes));
+    sections_done(&sections);
+}

@@ -4,6 +4,7 @@
 #ifndef TESTS_LIB_CONSUMER_H
 #define TESTS_LIB_CONSUMER_H
 
+#include "node/data/feed/cursor.h"
 #include "tests/lib/query.h"
 
 enum { KEYS = 200, VALUE_SIZE = 24, SECOND_US = 1000000, LOG_BYTES = 1 << 20 };
@@ -41,5 +42,7 @@ int consumer_drain(struct consumer *consumer, uint32_t node);
 // These drain the feed, and fail the test unless the mirror is right or the error contains `part`.
 void consumer_expect_mirror(struct consumer *consumer, uint32_t node);
 void consumer_expect_error(struct consumer *consumer, uint32_t node, int err, const char *part);
+
+void cursor_encode(const struct cursor *cursor, struct buffer *out); // appends
 
 #endif

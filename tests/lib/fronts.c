@@ -364,9 +364,7 @@ static void redis_init(struct fronts *fronts)
                                          .commands_max = 128,
                                          .held_max = 64 << 20,
                                          .may_flush = true,
-                                         .has_renewals = true,
-                                         .has_sorted_sets = true,
-                                         .has_programs = true,
+                                         .may_submit = true,
                                          .self = world_node(fronts->world, 0)->member.id,
                                          .shards = SHARDS,
                                          .seed = records_topology(&fronts->records)->seed};
@@ -381,12 +379,8 @@ struct fronts *fronts_new(void)
         .ask = records_ask, .wall_ms = records_wall_ms, .topology = records_topology};
     struct fronts *fronts = memory_new(sizeof *fronts);
 
-    fronts->world = world_new(&(struct world_settings){.nodes = 1,
-                                                       .seed = 1,
-                                                       .delay_us_max = 1,
-                                                       .value_size_max = VALUE_MAX,
-                                                       .indexed = true,
-                                                       .finalizes = true});
+    fronts->world = world_new(&(struct world_settings){
+        .nodes = 1, .seed = 1, .delay_us_max = 1, .value_size_max = VALUE_MAX, .indexed = true});
     check(world_init(fronts->world, SHARDS, 1) == 0);
     world_run(fronts->world, 10000000);
     records_init(&fronts->records, &driver, fronts);
@@ -397,7 +391,7 @@ struct fronts *fronts_new(void)
 
 void fronts_use_programs(struct fronts *fronts, bool is_on)
 {
-    fronts->sessions.has_programs = is_on;
+    fronts->sessions.may_submit = is_on;
 }
 
 void fronts_delay_redis(struct fronts *fronts, uint64_t us)

@@ -148,6 +148,20 @@ static void sum(struct typed_store *store, const struct request *request,
     buffer_done(&value);
 }
 
+// After a read, one member stands for its whole key.
+static void expire(struct typed_store *store, const struct request *request,
+                   struct typed_record *record)
+{
+    char kind, other;
+
+    group_of(request->key, &kind);
+    for (struct typed_record *at = store->records; at < store->records + store->count; at++) {
+        if (at == record || (request->write.follows_read &&
+                             is_neighbour(store, at, request, &other) && other == kind))
+            at->expires_ms = deadline(store, request);
+    }
+}
+
 static void one(struct typed_store *store, const struct request *request, struct reply *reply)
 {
     struct typed_record *record = find(store, request);
@@ -168,7 +182,7 @@ static void one(struct typed_store *store, const struct request *request, struct
     else if (request->method == METHOD_ADD)
         sum(store, request, record, reply);
     else if (request->method == METHOD_EXPIRE && record)
-        record->expires_ms = deadline(store, request);
+        expire(store, request, record);
     else if (request->method == METHOD_DELETE && record)
         drop(store, (uint32_t)(record - store->records));
 }

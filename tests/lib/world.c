@@ -94,7 +94,6 @@ static void configure_node(void *data, struct node_settings *node)
     node->update = simulated.update;
     node->execute = simulated.execute;
     node->seed = rng_u64(&((struct world *)data)->rng);
-    node->finalizes = settings->finalizes;
     node->feeds = settings->feed_bytes > 0;
     node->fill_page_items_shared = settings->shared_items;
     if (settings->value_size_max)

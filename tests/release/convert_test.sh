@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# Data of release 0.3 stays readable by 0.3 until the cluster is finalized. It is then compressed in
+# Data of release 0.3 is finalized at its first start with this build. It is then compressed in
 # place, through repeated kills, and 0.3 refuses it. There is one node, so no replica can hide a loss.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
@@ -51,18 +51,11 @@ wanted=$(sort "$TMPDIR/documents" | cksum)
 start "$old"
 soon 0 cluster init --nodes 1 --replicas 1 --shards 8
 load 11000
-crash
-start "$new"
-SOON_HAS='run quorate cluster finalize' soon 0 cluster status
-load 3000
-node_stop 1
-start "$old"
-is_whole 'after the downgrade'
 node_stop 1
 
 before=$(stat -c %s "$file")
 start "$new"
-soon 0 cluster finalize
+SOON_HAS='"finalized":true' soon 0 cluster status --format json
 has_written() { [ "$file" -nt "$TMPDIR/ports1" ] || (($(stat -c %s "$file") < before)); }
 for _ in 1 2 3 4 5; do
     await 'the conversion does not resume' has_written

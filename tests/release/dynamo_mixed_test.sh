@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Transactions, updates and snapshots compete for three items through all nodes, at each stage of an
-# upgrade from release 0.5. Halfway, a node of each release is killed and restarted.
+# upgrade from release 0.6. Halfway, a node of each release is killed and restarted.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/says.sh
@@ -12,12 +12,12 @@ cd "$(dirname "$0")/../.." || exit 1
 need python3
 # shellcheck source=tests/lib/released.sh
 . tests/lib/released.sh
-released_build c328ad15 quorate-node quorate
-old=$PWD/build/released/c328ad15
+released_build 63d01e6e quorate-node quorate
+old=$PWD/build/released/63d01e6e
 # shellcheck source=tests/lib/nodes.sh
 . tests/lib/nodes.sh
 
-# Every node must continue the same feed, for a client of release 0.5.
+# Every node must continue the same feed, for a client of release 0.6.
 follow() {
     local port
     for port in "${node_clients[@]}"; do
@@ -81,8 +81,6 @@ for n in 1 2 3; do
     [ $n != 2 ] || survive
     compete "with $n upgraded"
 done
-soon 0 cluster finalize
-compete 'after finalizing'
 [ "$(grep -cF '\"n\":{\"N\":\"'"$commits"'\"}' "$TMPDIR/events")" -ge 3 ] ||
     fail 'the feed lacks the last items'
 

@@ -1,9 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# Competing DynamoDB calls stay linearizable while three nodes of release 0.4 are upgraded through 0.5,
-# downgraded to 0.5, upgraded again and finalized. Some nodes are killed, so that the other release
-# recovers their open proposals.
+# Competing DynamoDB calls stay linearizable while three nodes of release 0.6 are upgraded, downgraded
+# and upgraded again. Some nodes are killed, so that the other release recovers their open proposals.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/says.sh
@@ -13,9 +12,8 @@ cd "$(dirname "$0")/../.." || exit 1
 need python3
 # shellcheck source=tests/lib/released.sh
 . tests/lib/released.sh
-released_build 1d41a478 quorate-node
-released_build c328ad15 quorate-node
-old=$PWD/build/released/c328ad15
+released_build 63d01e6e quorate-node
+old=$PWD/build/released/63d01e6e
 # shellcheck source=tests/lib/nodes.sh
 . tests/lib/nodes.sh
 
@@ -53,7 +51,7 @@ set_ttl() {
 http=()
 for n in 1 2 3; do
     http[n]=127.0.0.1:$("$QUORATE_BIN/../tests/system/free_port_main")
-    node_start $n build/released/1d41a478/quorate-node --http "${http[n]}"
+    node_start $n "$old/quorate-node" --http "${http[n]}"
 done
 nodes_found 16
 python3 tests/lib/contend.py check 3 1 "${http[@]}" || exit 1 # creates the table
@@ -62,12 +60,10 @@ mkfifo "$TMPDIR/stop"
 python3 tests/lib/histories.py "${http[@]}" <>"$TMPDIR/stop" >>"$TMPDIR/progress" &
 node_pids[4]=$!
 progresses
-roll TERM "$old"
 roll TERM "$QUORATE_BIN"
 set_ttl true
 roll KILL "$old"
 roll KILL "$QUORATE_BIN"
-soon 0 cluster finalize
 SOON_HAS='Lease*held' soon 0 dump -b "\$tables" --format json
 progresses
 set_ttl false

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# A cluster of release 0.3 is stopped, upgraded and finalized. Only then does it place
+# A cluster of release 0.3 is stopped and upgraded, and finalizes itself. It can then place
 # shards by load. Its 0.3 clients still work, and 0.3 nodes refuse its data.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
@@ -21,15 +21,9 @@ node_ready 1 2 3 || exit 1
 soon 0 cluster init --nodes 3 --replicas 2 --shards 32 -e "127.0.0.1:${node_clients[1]}"
 soon 0 put colour red --w all --blind overwrite
 SOON_HAS='needs release 0.6 on every member' soon 7 cluster finalize
-nodes_restart "$new/quorate-node" 1 2 3
-soon 0 cluster status
-has 'run quorate cluster finalize'
-says 7 cluster plan balance
-says 2 cluster plan move 0 n1 n2
-has 'run quorate cluster finalize'
-says 0 cluster plan weight n1 100
+soon 0 cluster plan weight n1 100
 says 0 cluster plan commit --wait
-soon 0 cluster finalize
+nodes_restart "$new/quorate-node" 1 2 3
 SOON_HAS='"finalized":true*"staged":[]' soon 0 cluster status --format json
 says 0 cluster finalize
 

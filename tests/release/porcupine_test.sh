@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Porcupine checks histories of native conditional writes, a DynamoDB item, a Redis lock, and Redis
-# scripts, watched blocks and pops. Three nodes of release 0.5 are upgraded, downgraded, upgraded and
-# finalized. Each is then killed, paused and partitioned, and loses a link. Finally all replicas move
+# scripts, watched blocks and pops. Three nodes of release 0.6 are upgraded, downgraded and upgraded
+# again. Each is then killed, paused and partitioned, and loses a link. Finally all replicas move
 # while those faults recur. Clients share their node's namespace, so the minority gets requests too.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
@@ -16,8 +16,8 @@ need go curl
 net_begin 6
 # shellcheck source=tests/lib/released.sh
 . tests/lib/released.sh
-released_build c328ad15 quorate-node quorate
-old=$PWD/build/released/c328ad15 new=$QUORATE_BIN apis=(native dynamo lock)
+released_build 63d01e6e quorate-node quorate
+old=$PWD/build/released/63d01e6e new=$QUORATE_BIN apis=(native dynamo lock)
 export AWS_EC2_METADATA_DISABLED=true CGO_ENABLED=0
 cp -R tests/release/porcupine "$TMPDIR/" || exit 1
 (cd "$TMPDIR/porcupine" && go build -mod=mod -o ../check .) || exit 1
@@ -126,9 +126,7 @@ for n in 1 2 3; do serves $n; done
 roll TERM "$new"
 roll KILL "$old"
 roll KILL "$new"
-net_wait 'finalization' 60 net_in 1 "$new/quorate" -e 10.77.0.1:7400 cluster finalize
-progresses
-touch "$TMPDIR/finalized" # from now on, scripts, watched blocks and pops are linearizable too
+touch "$TMPDIR/upgraded" # from now on, scripts, watched blocks and pops are linearizable too
 apis+=(programs)
 roll KILL "$new"
 for n in 1 2 3; do

@@ -57,7 +57,6 @@ redis_says "${ports[3]}" 'HINCRBY hash 1 5' 7
 
 restart_as_new 1 2 3
 expire_at $first 202
-soon 0 cluster finalize
 for n in 1 2 3; do
     SOON_HAS='"finalized":true' soon 0 cluster status --format json -e "127.0.0.1:${node_clients[n]}"
 done

@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# Release 0.4, or the older commit RELEASE, is too old for a rolling upgrade. A node of this build
+# Release 0.4, or the commit RELEASE, is too old for a rolling upgrade. A node of this build
 # refuses such peers, names both ways forward and changes no data. The upgrade succeeds when all nodes
-# stop and this build starts on their data.
+# stop and this build starts on their data: two of three nodes finalize it. With UNFINALIZED, the
+# cluster first moves to that commit, without being finalized for it.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/says.sh
@@ -11,7 +12,7 @@ cd "$(dirname "$0")/../.." || exit 1
 
 release=${RELEASE:-1d41a478}
 old=$PWD/build/released/$release/quorate-node new=${QUORATE_BIN:?}/quorate-node
-advice='upgrade all nodes to 0.5 first, or stop all nodes and start 0.6 on their data'
+advice='quorate cluster finalize` first, or stop all nodes and start 0.7 on their data'
 
 [ -x "$old" ] || [ "$release" != df4d13c ] || { [ -e /usr/include/ini.h ] && [ -e /usr/include/utlist.h ]; } || {
     echo 'release 0.1 is built with libinih-dev and uthash-dev: make release-check'
@@ -20,6 +21,7 @@ advice='upgrade all nodes to 0.5 first, or stop all nodes and start 0.6 on their
 # shellcheck source=tests/lib/released.sh
 . tests/lib/released.sh
 released_build "$release" quorate-node
+[ -z "${UNFINALIZED:-}" ] || released_build "$UNFINALIZED" quorate-node
 # shellcheck source=tests/lib/nodes.sh
 . tests/lib/nodes.sh
 
@@ -49,25 +51,60 @@ says 0 verify --wait 50s
 "$QUORATE_BIN/quorate" dump -b load --r all >"$TMPDIR/before"
 [ "$(grep -c user "$TMPDIR/before")" = 300 ] || fail 'the first dump is incomplete'
 
+if [ -n "${UNFINALIZED:-}" ]; then
+    old=$PWD/build/released/$UNFINALIZED/quorate-node
+    nodes_restart "$old" 1 2 3
+    is_unchanged 'after the first step'
+fi
+
 nodes_restart "$new" 1
 logs_advice 1
 SOON_HAS=$advice soon 3 cluster status -e "127.0.0.1:${node_clients[1]}"
 says 3 put -b load refused value --w all --strict
 soon 0 put meanwhile value --blind overwrite -e "127.0.0.1:${node_clients[2]}"
-nodes_restart "$old" 1
+
+# Even a majority does not finalize while an older member runs. Its writes survive the downgrade.
+nodes_restart "$new" 2
+logs_advice 2
+soon 0 put upgraded value --blind overwrite --w 2 -e "127.0.0.1:${node_clients[2]}"
+for n in 1 2; do
+    SOON_HAS=$advice soon 7 cluster finalize -e "127.0.0.1:${node_clients[n]}"
+done
+QUORATE_DISCOVER=no SOON_HAS=$advice soon 3 watch -b load --once -e "127.0.0.1:${node_clients[1]}"
+nodes_restart "$old" 1 2
 is_unchanged 'after the refusal'
+says 0 get upgraded --r all
 
-nodes_restart "$new" 1 2 3
-is_unchanged 'after the upgrade'
+# A node with an empty disk learns from its peers that they are not finalized.
+if [ -n "${UNFINALIZED:-}" ]; then
+    node_stop 3
+    rm -r "$TMPDIR"/n3/{log,tree} "$TMPDIR/n3.log"
+    node_start 3 "$new"
+    SOON_HAS=$advice soon 3 cluster status -e "127.0.0.1:${node_clients[3]}"
+    logs_advice 3
+    nodes_restart "$old" 3
+    is_unchanged 'after the loss of a disk'
+fi
 
-# A member that was left behind is refused too.
-: >"$TMPDIR/n3.log"
-nodes_restart "$old" 3
-logs_advice 3
+node_stop 3
+nodes_restart "$new" 1 2
+advice='finalized: no member can return' logs_advice 1
+advice='finalized: no member can return' logs_advice 2
+
+# A member that was left behind is refused, unless it runs 0.6.
+node_start 3 "$old"
+if [ -n "${UNFINALIZED:-}" ]; then
+    is_unchanged 'beside a member that was left behind'
+else
+    advice='upgrade the older node' logs_advice 3
+fi
 nodes_restart "$new" 3
-soon 0 cluster finalize
+says 0 cluster finalize
 is_unchanged 'after the finalization'
 says 0 get meanwhile --r all
 has value
 node_stop 1 2 3
+node_start 1 "build/released/$release/quorate-node"
+wait "${node_pids[1]}" && fail 'the old release accepted a finalized data directory'
+node_pids[1]=
 [ "$failures" = 0 ]

@@ -113,9 +113,6 @@ static int reports_await(struct quorate_client *client, struct survey *out)
 // A timer must never commit the steps that an operator has staged, or redirect moves in progress.
 static const char *balance_obstacle(const struct topology *topology, const char *staged)
 {
-    if (!topology->finalized)
-        return "release 0.3 cannot read the result: upgrade every member, then run quorate cluster "
-               "finalize";
     if (*staged)
         return "other steps are staged: commit or abort them first";
     if (topology->handover_count || topology->copies)

@@ -405,8 +405,6 @@ static int load_all(struct load *load)
     load->reader = cli_open(cli);
     if (load_options.table)
         export_prepare(load);
-    if (load->source.redis)
-        redis_source_check_target(&load->source, load->reader);
     load_run(load);
     quorate_close(load->reader);
     import_free(load->writer.import);

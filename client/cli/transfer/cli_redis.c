@@ -58,7 +58,6 @@ struct redis_source {
     struct slice user;
     struct arena lasting;
     struct redis_master *next_master;
-    bool skips_sorted_sets;
     // the server that is being read
     const struct redis_master *master; // NULL: none
     struct redis_survey before;
@@ -114,7 +113,7 @@ static void key_describe(struct source *source, struct pending_key *key)
     key->expires_ms = ttl_ms >= 0 ? cli_wall_ms() + (uint64_t)ttl_ms : 0;
     if (!exists || ttl_ms == -2) {
         redis->vanished += !link->failure[0];
-    } else if (key->type < (redis->skips_sorted_sets ? TYPE_ZSET : TYPE_LIST)) {
+    } else if (key->type < TYPE_LIST) {
         key->cursor = "0";
     } else {
         redis->unsupported[key->type]++;
@@ -436,9 +435,6 @@ void redis_source_report(struct source *source)
     if (list.size)
         source_report_loss(source, "keys that quorate cannot store were not copied: %.*s",
                            (int)list.size - 2, (const char *)list.data);
-    if (redis->unsupported[TYPE_ZSET])
-        complain(
-            "sorted sets need release 0.5 on every member, and then: quorate cluster finalize");
     if (redis->sketches)
         source_report_loss(source,
                            "%" PRIu64 " strings are HyperLogLogs, and quorate has no "
@@ -518,14 +514,6 @@ int redis_source_open(struct source *source, const char *address)
         return 0;
     complain("%s: nothing was written", redis->address);
     return ERR_INVALID;
-}
-
-// If the cluster does not answer, the first write reports the cause.
-void redis_source_check_target(struct source *source, struct quorate_client *client)
-{
-    source->redis->skips_sorted_sets = quorate_topology(client, NULL) == 0 &&
-                                       client_topology(client) &&
-                                       client_topology(client)->finalized < FINALIZED_0_5;
 }
 
 void redis_source_close(struct source *source)

@@ -10,9 +10,6 @@
 int redis_source_open(struct source *source, const char *address);
 void redis_source_close(struct source *source);
 
-// Has sorted sets skipped and reported if the client's cluster cannot store them yet.
-void redis_source_check_target(struct source *source, struct quorate_client *client);
-
 // As source_take. SOURCE_BAD: one key could not be read.
 enum source_step redis_source_take(struct source *source);
 

@@ -14,7 +14,7 @@
 // set back, the dots of this node's later writes are excluded too. So is every copy by an expire,
 // which may have been acknowledged: its timestamp lacks STAMP_ORIGINAL.
 //
-// In a finalized cluster, a copy carries the id of the operation that forwarded its expire. Any
+// A copy carries the id of the operation that forwarded its expire. Any
 // replica can therefore identify the copy of an abandoned expire, without a clock.
 //
 // A value in a plain bucket cannot get a new expiry and keep its dot, and a copy would escape a

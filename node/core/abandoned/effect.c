@@ -3,7 +3,6 @@
 
 #include "node/core/abandoned/retract.h"
 #include "node/core/bucket/bucket.h"
-#include "node/core/runtime/release.h"
 #include "node/data/expiry/renewal.h"
 #include "node/data/group.h"
 
@@ -32,8 +31,7 @@ struct effect effect_of(const struct node *node, const struct request *request)
     if (request->removes)
         return (struct effect){true, FATE_DELETED, request->removes == REMOVES_KEY};
     if (changes_expiry(request, deadline_ms || is_moment))
-        return (struct effect){is_lww || (is_redis && (is_string || !write->follows_read) &&
-                                          cluster_finalized(node, RELEASE_0_4)),
+        return (struct effect){is_lww || (is_redis && (is_string || !write->follows_read)),
                                deadline_ms, false};
     if (request->method == METHOD_DELETE)
         return (struct effect){is_blind, FATE_DELETED, is_blind && is_string};

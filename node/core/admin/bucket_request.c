@@ -9,7 +9,6 @@
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/park.h"
 #include "node/core/runtime/peers.h"
-#include "node/core/runtime/release.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/shard/copies.h"
 
@@ -166,10 +165,6 @@ void bucket_request(struct node *node, const struct origin *origin, const struct
     else if (request->set && request->bucket_set.reset)
         reply_error(node, origin, request->method, ERR_INVALID,
                     "reset restores all defaults and cannot be combined with other properties");
-    else if (sets_quota && !cluster_finalized(node, RELEASE_0_4))
-        reply_error(node, origin, request->method, ERR_PRECONDITION,
-                    "quotas need release 0.4 on every member; nothing was changed; upgrade, then "
-                    "run: quorate cluster finalize");
     else if (sets_quota && bucket_is_internal(request->bucket))
         reply_error(
             node, origin, request->method, ERR_INVALID,

@@ -138,15 +138,11 @@ static struct joiner *joiners_list(struct node *node, uint32_t *out_count)
 
 static const char *finalize_too_early(struct node *node, const struct topology *next)
 {
-    const struct member *member = member_against_finalize(node, next, next->finalized);
+    const struct member *member = member_against_finalize(node);
 
     if (!member || next->finalized == node->topology->finalized)
         return NULL;
-    return arena_text(
-        &node->arena, "finalize needs release 0.%" PRIu32 " on every member, and %s %s",
-        next->finalized, member->name,
-        node_reachable(node, member->id) ? "runs an older one: upgrade it first"
-                                         : "is down, so its release is unknown: start it");
+    return arena_text(&node->arena, "%s runs an older release, and " UPGRADE_ADVICE, member->name);
 }
 
 static void supervised_list(struct node *node, struct steps *steps)

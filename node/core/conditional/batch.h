@@ -31,9 +31,8 @@ struct batch {
     bool has_lost_task;      // since it made its proposal
     bool bars_others;
     bool runs_programs;
-    bool is_termless;   // it has one program with RETRY_WITHOUT_TERM, and is in no line
-    bool is_recovered;  // it applies a proposal of an earlier term, and has no tasks
-    bool was_finalized; // the cluster, when the read began (complete.c)
+    bool is_termless;  // it has one program with RETRY_WITHOUT_TERM, and is in no line
+    bool is_recovered; // it applies a proposal of an earlier term, and has no tasks
     // The proposal. It outlives its term until a later term shows whether it was decided.
     struct buffer proposal; // a commit (node/data/term.h)
     struct dot dot;         // of its last write; counter 0: this batch has proposed nothing

@@ -12,16 +12,15 @@
 void complete_note_read(struct node *node, const struct batch *batch, const struct clock *context)
 {
     struct completeness *needs = &batch_term(node, batch)->completeness;
-    enum inheritance known = batch->was_finalized ? INHERITS_ALL : INHERITS_LED;
 
     check(batch->state == BATCH_READS);
-    if (!bucket_class_of(batch->poll.key.bucket)->is_led || known < needs->known)
+    if (!bucket_class_of(batch->poll.key.bucket)->is_led)
         return;
-    if (known == needs->known)
+    if (needs->is_known)
         clock_intersect(&needs->inherited, context);
     else
         clock_copy(&needs->inherited, context);
-    needs->known = known;
+    needs->is_known = true;
 }
 
 // Joining the shard clock fills the gaps between the proposals' dots, which keeps the set small.
@@ -38,16 +37,13 @@ void complete_note_applied(struct node *node, const struct batch *batch)
     clock_join(&needs->applied, &written.delta.dots);
 }
 
-// Until the cluster is finalized, a node of release 0.4 can let plain writes bypass the leader.
-// Only the holder of a record's lock may then skip the read, because it has just read a majority.
 static bool is_complete(const struct node *node, const struct batch *batch)
 {
     const struct completeness *needs = &batch_term(node, batch)->completeness;
     const struct clock *own = store_clock(node->store, batch->poll.key.shard);
-    bool has_read = batch->joined == 1 && task_request(batch_first(batch))->lock.id;
 
-    return needs->known >= (has_read ? INHERITS_LED : INHERITS_ALL) &&
-           clock_covers(own, &needs->inherited) && clock_covers(own, &needs->applied);
+    return needs->is_known && clock_covers(own, &needs->inherited) &&
+           clock_covers(own, &needs->applied);
 }
 
 // A failed read has a definite outcome and a failed proposal has not, so a doubtful leader reads.

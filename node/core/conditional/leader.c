@@ -34,7 +34,6 @@
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
-#include "node/core/runtime/release.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/era.h"
@@ -242,7 +241,6 @@ static void read_begin(struct node *node, struct batch *batch, enum batch_state 
 {
     check(state == BATCH_READS || state == BATCH_CONFIRMS);
     batch->state = state;
-    batch->was_finalized = cluster_finalized(node, RELEASE_0_5);
     round_begin(node, &batch->poll);
     op_look_at(node, &batch->poll.op, node->now_us + node->get_hedge.delay_us);
     read_ask(node, batch, batch->poll.quorum.needed);

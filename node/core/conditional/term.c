@@ -43,7 +43,7 @@ enum {
 
 static void completeness_reset(struct leading *leading)
 {
-    leading->completeness.known = INHERITS_UNKNOWN;
+    leading->completeness.is_known = false;
     clock_done(&leading->completeness.inherited);
     clock_done(&leading->completeness.applied);
 }

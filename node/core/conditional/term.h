@@ -15,15 +15,9 @@ enum term_phase {
     TERM_FAILED  // too few owners can be reached
 };
 
-enum inheritance {
-    INHERITS_UNKNOWN, // the term has not read a majority yet
-    INHERITS_LED,     // it has, but plain writes could still bypass the leader
-    INHERITS_ALL
-};
-
 // The dots that the leader's own replica needs in order to be complete (complete.h).
 struct completeness {
-    enum inheritance known;
+    bool is_known;          // the term has read a majority
     struct clock inherited; // covers the writes that a majority had applied before the term
     struct clock applied;   // covers those that the term has applied
 };

@@ -18,7 +18,7 @@
 // Too weak a read would bring back what was replaced or deleted long ago. That is why no stand-in
 // counts in it, and why a bucket can ask for more answers than a quorum but not for fewer.
 //
-// In a finalized cluster, a Redis key is not copied. A string or a single member gets a renewal,
+// A Redis key is not copied. A string or a single member gets a renewal,
 // and a whole set or hash a new period in its expiry register (node/data/expiry).
 #include "node/core/expiry/expire.h"
 
@@ -31,7 +31,6 @@
 #include "node/core/quorum/read_repair.h"
 #include "node/core/read/internal.h"
 #include "node/core/runtime/owners.h"
-#include "node/core/runtime/release.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/shard/copies.h"
 #include "node/core/time/api.h"
@@ -155,7 +154,7 @@ static void write_again(struct node *node, struct poll *poll, const struct reque
 
 // ---- renewals -----------------------------------------------------------------------------------
 
-// A command on a finalized node sends one record without its value, which stands for the whole key.
+// A command sends one record without its value, which stands for the whole key.
 // Any other request for a member concerns only that member.
 static bool expires_whole_key(const struct request *request)
 {
@@ -306,8 +305,7 @@ void expire_start(struct node *node, const struct origin *origin, const struct r
     const struct write_params *params = &request->write;
     bool is_copy = params->follows_read && record_is_member(key->bucket, key->key);
     bool renews =
-        bucket_class_of(key->bucket)->has_kinds &&
-        (expires_whole_key(request) || (!is_copy && cluster_finalized(node, RELEASE_0_4)));
+        bucket_class_of(key->bucket)->has_kinds && (expires_whole_key(request) || !is_copy);
     struct get_first first = {properties, renews ? renew_merged : write_again};
     struct request wish = *request;
     struct origin reader = *origin;

@@ -16,15 +16,13 @@
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
-#include "node/core/runtime/release.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/first.h"
 #include "node/core/types/api.h"
 
 enum {
-    OVERDUE_MS =
-        60000,       // then any owner acts: the first may have swept a member before finalization
-    CHECK_MS = 4000, // after which the other owners look whether the first has deleted a record
+    OVERDUE_MS = 60000, // then any owner acts: the first may have swept a member under release 0.3
+    CHECK_MS = 4000,    // after which the other owners look whether the first has deleted a record
     // The reads of a batch may cost this much: one for each record, and for each COST_BYTES.
     BATCH_COST = 4096,
     COST_BYTES = 2048,
@@ -120,8 +118,6 @@ static uint64_t sweep_limit(const struct node *node, uint32_t shard)
 void reap_upkeep(struct node *node)
 {
     node->expiry->reap_cost = 0; // one slow read must not hold up the next batch
-    if (!cluster_finalized(node, RELEASE_0_4))
-        return;
     for (uint32_t shard = 0; shard < store_shards(node->store); shard++) {
         for (enum expiry_kind kind = EXPIRY_REAPED; kind <= EXPIRY_RESET; kind++) {
             if (store_has_expired(node->store, shard, kind, node->expiry_ms))

@@ -29,7 +29,6 @@
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/park.h"
 #include "node/core/runtime/peers.h"
-#include "node/core/runtime/release.h"
 #include "node/core/runtime/reply.h"
 
 enum {
@@ -61,18 +60,12 @@ static void changes_fail(struct node *node, struct changes *changes, int err, co
     op_end(node, &changes->op);
 }
 
-// Clients save cursors, so the relative form must wait until no node can return to release 0.5.
 static void cursor_give(struct node *node, const struct changes *changes, struct reply *reply)
 {
     struct sections next = {0};
     uint8_t handle[HANDLE_SIZE];
 
     node->scratch.size = 0;
-    if (!cluster_finalized(node, RELEASE_0_6)) {
-        cursor_encode(&changes->cursor, &node->scratch);
-        reply->after = arena_copy(&node->arena, buffer_slice(&node->scratch));
-        return;
-    }
     cursor_encode_relative(&changes->cursor, &next);
     if (changes->base.bytes.size)
         patch_make(&changes->base, &next, &node->scratch);

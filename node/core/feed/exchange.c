@@ -3,7 +3,6 @@
 
 #include "node/core/feed/bases.h"
 #include "node/core/runtime/peers.h"
-#include "node/core/runtime/release.h"
 
 enum { SHORT_FORM = 2 }; // a feed_ask begins with 0 or 1
 
@@ -47,8 +46,7 @@ struct slice exchange_question_encode(struct node *node, uint64_t to, const stru
     struct sections list = {0};
 
     node->scratch.size = 0;
-    if (ask->wants_clocks || to == node->settings.self.id || !cluster_runs(node, RELEASE_0_6) ||
-        !peer_has(node, to, FEATURE_0_6)) {
+    if (ask->wants_clocks || to == node->settings.self.id) {
         feed_ask_encode(ask, &node->scratch);
     } else {
         feed_list_encode(ask, &list);

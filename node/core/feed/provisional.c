@@ -3,7 +3,6 @@
 
 #include "node/core/conditional/api.h"
 #include "node/core/runtime/owners.h"
-#include "node/core/runtime/release.h"
 #include "node/data/feed/feed_ask.h"
 #include "node/data/hash.h"
 #include "node/data/placeholder.h"
@@ -18,8 +17,7 @@ int provisional_give(struct giving *giving, uint32_t shard)
     struct store_item item;
     int err;
 
-    if (giving->only_fetches || !bucket_class_of(giving->ask.bucket)->is_provisional ||
-        !cluster_finalized(node, RELEASE_0_4))
+    if (giving->only_fetches || !bucket_class_of(giving->ask.bucket)->is_provisional)
         return 0;
     err = store_provisional_next(node->store, shard, NULL, &arena, &item);
     while (!err && giving->events.size < node->settings.value_size_max / 2) {
@@ -79,7 +77,7 @@ void provisional_note(struct node *node, const struct request *request, struct s
         if (record.event.kind != FEED_PUT)
             continue;
         table_set(&changed, hash_64(record.event.key), cursor);
-        if (!request->feed.raw && cluster_finalized(node, RELEASE_0_4) &&
+        if (!request->feed.raw &&
             (version = object_provisional(record.event.bucket, &record.object)))
             entry_add(node, &(struct cursor_provisional){record.event.key, version->dot}, &list);
     }

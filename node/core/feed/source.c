@@ -377,8 +377,6 @@ void source_asked(struct node *node, uint64_t from, const struct message *messag
         idle_asked(node, from, message, &giving.ask);
         return;
     }
-    if (disk_is_new(node))
-        moves_want_disk(node);
     if (giving.ask.wants_clocks)
         clocks_give(node, &giving.ask);
     else

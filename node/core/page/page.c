@@ -11,7 +11,6 @@
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
-#include "node/core/runtime/release.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/shard/copies.h"
 #include "node/core/time/api.h"
@@ -28,9 +27,8 @@ static void page_query(struct node *node, struct poll *poll, struct answer *answ
         message->kind = MESSAGE_TALLY;
     } else {
         message->kind = MESSAGE_RANGE;
-        message->replica.distinct =
-            poll->range.distinct && peer_has(node, answer->node, FEATURE_0_6);
-        message->replica.omits = poll->range.omits && peer_has(node, answer->node, FEATURE_0_6);
+        message->replica.distinct = poll->range.distinct;
+        message->replica.omits = poll->range.omits;
         message->replica.items_max = poll->range.items_max;
         message->replica.after = arena_copy(
             &node->arena, slice_of(poll->range.after, poll->range.has_after * TREE_KEY_SIZE));
@@ -135,7 +133,7 @@ static void group_reply(struct node *node, struct get *get)
     poll_end(node, poll);
 }
 
-static struct range range_of(const struct node *node, const struct request *request)
+static struct range range_of(const struct request *request)
 {
     struct range range = {.items_max = request->list.items_max,
                           .has_after = request->list.after.size && !request_is_ordered(request)};
@@ -144,7 +142,7 @@ static struct range range_of(const struct node *node, const struct request *requ
     range.lists_gone =
         request->lock.mode == LOCK_EXCLUSIVE || (request->lock.mode && !request->key.size);
     range.distinct = range.lists_gone ? request->key.size > 0 : request->list.distinct;
-    range.omits = !range.lists_gone && cluster_runs(node, RELEASE_0_6);
+    range.omits = !range.lists_gone;
     if (range.items_max == 0 || range.items_max > SCAN_ITEMS_MAX)
         range.items_max = SCAN_ITEMS_MAX;
     if (range.has_after)
@@ -165,7 +163,7 @@ void page_read(struct node *node, const struct origin *origin, const struct requ
     get_set_request(node, get, request, options->properties);
     get->poll.counts = request->list.counts;
     if (!get->poll.counts)
-        get->poll.range = range_of(node, request);
+        get->poll.range = range_of(request);
     if (request_is_ordered(request))
         ordered_begin(node, &get->poll, request, &get->saved);
     get_gather(node, get, options->wanted[0], options->wanted[1]);
@@ -246,8 +244,7 @@ static void type_gather(struct node *node, struct get *get, uint32_t r_max, get_
     uint32_t majority = replicas_count(node) / 2 + 1;
 
     get->internal.fetched = fetched;
-    get->poll.range =
-        (struct range){.items_max = TYPE_ITEMS_FIRST, .omits = cluster_runs(node, RELEASE_0_6)};
+    get->poll.range = (struct range){.items_max = TYPE_ITEMS_FIRST, .omits = true};
     get_gather(node, get, majority < r_max ? majority : r_max, 0);
 }
 

@@ -50,7 +50,6 @@
 #include "node/core/runtime/park.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/queue.h"
-#include "node/core/runtime/release.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/first.h"
@@ -121,8 +120,8 @@ static void removal_refuse(struct node *node, const struct origin *origin, enum 
                            method == METHOD_DELETE ? "deleted" : "written"));
 }
 
-// In a plain bucket, all intact replicas are as good as a majority. Otherwise a strict delete could
-// not remove a key that is corrupt on every replica while the other owners run release 0.5.
+// In a plain bucket, all intact replicas are as good as a majority. A strict delete can
+// therefore remove a key that is corrupt on every replica.
 static bool read_suffices(const struct poll *poll, int err)
 {
     uint32_t owners = poll->owner_count - (uint32_t)__builtin_popcount(poll->quorum.remote);
@@ -467,8 +466,7 @@ static enum removal_read removal_read_of(const struct node *node, const struct r
 // A delete can reset only the sums that its coordinator has (node/data/counter.h).
 static bool lacks_deleted(struct node *node, const struct request *request, const struct key *key)
 {
-    if (!bucket_class_of(key->bucket)->has_kinds || !cluster_finalized(node, RELEASE_0_5) ||
-        !node_holds(node, key->shard))
+    if (!bucket_class_of(key->bucket)->has_kinds || !node_holds(node, key->shard))
         return false;
     for (struct request_records all = request_records(request); request_records_next(&all);) {
         const struct request *record = &all.record;

@@ -3,9 +3,7 @@
 
 #include "node/core/quorum/answer.h"
 #include "node/core/runtime/owners.h"
-#include "node/core/runtime/release.h"
 
-// A register can arrive before the news that the cluster is finalized, so it is always looked up.
 int deadlines_read(struct node *node, const struct key *record, struct store_view *out)
 {
     struct key key = lifetime_key(&node->arena, record);
@@ -13,7 +11,7 @@ int deadlines_read(struct node *node, const struct key *record, struct store_vie
 
     if (err)
         *out = (struct store_view){0};
-    return err && cluster_finalized(node, RELEASE_0_4) ? err : 0;
+    return err;
 }
 
 struct object deadlines_apply(struct node *node, const struct object *lifetime,

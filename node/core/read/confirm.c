@@ -19,7 +19,6 @@
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
-#include "node/core/runtime/release.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/runtime/send.h"
 #include "node/core/runtime/share.h"
@@ -285,7 +284,7 @@ bool confirm_clock(struct node *node, const struct request *request, const struc
     struct confirming *confirming;
     struct asked *get;
 
-    if (majority != 2 || !cluster_runs(node, RELEASE_0_6) || !clock_counts(node, key->shard))
+    if (majority != 2 || !clock_counts(node, key->shard))
         return false;
     confirming = confirming_for(node, &(struct confirm_run){.ranks = ranks}, key->shard);
     if (!confirming)

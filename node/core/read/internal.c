@@ -222,7 +222,7 @@ static void clocks_reply(struct node *node, struct get *get)
     struct object merged;
 
     (void)answers_merge(node, &get->poll, &merged);
-    merged.count = 0; // release 0.5 sends its versions all the same
+    merged.count = 0;
     get->internal.fetched(node, &get->poll, 0, &merged);
     poll_end(node, &get->poll);
 }

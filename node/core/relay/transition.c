@@ -7,7 +7,6 @@
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/queue.h"
-#include "node/core/runtime/release.h"
 #include "node/core/runtime/send.h"
 #include "node/data/program.h"
 
@@ -55,7 +54,7 @@ void transitions_begin(struct node *node, uint64_t owner)
 {
     int member;
 
-    if (!node->topology || !cluster_runs(node, RELEASE_0_6))
+    if (!node->topology)
         return;
     member = topology_member(node->topology, owner);
     for (uint32_t shard = 0; shard < node->topology->shards; shard++) {
@@ -131,7 +130,7 @@ void transitions_follow(struct node *node)
 
     if (!node->topology || (before && before->epoch == node->topology->epoch))
         return;
-    if (before && cluster_runs(node, RELEASE_0_6)) {
+    if (before) {
         for (uint32_t shard = 0; shard < node->topology->shards; shard++)
             shard_follow(node, before, shard);
     }
@@ -147,7 +146,7 @@ void transition_send(struct node *node, const struct transition *transition, uin
     struct message message = {.kind = MESSAGE_SUCCESSION};
     struct buffer payload = {0};
 
-    if (!peer_has(node, to, FEATURE_0_6))
+    if (!peer_is_linked(node, to))
         return;
     buffer_add_u8(&payload, (uint8_t)step);
     buffer_add_varint(&payload, shard_name(node, transition->shard));

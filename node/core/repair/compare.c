@@ -14,7 +14,6 @@
 #include "node/core/runtime/action.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
-#include "node/core/runtime/release.h"
 #include "node/core/runtime/send.h"
 #include "node/data/expiry/lifetime.h"
 #include "node/data/expiry/renewal.h"
@@ -54,7 +53,7 @@ bool version_over(const struct node *node, const struct key *key, const struct o
 {
     uint64_t deadline_ms = version_deadline(object, version);
 
-    if (record_is_member(key->bucket, key->key) && cluster_finalized(node, RELEASE_0_4))
+    if (record_is_member(key->bucket, key->key))
         return false; // only a delete removes it (expiry/reap.c)
     return deadline_ms && deadline_ms <= node->expiry_ms;
 }

@@ -11,7 +11,6 @@
 
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
-#include "node/core/runtime/release.h"
 #include "node/core/shard/copies.h"
 #include "node/core/time/api.h"
 #include "node/data/region.h"
@@ -76,11 +75,8 @@ static void horizon_continue(struct node *node, struct own_copy *own)
 
 void horizons_advance(struct node *node)
 {
-    bool is_ready;
+    bool is_ready = repair_ready(node);
 
-    if (!cluster_finalized(node, RELEASE_0_4))
-        return;
-    is_ready = repair_ready(node);
     for (uint32_t shard = 0; shard < store_shards(node->store); shard++) {
         struct own_copy *own = is_ready ? own_copy_find(node, shard) : NULL;
         bool serves;

@@ -12,7 +12,6 @@
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
-#include "node/core/runtime/release.h"
 #include "node/core/runtime/send.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/reports.h"
@@ -245,14 +244,14 @@ static void search_send(struct node *node, struct damaged *damaged)
             continue;
         search->awaits[i / 8] |= (uint8_t)(1u << i % 8);
         search->waiting += 1;
-        if (peer_has(node, member_at(node, i), FEATURE_0_6))
+        if (peer_is_linked(node, member_at(node, i)))
             node_send(node, member_at(node, i), &message);
     }
 }
 
 void search_begin(struct node *node, struct damaged *damaged)
 {
-    if (!damaged->search.op && cluster_runs(node, RELEASE_0_6) && all_can_answer(node))
+    if (!damaged->search.op && all_can_answer(node))
         search_send(node, damaged);
 }
 

@@ -14,7 +14,6 @@
 #include "node/core/runtime/action.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
-#include "node/core/runtime/release.h"
 #include "node/core/runtime/send.h"
 #include "node/core/runtime/wait.h"
 #include "node/core/shard/ahead.h"
@@ -67,7 +66,7 @@ static void offer_now(struct node *node, const struct own_copy *own, struct offe
         out->flags |= OFFER_RESTS;
     if (acceptor_promised(node, own->shard))
         out->flags |= OFFER_TERMS;
-    if (cluster_finalized(node, RELEASE_0_6) && leftover_needs_reset(node, own->shard))
+    if (leftover_needs_reset(node, own->shard))
         out->flags |= OFFER_OPEN;
 }
 

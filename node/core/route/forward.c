@@ -28,7 +28,6 @@
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/park.h"
 #include "node/core/runtime/peers.h"
-#include "node/core/runtime/release.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/first.h"
@@ -228,8 +227,7 @@ void forward_start(struct node *node, const struct origin *origin, const struct 
     }
     forward = forward_new(node, origin, request, key);
     // This node needs the properties if it has to coordinate after all, and for the quota.
-    if (may_coordinate(node, request, key->shard) ||
-        (cluster_finalized(node, RELEASE_0_4) && method_has_key(request->method)))
+    if (may_coordinate(node, request, key->shard) || method_has_key(request->method))
         bucket_remember(node, request->bucket);
     if (!forward_next(node, forward))
         forward_nobody(node, forward);

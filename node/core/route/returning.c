@@ -19,7 +19,6 @@
 #include "node/core/route/state.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
-#include "node/core/runtime/release.h"
 #include "node/core/runtime/send.h"
 #include "node/core/shard/first.h"
 #include "node/core/shard/lag.h"
@@ -32,7 +31,7 @@ enum { REPEAT_US = 500000, REPORT_US = 3000000, RELINK_US = 2000000 };
 // whose grants bring their shard clocks.
 void returning_note(struct node *node, uint64_t id)
 {
-    if (!node->serves_locks || !node->topology || !cluster_runs(node, RELEASE_0_6))
+    if (!node->serves_locks || !node->topology)
         return;
     for (uint32_t shard = 0; shard < node->topology->shards; shard++) {
         if (leader_among(node, shard, RANKS_ALL) == id)
@@ -167,7 +166,7 @@ bool returning_is_reported(const struct node *node)
         if (peer_is_linked(node, id) && !peer_has(node, id, FEATURE_0_7))
             return false;
     }
-    return cluster_runs(node, RELEASE_0_6);
+    return true;
 }
 
 // Returns NULL if all local replicas are current.

@@ -79,7 +79,7 @@ static bool is_awaited(const struct node *node, const struct rival *rival)
         return false;
     if (!node_reachable(node, rival->id))
         return node->is_restarting && node->now_us - node->started_us < PATIENCE_US;
-    return peer_has(node, rival->id, FEATURE_0_6) && !peer_is_stuck(node, rival->id) &&
+    return peer_is_linked(node, rival->id) && !peer_is_stuck(node, rival->id) &&
            !disk_is_stalled(node, rival->id) &&
            (rival->asked_us || peer_phase_of(node, rival->id) != PEER_RESTARTING);
 }

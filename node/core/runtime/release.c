@@ -7,7 +7,7 @@
 //   - the result of a peer, which comes with every topology, for a new or emptied disk.
 //
 // The bounds also hold for later members, because no node joins with an older release (plan.c).
-// They can be below 0.5 in an older data directory. The handshake refuses such a member, but the
+// They can be below 0.6 in an older data directory. The handshake refuses such a member, but the
 // bound must stay true for the release that the operator then returns to.
 #include "node/core/runtime/release.h"
 
@@ -24,7 +24,7 @@ static enum release release_of(uint64_t number)
 
 static enum release release_with(uint32_t features)
 {
-    return features & FEATURE_0_6 ? RELEASE_0_6 : RELEASE_0_5;
+    return features & FEATURE_0_7 ? RELEASE_0_7 : RELEASE_0_6;
 }
 
 void release_load(struct node *node)
@@ -86,17 +86,14 @@ void release_linked(struct node *node, struct peer *peer)
     release_update(node, RELEASE_UNKNOWN);
 }
 
-const struct member *member_against_finalize(const struct node *node, const struct topology *next,
-                                             uint32_t release)
+const struct member *member_against_finalize(const struct node *node)
 {
-    uint32_t feature = release == RELEASE_0_6 ? FEATURE_0_6 : FEATURES_REQUIRED;
+    for (uint32_t i = 0; i < node->topology->member_count; i++) {
+        const struct member *member = &node->topology->members[i];
+        const struct peer *peer = peer_find(node, member->id);
 
-    for (uint32_t i = 0; i < next->member_count; i++) {
-        const struct member *member = &next->members[i];
-
-        if (member->id == node->settings.self.id
-                ? !(node->settings.features & feature)
-                : member_counts(node, member) && !peer_has(node, member->id, feature))
+        if (peer && member_counts(node, member) && !state_is_gone(peer->view.state) &&
+            peer->is_outdated)
             return member;
     }
     return NULL;

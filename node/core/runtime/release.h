@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The gate for features that older releases lack: they stay off until every member has them.
-// A connected peer runs this release or the previous one (FEATURES_REQUIRED), but a cluster can be
-// finalized for any earlier release, or for none.
+// A connected peer runs this release or the previous one (FEATURES_REQUIRED). Older data is
+// finalized for 0.6 as soon as a majority is up (topology/finalize.c).
 #ifndef NODE_CORE_RUNTIME_RELEASE_H
 #define NODE_CORE_RUNTIME_RELEASE_H
 
@@ -25,16 +25,8 @@ static inline bool cluster_finalized(const struct node *node, enum release relea
     return node->topology && node->topology->finalized >= (uint32_t)release;
 }
 
-// Release 0.1 can read only a cluster's first topology, so nodes do not change that by themselves.
-static inline bool cluster_may_return_to_0_1(const struct node *node)
-{
-    return node->topology->epoch == 1 && !node->topology->finalized;
-}
-
-// A member of `next` that is not connected with release 0.`release` or a later one right now; NULL
-// if there is none.
-const struct member *member_against_finalize(const struct node *node, const struct topology *next,
-                                             uint32_t release);
+// A member that is up with a release before 0.7, or NULL.
+const struct member *member_against_finalize(const struct node *node);
 
 void release_load(struct node *node);
 void release_store(struct node *node); // if it has changed, or the disk refused it before

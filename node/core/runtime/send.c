@@ -136,7 +136,7 @@ void node_send(struct node *node, uint64_t to, const struct message *message)
         action = node_act(node, ACTION_SEND);
         action->to = to;
         action->message = *message;
-        action->message.sent_ms = peer && peer->features & FEATURE_0_6 ? node->agreed_ms : 0;
+        action->message.sent_ms = peer && peer->linked ? node->agreed_ms : 0;
         return;
     }
     unsent = memory_new(sizeof *unsent);

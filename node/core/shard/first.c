@@ -10,7 +10,6 @@
 #include "node/core/runtime/disk_watch.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
-#include "node/core/runtime/release.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/lag.h"
 
@@ -61,21 +60,19 @@ static enum fitness fitness_of(const struct node *node, uint32_t shard, uint64_t
 
         return is_complete ? FITNESS_COMPLETE : FITNESS_NONE;
     }
-    if (node->topology->handover_count && cluster_runs(node, RELEASE_0_6) &&
-        owner_takes_over(node, shard, id))
+    if (node->topology->handover_count && owner_takes_over(node, shard, id))
         return FITNESS_SERVING;
     return FITNESS_SETTLED;
 }
 
-// The first owner that is fit enough, or else the first of the fittest.
-static uint64_t owner_choose(const struct node *node, uint32_t shard, uint32_t ranks,
-                             enum fitness enough)
+// The first of the fittest owners.
+uint64_t leader_among(const struct node *node, uint32_t shard, uint32_t ranks)
 {
     uint64_t owners[REPLICAS_MAX], leader = 0;
     uint32_t count = owners_list(node, shard, owners);
     enum fitness best = FITNESS_NONE;
 
-    for (uint32_t rank = 0; rank < count && best < enough; rank++) {
+    for (uint32_t rank = 0; rank < count && best < FITNESS_SETTLED; rank++) {
         enum fitness fitness =
             ranks >> rank & 1 ? fitness_of(node, shard, owners[rank]) : FITNESS_NONE;
 
@@ -91,13 +88,6 @@ static uint64_t owner_choose(const struct node *node, uint32_t shard, uint32_t r
     return leader;
 }
 
-// Release 0.5 keeps a key's lock at the first complete owner, even if that cannot begin a term.
-uint64_t leader_among(const struct node *node, uint32_t shard, uint32_t ranks)
-{
-    return owner_choose(node, shard, ranks,
-                        cluster_runs(node, RELEASE_0_6) ? FITNESS_SETTLED : FITNESS_COMPLETE);
-}
-
 bool leader_is_another(const struct node *node, uint32_t shard, uint32_t ranks)
 {
     uint64_t first = leader_among(node, shard, ranks);
@@ -108,5 +98,5 @@ bool leader_is_another(const struct node *node, uint32_t shard, uint32_t ranks)
 bool leader_is_self(const struct node *node, uint32_t shard)
 {
     return node_serves(node, shard) &&
-           owner_choose(node, shard, RANKS_ALL, FITNESS_SETTLED) == node->settings.self.id;
+           leader_among(node, shard, RANKS_ALL) == node->settings.self.id;
 }

@@ -2,7 +2,6 @@
 #include "node/core/shard/keeper.h"
 
 #include "node/core/runtime/owners.h"
-#include "node/core/runtime/release.h"
 #include "node/core/shard/first.h"
 #include "node/data/group.h"
 
@@ -32,9 +31,4 @@ bool node_keeps_group(struct node *node, struct slice bucket, struct slice group
             leader_is_self(node, key.shard) && stores_group(node, &key);
     buffer_done(&name);
     return keeps;
-}
-
-bool node_is_finalized(const struct node *node)
-{
-    return cluster_finalized(node, RELEASE_0_4);
 }

@@ -11,6 +11,4 @@ struct node;
 // Whether this node leads the shard of a group in a typed bucket, and stores records of the group.
 bool node_keeps_group(struct node *node, struct slice bucket, struct slice group);
 
-bool node_is_finalized(const struct node *node); // its cluster, with release 0.4
-
 #endif

@@ -44,9 +44,6 @@ bool register_remembers(const struct node *node);
 
 uint64_t register_running(const struct node *node); // the operation; 0: none is under way here
 
-// Has our new disk recorded once it is complete, even if the topology has never changed before.
-void moves_want_disk(struct node *node);
-
 // Whether this node has seen the member leave with this disk, after handing over all its writes.
 bool member_has_left(const struct node *node, uint64_t id, uint64_t disk);
 

@@ -6,7 +6,6 @@
 #include "node/core/runtime/action.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/peers.h"
-#include "node/core/runtime/release.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/runtime/send.h"
 #include "node/core/runtime/wait.h"
@@ -205,12 +204,7 @@ static const char *record_make(struct node *node, struct init *init, const struc
     if (plan_regions(&topology, NULL, &init->shared_hosts))
         return "cannot assign the shards: at least as many nodes as the replication factor need a "
                "weight above 0";
-    for (uint32_t release = FINALIZED_0_5; release <= FINALIZED_RELEASE; release++) {
-        if (node->settings.finalizes && !member_against_finalize(node, &topology, release))
-            topology.finalized = release;
-    }
-    if (topology.partners && topology.finalized < FINALIZED_0_6)
-        return "a limit on the partners needs release 0.6 on every node";
+    topology.finalized = node->settings.finalizes ? FINALIZED_RELEASE : 0;
     *out = cluster_record(node, &topology);
     return NULL;
 }

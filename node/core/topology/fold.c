@@ -6,7 +6,6 @@
 #include "node/core/runtime/action.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
-#include "node/core/runtime/release.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/era.h"
 #include "node/core/shard/repair_state.h"
@@ -110,13 +109,6 @@ static void era_begin(struct node *node)
         node->cluster->fold.warn_us = 0;
     } else if (missing) {
         missing_warn(node, missing);
-    } else if (cluster_may_return_to_0_1(node)) {
-        if (node_once_in(node, &node->cluster->fold.advice_us, 24 * WARN_US))
-            node_log(node, LOG_INFO,
-                     "causal contexts list up to %" PRIu32
-                     " retired actors; `quorate cluster finalize` enables automatic "
-                     "clock compaction, after which a downgrade is impossible",
-                     lives);
     } else if (!repair_all_follow(node, true)) {
         repair_ask_all(node); // a life that we have not heard of counts as ended
     } else if (!register_is_busy(node)) {

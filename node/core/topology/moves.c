@@ -15,7 +15,6 @@
 
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
-#include "node/core/runtime/release.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/takeover.h"
 #include "node/core/topology/api.h"
@@ -265,15 +264,10 @@ static void vote_regain(struct node *node)
         register_learn(node);
 }
 
-void moves_want_disk(struct node *node)
-{
-    node->cluster->disk_is_wanted = true;
-}
-
 void moves_upkeep(struct node *node)
 {
     vote_regain(node);
-    if (!node->topology || (cluster_may_return_to_0_1(node) && !node->cluster->disk_is_wanted))
+    if (!node->topology)
         return;
     if (node->self < 0)
         remains_erase(node);

@@ -17,7 +17,6 @@
 #include "node/core/runtime/action.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
-#include "node/core/runtime/release.h"
 #include "node/core/runtime/send.h"
 #include "node/core/topology/api.h"
 #include "node/core/topology/register.h"
@@ -92,9 +91,7 @@ static void pending_mark(const struct topology *topology, bool *is_pending)
 
 static bool can_propose(const struct node *node, uint64_t id)
 {
-    return id == node->settings.self.id ||
-           (cluster_runs(node, RELEASE_0_6) && peer_has(node, id, FEATURE_0_6) &&
-            node_reachable(node, id) && !member_is_dead(node, id));
+    return id == node->settings.self.id || (node_reachable(node, id) && !member_is_dead(node, id));
 }
 
 // The topology does not show that a disk is new. The processes of a replaced node therefore have

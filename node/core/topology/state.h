@@ -44,9 +44,8 @@ struct proposer {
 
 // The timers of clock compaction (fold.c).
 struct fold {
-    uint64_t count_us;  // when the lives in the clocks are counted
-    uint64_t warn_us;   // when it is said who holds folding up; 0: nobody does
-    uint64_t advice_us; // when people were last told to ask for a fold
+    uint64_t count_us; // when the lives in the clocks are counted
+    uint64_t warn_us;  // when it is said who holds folding up; 0: nobody does
 };
 
 struct cluster_state {
@@ -61,12 +60,13 @@ struct cluster_state {
 
     struct vote vote;       // about the next record (register.c)
     uint64_t moves_due_us;  // when we may ask for the next record again
-    bool disk_is_wanted;    // a feed needs the topology to name our new disk
     uint64_t settle_due_us; // when places that have taken over are to say so; 0: there are none
     struct proposer proposer;
     struct past past;
     struct fold fold;
-    struct life early_life; // the latest lost one that was reported too early (past_heard_early)
+    struct wait_queue held;    // requests that wait for finalization (finalize.c)
+    uint32_t finalize_upkeeps; // for which finalization has been possible
+    struct life early_life;    // the latest lost one that was reported too early (past_heard_early)
     uint64_t early_from;
 };
 

@@ -178,7 +178,7 @@ void tally_merge(struct node *node, const struct poll *poll, struct reply *reply
 
 // ---- typed.c ------------------------------------------------------------------------------------
 
-// Whether a script asks for a renewal by compare-and-set. It does so only in a finalized cluster.
+// Whether a script asks for a renewal by compare-and-set.
 bool put_renews(const struct request *request);
 
 // ---- typed_write.c ------------------------------------------------------------------------------

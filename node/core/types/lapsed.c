@@ -8,7 +8,6 @@
 
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
-#include "node/core/runtime/release.h"
 #include "node/data/expiry/renewal.h"
 #include "node/data/region.h"
 
@@ -79,7 +78,7 @@ void lapsed_keep(struct node *node, const struct key *key, const struct object *
 {
     uint64_t deadline_ms = sums_deadline(stored);
 
-    if (deadline_ms <= node->expiry_ms && cluster_finalized(node, RELEASE_0_4) &&
-        bucket_class_of(key->bucket)->has_kinds && may_lack_renewal(node, key->shard, deadline_ms))
+    if (deadline_ms <= node->expiry_ms && bucket_class_of(key->bucket)->has_kinds &&
+        may_lack_renewal(node, key->shard, deadline_ms))
         delta_keep(&node->arena, delta, stored, deadline_ms);
 }

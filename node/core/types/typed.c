@@ -2,7 +2,6 @@
 // Validates requests for typed buckets.
 #include "node/core/types/typed.h"
 
-#include "node/core/runtime/release.h"
 #include "node/core/types/api.h"
 #include "node/core/types/state.h"
 #include "node/data/expiry/renewal.h"
@@ -72,10 +71,6 @@ static int sorted_refusal(struct node *node, const struct request *request, cons
 {
     struct slice value = request_write(request)->value;
 
-    if (!cluster_finalized(node, RELEASE_0_5)) {
-        *out_text = "sorted sets need a cluster that is finalized for release 0.5";
-        return ERR_PRECONDITION;
-    }
     if (request->method == METHOD_PUT &&
         !member_position(&node->arena, request->key, slice_of(value.data + 1, value.size - 1))
              .size) {

@@ -54,8 +54,8 @@ static int add_look(struct node *node, const struct request *request, const stru
     found->has_expired = found->left.count < stored->count;
     err = typed_add(found->left.versions, &found->left.count, &adder, request->write.amount,
                     &addition);
-    found->renews = request->write.follows_read && is_text && found->replaced &&
-                    states_expiry(request) && cluster_finalized(node, RELEASE_0_4);
+    found->renews =
+        request->write.follows_read && is_text && found->replaced && states_expiry(request);
     if (request->write.follows_read && is_text && (err || !is_as_read(request, &addition, found))) {
         found->refusal = "the counter is not as it was read: nothing was written";
         return ERR_CONFLICT;

@@ -240,9 +240,9 @@ bool cursor_provisional_next(struct reader *reader, struct cursor_provisional *o
     return !reader->failed;
 }
 
-static void head_write(const struct cursor *cursor, uint8_t version, struct buffer *out)
+static void head_write(const struct cursor *cursor, struct buffer *out)
 {
-    buffer_add_u8(out, version);
+    buffer_add_u8(out, VERSION_RELATIVE);
     buffer_add_u64(out, cursor->cluster);
     buffer_add_u64(out, cursor->filter);
     buffer_add_varint(out, cursor->epoch);
@@ -251,22 +251,11 @@ static void head_write(const struct cursor *cursor, uint8_t version, struct buff
     buffer_add_varint(out, cursor->goal_ms);
 }
 
-void cursor_encode(const struct cursor *cursor, struct buffer *out)
-{
-    size_t begin = out->size;
-
-    head_write(cursor, VERSION_ABSOLUTE, out);
-    for (uint32_t shard = 0; shard < cursor->shards; shard++)
-        cursor_place_encode(&cursor->places[shard], NULL, out);
-    buffer_add_slice(out, cursor->provisional);
-    buffer_add_u64(out, hash_64(slice_of(out->data + begin, out->size - begin)));
-}
-
 void cursor_encode_relative(const struct cursor *cursor, struct sections *out)
 {
     struct table previous = {0};
 
-    head_write(cursor, VERSION_RELATIVE, &out->bytes);
+    head_write(cursor, &out->bytes);
     sections_end(out);
     for (uint32_t shard = 0; shard < cursor->shards; shard++) {
         cursor_place_encode(&cursor->places[shard], &previous, &out->bytes);

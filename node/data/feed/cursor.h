@@ -83,8 +83,8 @@ struct cursor_place cursor_place_in(struct arena *arena, enum cursor_state state
 // A deep copy that reuses the memory of the clocks of `into`.
 void cursor_place_copy(struct cursor_place *into, const struct cursor_place *from);
 
-// A page advances the log positions in all places. In the relative form, which release 0.5 cannot
-// read, they are XORed with those of the member's previous place, so that most bytes stay the same.
+// A page advances the log positions in all places. In the relative form, they
+// are XORed with those of the member's previous place, so that most bytes stay the same.
 // `previous` maps members to those places, and starts empty. It is NULL for the absolute form.
 void cursor_place_encode(const struct cursor_place *place, struct table *previous,
                          struct buffer *out);
@@ -94,11 +94,9 @@ int cursor_place_decode(struct reader *reader, struct table *previous, struct ar
 // Both halves of each shard inherit its place, until there are this many shards.
 void cursor_double(struct cursor *cursor, uint32_t shards, struct arena *arena);
 
-// Layout: u8 version (1), u64 cluster, u64 filter, varints epoch, shards, marked_ms and goal_ms,
-// the places, any provisional keys, and a u64 checksum of all that.
-void cursor_encode(const struct cursor *cursor, struct buffer *out);
-
-// The same as version 2, with relative places. `out` must be empty.
+// Layout: u8 version (2), u64 cluster, u64 filter, varints epoch, shards, marked_ms and goal_ms,
+// the places, any provisional keys, and a u64 checksum of all that. Version 1, which is only
+// decoded, has absolute places. `out` must be empty.
 void cursor_encode_relative(const struct cursor *cursor, struct sections *out);
 
 // Decoded clocks take far more memory than their bytes, so the runs of a cursor are limited.

@@ -393,6 +393,8 @@ static int step_fold(struct applying *applying, const struct words *words)
                         "the cluster has reached the maximum number of clock compactions");
 }
 
+#define NOT_FINALIZED "the upgrade is not finalized yet: run quorate cluster finalize"
+
 uint32_t step_finalizes_for(struct slice step)
 {
     if (slice_is(step, STEP_FINALIZE_0_4))
@@ -443,8 +445,7 @@ static int placement_prepare(struct applying *applying)
     if (err)
         return err;
     if (!next->finalized)
-        return refuse(applying, "release 0.3 cannot read the result: upgrade every member, then "
-                                "run quorate cluster finalize");
+        return refuse(applying, NOT_FINALIZED);
     if (!next_has_copies(next))
         return refuse(applying,
                       "the replication factor is changing: try again when that has finished");
@@ -529,8 +530,7 @@ static int step_partners(struct applying *applying, const struct words *words)
                                  "the limit must be a whole number up to %d, or 0 for none",
                                  PARTNERS_MAX));
     if (partners && applying->next->finalized < FINALIZED_0_6)
-        return refuse(applying, "release 0.5 cannot read the result: upgrade every member, then "
-                                "run quorate cluster finalize");
+        return refuse(applying, NOT_FINALIZED);
     applying->next->partners = (uint32_t)partners;
     return 0;
 }

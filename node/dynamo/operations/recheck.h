@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Writes to a table whose description is not leased (lease.h), as in an unfinalized cluster.
+// Writes to a table whose description is not leased (lease.h), as while the table changes.
 //
 // Such a write reads the description before it writes, and again before it reports any result. If
 // the table has been deleted, the write is not acknowledged. If an index or the TTL setting has

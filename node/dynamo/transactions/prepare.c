@@ -134,7 +134,7 @@ static void evaluate(struct operation *op, struct transact_action *action,
     action->token = arena_copy(&action->arena, answer->token);
     write->scope = (struct scope){.arena = &write->arena};
     action->mark = (struct item_mark){transact->completion.key, transact->completion.record.attempt,
-                                      old, old, !answer->found && op->dynamo->duty.is_finalized};
+                                      old, old, !answer->found};
     transact->size -= transact->is_read ? action->old_size : action->new_size;
     action->new_size = 0;
     if (write_evaluate(op, write, answer) == 0 && !action->keeps_item)

@@ -107,7 +107,6 @@ static void on_tick(uv_timer_t *timer)
                                       slice_of_text(DYNAMO_TABLES_GROUP));
     duty.has_regions = node_topology(node) && node_topology(node)->regions.count;
     duty.expiry_ms = node_expiry_ms(node);
-    duty.is_finalized = node_is_finalized(node);
     node_take_provisional(node, &provisional);
     duty.provisional = buffer_slice(&provisional);
     records_tick(&web->tables.records);

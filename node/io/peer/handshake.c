@@ -30,11 +30,13 @@ int handshake_judge(const struct hello *own, const struct hello *other, struct b
                           (unsigned long long)other->cluster, (unsigned long long)own->cluster);
         return ERR_WRONG_CLUSTER;
     }
-    if (FEATURES_REQUIRED & ~other->features) { // the older node logs this text too
-        buffer_add_format(
-            why,
-            "release 0.6 cannot run beside a release before 0.5: upgrade all nodes "
-            "to 0.5 first, or stop all nodes and start 0.6 on their data; no data was exchanged");
+    // A peer with a newer topology may know that the cluster has been finalized.
+    if (FEATURES_REQUIRED & ~other->features ||
+        (own->is_unfinalized && !(other->features & FEATURE_0_7) && other->epoch <= own->epoch)) {
+        buffer_add_format(why, "%s", // the older node logs this text too
+                          own->cluster && !own->is_unfinalized
+                              ? "the cluster is finalized for release 0.6: upgrade the older node"
+                              : UPGRADE_ADVICE);
         return ERR_PROTOCOL;
     }
     return 0;

@@ -80,11 +80,10 @@ static void tell(struct link *link, bool up)
 }
 
 // The machine shows the reason in its status.
-static void tell_why(struct link *link, struct slice why, bool is_refused)
+static void tell_why(struct link *link, struct event event)
 {
-    struct event event = {
-        .kind = EVENT_LINK, .from = link->id, .why = why, .is_refused = is_refused};
-
+    event.kind = EVENT_LINK;
+    event.from = link->id;
     if (!link->links->stopped && !link->is_forgotten)
         loop_step(link->links->loop, &event);
 }
@@ -182,7 +181,8 @@ static void on_closed(struct stream *stream)
         say_why(link, stream->why ? stream_why(stream) : "refused");
         go_down(link);
         if (stream->why)
-            tell_why(link, slice_of_text(stream_why(stream)), stream->why == UV_ECONNREFUSED);
+            tell_why(link, (struct event){.why = slice_of_text(stream_why(stream)),
+                                          .is_refused = stream->why == UV_ECONNREFUSED});
         if (link->is_forgotten)
             link_free(link);
         else if (link->wanted && !link->links->stopped)
@@ -268,14 +268,14 @@ static void on_connected(struct stream *stream)
     say_hello(dial);
 }
 
-static void refuse(struct link *link, struct slice text)
+static void refuse(struct link *link, struct slice text, bool is_outdated)
 {
     link->backoff.failures = 16; // a person must act: no hurry
     if (!link->reported)
         log_warning("link to %s (%s) is refused: %.*s", link->name, link->address, (int)text.size,
                     (const char *)text.data);
     link->reported = true;
-    tell_why(link, text, false);
+    tell_why(link, (struct event){.why = text, .is_outdated = is_outdated});
 }
 
 static void take_answer(struct dial *dial, struct slice frame)
@@ -290,7 +290,7 @@ static void take_answer(struct dial *dial, struct slice frame)
         return;
     }
     if (answer.err) {
-        refuse(link, answer.text);
+        refuse(link, answer.text, false);
         stream_close(&dial->stream, 0);
         return;
     }
@@ -303,7 +303,7 @@ static void take_answer(struct dial *dial, struct slice frame)
     if (!err)
         err = judge_proof(dial, &answer.hello, &why);
     if (err) {
-        refuse(link, buffer_slice(&why));
+        refuse(link, buffer_slice(&why), err == ERR_PROTOCOL);
         stream_close(&dial->stream, 0);
     } else if (answer.hello.challenge.size) {
         prove(dial, &answer.hello);
@@ -611,6 +611,16 @@ uint64_t links_actor(const struct links *links, uint64_t id)
     const struct link *link = table_find(&links->by_id, id);
 
     return link ? link->actor : 0;
+}
+
+void links_close_older(struct links *links)
+{
+    struct link *link;
+
+    TAILQ_FOREACH(link, &links->all, entry) {
+        if (link->state == LINK_UP && !(link->features & FEATURE_0_7))
+            stream_close(&link->dial->stream, 0);
+    }
 }
 
 void links_close(struct links *links)

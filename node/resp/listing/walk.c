@@ -66,8 +66,8 @@ static void page_make(struct task *task, uint32_t part, struct request *out)
     out->list.items_max = stretch->is_inside ? WALK_PAGE : walk->page;
     if (task->command->flags & COMMAND_WRITES) // only the first owner has the writes in flight
         out->lock.mode = LOCK_SHARED;
-    else // release 0.5 refuses this option
-        out->list.distinct = task->session->all->has_programs;
+    else
+        out->list.distinct = true;
     if (stretch->has_after)
         out->list.after = slice_of(stretch->after, TREE_KEY_SIZE);
 }

@@ -142,9 +142,8 @@ static void session_open(struct executor *self, uint8_t database, bool is_3)
                                   .expiry_ms = execution->expiry_ms};
     if (execution->topology)
         sessions_learn(&self->all, execution->topology, execution->seed); // SPOP draws from it
-    // The program proves that the cluster is finalized, even if this node has yet to learn it.
-    self->all.has_renewals = self->all.has_sorted_sets = self->all.has_ranks = true;
-    self->all.has_programs = false;
+    self->all.has_ranks = true;
+    self->all.may_submit = false;
     session_init(&self->session, &self->all, self);
     self->session.scope.database = database;
     self->session.is_3 = is_3;

@@ -368,7 +368,7 @@ void submit(struct task *task, const struct submission *submission)
     struct submitted *self;
 
     check(submission->list.count);
-    if (all->has_programs || !submission->declined || submission->need == NEED_CONDITIONAL)
+    if (all->may_submit || !submission->declined || submission->need == NEED_CONDITIONAL)
         list = permitted_keys(task, submission->list);
     if (!list.count) {
         if (submission->declined)

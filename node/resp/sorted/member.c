@@ -210,11 +210,7 @@ void sorted_zadd(struct task *task)
     task->kind = GROUP_SORTED;
     if (!arguments_read(task) || !task_lock(task, ACCESS_WRITE))
         return;
-    // The store refuses too, but by then a script might have committed its other writes.
-    if (!task->session->all->has_sorted_sets)
-        say_failure(task, ERR_NOT_SERVING,
-                    slice_of_text("sorted sets need a cluster that is finalized for release 0.5"));
-    else if (task->options & INCR)
+    if (task->options & INCR)
         increment(task);
     else if (!task->options)
         single_put(task, GROUP_SORTED);

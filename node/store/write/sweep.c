@@ -204,7 +204,7 @@ static bool lapsed_check(struct store *store, const struct store_item *item, uin
         return false;
     } else if (lifetime_load(store, &record.key, &store->arena, &lifetime) == 0) {
         if (!replica->sweep_limit_ms[EXPIRY_RENEWABLE] && !lifetime.count)
-            return false; // the cluster is not finalized
+            return false; // no node has taken over the reaping yet
         record.deadline_ms = member_deadline(&lifetime, &item->object);
     } else {
         revisit(store, item->tree_key, EXPIRY_REAPED, wall_ms + RECHECK_MS);

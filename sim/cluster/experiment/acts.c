@@ -111,7 +111,7 @@ void acts_done(struct play *play)
 
 // ---- changes of the cluster ---------------------------------------------------------------------
 
-// Samples the requests since the previous balance. A simulated cluster does not start finalized.
+// Samples the requests since the previous balance.
 static struct slice balance_steps(const struct play *play)
 {
     struct arena *arena = &play->setup->series->texts;
@@ -124,7 +124,6 @@ static struct slice balance_steps(const struct play *play)
         sample.loads[i & (shards - 1)] += play->requests[i];
         play->requests[i] = 0;
     }
-    buffer_add_format(&text, STEP_FINALIZE "\n");
     sample_write_step(&sample, play->record, &text);
     steps = arena_copy(arena, buffer_slice(&text));
     buffer_done(&text);

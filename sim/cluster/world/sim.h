@@ -67,7 +67,7 @@ struct sim_settings {
     uint64_t seed;
     struct sim_calls calls;
     void *data;               // of the calls
-    uint64_t old_nodes;       // bits, of the first 64: nodes that emulate release 0.5
+    uint64_t old_nodes;       // bits, of the first 64: nodes that emulate release 0.6
     uint32_t host_labels;     // that the nodes share in turn; 0: each node has its own
     uint32_t host_span;       // consecutive nodes that get the same label in one turn; 0: one
     bool has_processes;       // nodes with the same label are the processes n1, n1.2 and so on
@@ -95,7 +95,7 @@ struct sim_settings {
     uint32_t fill_page_items_shared;
     uint32_t limit_shift;  // node_settings.limit_shift
     uint32_t diff_records; // node_settings.diff_records_max; 0: the default
-    bool finalizes;        // node_settings.finalizes
+    bool finalizes;        // false: the cluster is unfinalized until a node restarts
     bool probes_disks;     // node_settings.probes_disk
     uint64_t calm_us;      // node_settings.repair_cool_down_us
     uint32_t fold_lives;

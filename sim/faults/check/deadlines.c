@@ -25,7 +25,7 @@ void deadlines_stored(struct users *users, uint32_t node, const struct value_at 
     }
 }
 
-// A replica is no witness if it runs release 0.5, has just started, or was suspended too.
+// A replica is no witness if it has just started or was suspended too.
 void deadlines_message(struct users *users, uint32_t to, const struct message *message)
 {
     if (message->kind == MESSAGE_APPLIED &&

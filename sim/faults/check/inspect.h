@@ -20,7 +20,7 @@ void inspect_done(struct inspect *inspect);
 bool inspect_names_lost(const struct inspect *inspect, const struct sim *sim, uint32_t node);
 
 // Whether a node stores a member of a set or hash that expires by then, an expiry register without
-// members, or an unneeded reset that is dated ahead. A finalized cluster deletes them by itself.
+// members, or an unneeded reset that is dated ahead. The cluster deletes them by itself.
 bool inspect_awaits_reaping(struct sim *sim, uint32_t node, uint64_t wall_ms);
 
 #endif

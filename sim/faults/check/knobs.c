@@ -178,8 +178,9 @@ static uint64_t draw_one(enum knob knob, uint64_t seed)
         return 0;
     case KNOB_THIN_KIB: // it costs as much as two runs
         return rng_below(&rng, 100) ? 0 : 128 + rng_below(&rng, 512);
-    case KNOB_BURST:
     case KNOB_FINALIZED:
+        return rng_below(&rng, 8) != 0;
+    case KNOB_BURST:
         return rng_below(&rng, 2);
     case KNOB_W: // 0: a majority
         return rng_below(&rng, 4) ? 0 : 1 + rng_below(&rng, 5);
@@ -252,11 +253,10 @@ static void suit_large(struct knobs *knobs)
     at[KNOB_SEGMENT_KIB] = 16;
 }
 
-// Copysets need a finalized cluster, and enough nodes and shards to exceed the lowest limit.
+// Copysets need enough nodes and shards to exceed the lowest limit.
 static void copysets_reconcile(uint64_t *at)
 {
-    if (!at[KNOB_BALANCE] || at[KNOB_OLD] || at[KNOB_REPLICAS] < 2 ||
-        at[KNOB_NODES] < 2 * at[KNOB_REPLICAS])
+    if (!at[KNOB_BALANCE] || at[KNOB_REPLICAS] < 2 || at[KNOB_NODES] < 2 * at[KNOB_REPLICAS])
         at[KNOB_COPYSETS] = 0;
     if (at[KNOB_COPYSETS] && at[KNOB_SHARDS] < 8)
         at[KNOB_SHARDS] = 8;
@@ -445,19 +445,20 @@ static void set_apply(struct knobs *knobs, const struct knobs_set *set)
 // Decides which clients the run has, and adapts the other knobs to them.
 static void clients_choose(struct knobs *knobs, uint64_t seed, const struct knobs_set *set)
 {
-    static const enum knob mixed[] = {KNOB_NATIVE,           KNOB_REDIS,        KNOB_DYNAMO,
-                                      KNOB_PROCESSES,        KNOB_OLD,          KNOB_EVERYWHERE,
-                                      KNOB_SPEED_UP,         KNOB_ROLLING,      KNOB_FAULT_RESTART,
-                                      KNOB_FAULT_CUT_OFF,    KNOB_LARGE,        KNOB_LINK_KIB,
-                                      KNOB_THIN_KIB,         KNOB_BALANCE,      KNOB_REDIS_WATCH,
-                                      KNOB_COMPRESS_MS,      KNOB_FINALIZED,    KNOB_RETRIERS,
-                                      KNOB_FAULT_LONG_PAUSE, KNOB_FAULT_LATE,   KNOB_FAULT_HANG,
-                                      KNOB_REDIS_SORTED,     KNOB_REDIS_TAGS,   KNOB_FAULT_SUSPEND,
-                                      KNOB_FAULT_PROPOSER,   KNOB_COPYSETS,     KNOB_MAINTENANCE,
-                                      KNOB_OUTAGE,           KNOB_DIFF_RECORDS, KNOB_LIMIT_SHIFT};
+    static const enum knob mixed[] = {KNOB_NATIVE,        KNOB_REDIS,         KNOB_DYNAMO,
+                                      KNOB_PROCESSES,     KNOB_OLD,           KNOB_EVERYWHERE,
+                                      KNOB_SPEED_UP,      KNOB_ROLLING,       KNOB_FAULT_RESTART,
+                                      KNOB_FAULT_CUT_OFF, KNOB_LARGE,         KNOB_LINK_KIB,
+                                      KNOB_THIN_KIB,      KNOB_BALANCE,       KNOB_REDIS_WATCH,
+                                      KNOB_COMPRESS_MS,   KNOB_RETRIERS,      KNOB_FAULT_LONG_PAUSE,
+                                      KNOB_FAULT_LATE,    KNOB_FAULT_HANG,    KNOB_REDIS_SORTED,
+                                      KNOB_REDIS_TAGS,    KNOB_FAULT_SUSPEND, KNOB_FAULT_PROPOSER,
+                                      KNOB_COPYSETS,      KNOB_MAINTENANCE,   KNOB_OUTAGE,
+                                      KNOB_DIFF_RECORDS,  KNOB_LIMIT_SHIFT};
     bool mixes = (!set->is[KNOB_MIX] || set->to[KNOB_MIX]) && !set->to[KNOB_BOOTSTRAP];
     struct knobs chosen;
 
+    knobs->at[KNOB_FINALIZED] |= !mixes;
     for (size_t i = 0; !mixes && i < sizeof mixed / sizeof *mixed; i++)
         knobs->at[mixed[i]] = 0;
     chosen = *knobs;
@@ -471,16 +472,6 @@ static void clients_choose(struct knobs *knobs, uint64_t seed, const struct knob
         suit_redis(knobs, seed);
     if (chosen.at[KNOB_NATIVE])
         suit_shared(knobs, &chosen);
-}
-
-// A cluster starts finalized, as a real one does. Only runs with balance=2, whose operator
-// finalizes under faults, keep the value that was drawn: an eighth of all runs start unfinalized.
-static void finalized_choose(uint64_t *at, const struct knobs_set *set)
-{
-    if (!set->is[KNOB_FINALIZED])
-        at[KNOB_FINALIZED] |= at[KNOB_BALANCE] != 2;
-    else if (!at[KNOB_FINALIZED] && at[KNOB_BALANCE] == 1 && !set->is[KNOB_BALANCE])
-        at[KNOB_BALANCE] = 2; // balance=1 would start finalized
 }
 
 // A bootstrap has no clients and draws its own faults, so only the knobs of machines apply to it.
@@ -525,7 +516,6 @@ enum knob knobs_try(struct knobs *knobs, uint64_t origin, const struct knobs_set
     clients_choose(knobs, origin, set);
     faults_off(knobs, origin, set);
     set_apply(knobs, set);
-    finalized_choose(at, set);
     at[KNOB_NATIVE] |= !knobs_use_frontend(knobs);
     if (at[KNOB_PROCESSES] < 2)
         at[KNOB_PROCESSES] = 0;

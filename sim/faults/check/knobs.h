@@ -27,8 +27,8 @@
     X(EACH, "each", 0, 100, "percent of the other writes at the level each")                       \
     X(PROCESSES, "processes", 0, 3, "processes of each node, which count as `nodes`; 0: one")      \
     X(SHARDS, "shards", 1, 256, "shards, a power of two")                                          \
-    X(OLD, "old", 0, 511, "bit mask of the nodes that emulate release 0.5, the oldest peer")       \
-    X(FINALIZED, "finalized", 0, 1, "1: the cluster starts finalized, for its oldest release")     \
+    X(OLD, "old", 0, 511, "bit mask of the nodes that emulate release 0.6, the oldest peer")       \
+    X(FINALIZED, "finalized", 0, 1, "0: also checks the upgrade of unfinalized data")              \
     X(SECONDS, "seconds", 1, 100000, "length of the phase with faults")                            \
     X(KEYS, "keys", 1, 4096, "keys")                                                               \
     X(NATIVE, "native", 0, 1, "0: no native clients, only those of Redis or DynamoDB")             \
@@ -88,7 +88,7 @@
     X(FAULT_MS, "fault-ms", 10, 3600000, "average time between faults")                            \
     X(FAULT_LENGTH_MS, "fault-length-ms", 1, 3600000, "average duration of a fault")               \
     X(MOVES_MS, "moves-ms", 0, 3600000, "average time between topology changes; 0: none")          \
-    X(BALANCE, "balance", 0, 2, "1: plans also move and balance shards; 2: after a finalize")      \
+    X(BALANCE, "balance", 0, 2, "1 or 2: plans also move and balance shards")                      \
     X(COPYSETS, "copysets", 0, 1, "1: plans also limit the partners of nodes, and align lanes")    \
     X(COMPRESS_MS, "compress-ms", 0, 3600000, "lifetime of a dictionary; 0: no compression")       \
     X(BURY, "bury", 0, 1, "1: one topology change declares a live node dead")                      \

@@ -94,8 +94,6 @@ const struct topology *moves_look(struct moves *moves)
         if (moves->newest) {
             moves->places += places_changed(topology, moves->newest->epoch);
             moves->burials += has_dead(topology) && !has_dead(moves->newest);
-            if (topology->finalized > moves->newest->finalized)
-                probe_hit(moves->sim, PROBE_FINALIZED);
         }
         if (!moves->has_aborted && exceeds_partners(topology))
             moves->scattered_epoch = topology->epoch;
@@ -351,12 +349,7 @@ static bool placement_change(struct moves *moves)
 
     if (draw >= 10)
         return false;
-    if (!moves->newest->finalized && draw < 2) // like data that release 0.4 has left
-        buffer_add_format(&steps, STEP_FINALIZE_0_4);
-    else if (!moves->newest->finalized)
-        buffer_add_format(&steps, "%s",
-                          moves->knobs->at[KNOB_OLD] ? STEP_FINALIZE_0_5 : STEP_FINALIZE);
-    else if (draw == 0)
+    if (draw == 0)
         buffer_add_format(&steps, "unpin all");
     else if (draw < 5)
         move_draw(moves, &steps);
@@ -380,7 +373,7 @@ static bool partners_change(struct moves *moves)
         if (!is_member(moves, node))
             buffer_add_format(&steps, "join %s\n", name_of(moves, node));
     }
-    buffer_add_format(&steps, STEP_FINALIZE "\nunpin all\nalign\npartners %" PRIu64,
+    buffer_add_format(&steps, "unpin all\nalign\npartners %" PRIu64,
                       rng_below(&moves->rng, 6) ? limit : 0);
     commit(moves, buffer_slice(&steps));
     buffer_done(&steps);

@@ -160,8 +160,6 @@ static void writes_note(struct recorder *recorder, uint32_t node, const struct k
 
         if (version_is_reset(version) || clock_contains(&writes->versions, version->dot))
             continue;
-        if (version->value.size && version->value.data[0] == SUM_TAG)
-            note_key(recorder, INCIDENT_OLD_SUM, key);
         (void)clock_add(&writes->versions, version->dot);
         incidents_add_version(&recorder->incidents, key->low, version->dot, node,
                               sim_now_us(recorder->sim));

@@ -255,7 +255,6 @@ static void world_make(struct tenancy *run, uint32_t nodes)
     settings.data = run;
     settings.calls =
         (struct sim_calls){.reply = on_reply, .line = run->trial->line ? on_line : NULL};
-    settings.finalizes = true;
     settings.service_us = 100;
     settings.disk_us = 2000 + (uint32_t)rng_below(&run->rng, 2000);
     settings.memtable_bytes = settings.dot_log_bytes = 16 << 20;

@@ -51,7 +51,7 @@ static void pass(struct thin *thin, uint64_t us)
 }
 
 // Either two regions of two owners, or one region in which a fallback node takes hints.
-static void cluster_make(struct thin *thin, uint64_t seed, bool is_finalized)
+static void cluster_make(struct thin *thin, uint64_t seed)
 {
     static const char *const regions[] = {"eu", "eu", "us", "us"};
     bool has_regions = rng_below(&thin->rng, 2);
@@ -63,7 +63,6 @@ static void cluster_make(struct thin *thin, uint64_t seed, bool is_finalized)
     sim_settings_init(&settings);
     settings.seed = seed;
     settings.nodes = NODES;
-    settings.finalizes = is_finalized;
     settings.regions = has_regions ? regions : NULL;
     settings.copies = has_regions ? "eu=2,us=2" : NULL;
     settings.apart_us = thin->apart_us;
@@ -115,14 +114,14 @@ static bool has_backlog(struct thin *thin)
     return thin->backlog > 0;
 }
 
-void thin_check(uint64_t seed, uint64_t bytes_per_s, bool is_finalized, struct verdict *verdict)
+void thin_check(uint64_t seed, uint64_t bytes_per_s, struct verdict *verdict)
 {
     uint64_t seconds = 0, seconds_max = MISSED_BYTES / bytes_per_s * 3 / 2 + SLACK_SECONDS;
     struct store_totals fetched;
     struct thin thin = {0};
 
     rng_init(&thin.rng, seed);
-    cluster_make(&thin, seed, is_finalized);
+    cluster_make(&thin, seed);
     writes_miss(&thin);
     net_heal(thin.sim);
     for (uint32_t i = 0; i < NODES * NODES; i++) {

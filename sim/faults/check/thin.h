@@ -7,6 +7,6 @@
 
 #include "sim/faults/checker/verdict.h"
 
-void thin_check(uint64_t seed, uint64_t bytes_per_s, bool is_finalized, struct verdict *verdict);
+void thin_check(uint64_t seed, uint64_t bytes_per_s, struct verdict *verdict);
 
 #endif

@@ -17,6 +17,7 @@
 #include "sim/faults/checker/placed.h"
 #include "sim/faults/redis/maintenance.h"
 #include "sim/faults/redis/outage.h"
+#include "sim/faults/redis/upgrade.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -74,10 +75,8 @@ static bool cluster_make(struct running *run)
     (void)moves_look(&run->moves);
     placed_check(run->moves.newest, &run->verdict);
     for (uint32_t node = run->moves.founders; node < at[KNOB_NODES]; node++) {
-        // Release 0.5 cannot decode such a topology. An emulated node would adopt it, and then
-        // rely on parts of its requests that its links do not carry.
-        if (run->moves.newest->finalized == FINALIZED_RELEASE)
-            host_upgrade(run->sim, node);
+        if (!(at[KNOB_OLD] & ((UINT64_C(1) << run->moves.founders) - 1)))
+            host_upgrade(run->sim, node); // an older node could not join
         check(host_start(run->sim, node) == 0);
     }
     if (run->layout.count && !wan_form(run))
@@ -226,8 +225,7 @@ static void reaping_await(struct running *run)
     enum { LOOK_US = 5000000, LOOKS_MAX = 120, PAUSED_LOOKS_MAX = 720, AHEAD_MS = 120000 };
     uint32_t node = 0, looks = 0, paused_looks = 0;
 
-    if (!(run->knobs.at[KNOB_REDIS] || run->knobs.at[KNOB_COUNTING]) || !all_are_up(run) ||
-        !run->moves.newest->finalized)
+    if (!(run->knobs.at[KNOB_REDIS] || run->knobs.at[KNOB_COUNTING]) || !all_are_up(run))
         return;
     while (node < run->knobs.at[KNOB_NODES] && looks < LOOKS_MAX) {
         if (inspect_awaits_reaping(run->sim, node, sim_wall_ms(run->sim) + AHEAD_MS)) {
@@ -491,13 +489,14 @@ void trial_run(const struct trial *trial, struct trial_result *out)
         judge_all(&run);
     }
     if (run.knobs.at[KNOB_THIN_KIB])
-        thin_check(trial->seed, run.knobs.at[KNOB_THIN_KIB] << 10,
-                   run.knobs.at[KNOB_FINALIZED] && !run.knobs.at[KNOB_OLD], &run.verdict);
+        thin_check(trial->seed, run.knobs.at[KNOB_THIN_KIB] << 10, &run.verdict);
     run.verdict.incidents = NULL;
     if (run.knobs.at[KNOB_MAINTENANCE])
         maintenance_check(trial->seed, (uint32_t)run.knobs.at[KNOB_MAINTENANCE], &run.verdict);
     if (run.knobs.at[KNOB_OUTAGE])
         outage_check(trial->seed, &run.verdict);
+    if (!run.knobs.at[KNOB_FINALIZED] && upgrade_check(trial->seed, &run.verdict))
+        probe_hit(run.sim, PROBE_FINALIZED);
     result_fill(&run, out);
     run_done(&run);
 }

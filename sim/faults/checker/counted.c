@@ -83,9 +83,7 @@ static bool loss_is_allowed(const struct counter *counter, const struct counted_
         has_put |= counter->ops[i].method == COUNTED_SET && counts(write->total ^ total, i);
     if (write->method == COUNTED_ADD && !has_put)
         return false;
-    if (write->method == COUNTED_ADD &&
-        (is_discarded(counter, write, total) ||
-         exempts(counter, INCIDENT_OLD_SUM, EXEMPT_COUNTER_UNFINALIZED, verdict)))
+    if (write->method == COUNTED_ADD && is_discarded(counter, write, total))
         return true;
     return exempts(counter, INCIDENT_STAMP_INVERTED, EXEMPT_STAMP_INVERTED, verdict);
 }
@@ -139,8 +137,7 @@ static void judge_deleted(const struct counter *counter, uint32_t op, const stru
 
     for (const struct counted_op *at = counter->ops; at < counter->ops + counter->count; at++) {
         if (at->method != COUNTED_DELETE || !at->firm || !write->firm ||
-            !has_ended_before(write, at->began) || !must_see(read, at) ||
-            exempts(counter, INCIDENT_OLD_SUM, EXEMPT_COUNTER_UNFINALIZED, verdict))
+            !has_ended_before(write, at->began) || !must_see(read, at))
             continue;
         verdict_add(verdict, VERDICT_COUNTED,
                     "counter %" PRIu32 ": write %" PRIu32 " was deleted at %" PRIu64

@@ -27,8 +27,6 @@
       "an earlier write wins after a wrong clock has reversed the key's timestamps")               \
     X(COORDINATOR_TOTAL, "coordinator-total", DESIGN,                                              \
       "the reply to an increment or SADD misses a write after a fault has reached its key")        \
-    X(COUNTER_UNFINALIZED, "counter-unfinalized", DESIGN,                                          \
-      "an increment is lost or returns after one was made before `cluster finalize`")              \
     X(REPLICA_MOVED, "replica-moved", DESIGN,                                                      \
       "a replica is incomplete, or has lost writes, after its shard has changed owners")           \
     X(REPLICA_DAMAGED, "replica-damaged", DESIGN,                                                  \
@@ -57,8 +55,6 @@
       "a read before convergence is stale, and the key was written as two types")                  \
     X(REDIS_TTL_CLOCK, "redis-ttl-clock", DESIGN,                                                  \
       "a time to live is wrong because a node could not outvote a clock that was years off")       \
-    X(REDIS_UNFINALIZED, "redis-unfinalized", DESIGN,                                              \
-      "a change of expiry that began before `cluster finalize` undoes a concurrent write")         \
     X(DYNAMO_EVENTUAL_READ, "dynamo-eventual-read", LEVEL,                                         \
       "a read without ConsistentRead is stale at `local` or after DeleteTable")                    \
     X(DYNAMO_INDEX_DROPPED, "dynamo-index-dropped", DESIGN,                                        \

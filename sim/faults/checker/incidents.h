@@ -31,14 +31,13 @@ enum incident {
     INCIDENT_DISTURBED = 1 << 15,
     INCIDENT_LISTING_DISTURBED = 1 << 16, // the same for a listing of the shard
     INCIDENT_CLOCK_USED = 1 << 17, // a Redis request for the key involved a node with a wrong clock
-    INCIDENT_OLD_SUM = 1 << 18,    // a node that was not finalized for 0.5 added to the key
     // A quorum can miss a write: a disk was restored, a hidden record reappeared, or
     // the lost disks were a whole quorum.
-    INCIDENT_QUORUM_BROKEN = 1 << 19,
-    INCIDENT_TIME_UNSURE = 1 << 20 // host_time_is_unsure held during a request for the key
+    INCIDENT_QUORUM_BROKEN = 1 << 18,
+    INCIDENT_TIME_UNSURE = 1 << 19 // host_time_is_unsure held during a request for the key
 };
 
-enum { INCIDENT_KINDS = 21, INCIDENT_SLOTS = 64, INCIDENT_NODES_MAX = 64 };
+enum { INCIDENT_KINDS = 20, INCIDENT_SLOTS = 64, INCIDENT_NODES_MAX = 64 };
 
 #define ALL_SLOTS UINT64_MAX
 

@@ -97,13 +97,11 @@ void mirror_step(struct mirror *mirror)
 {
     struct frontend *frontend = mirror->caller->frontend;
     struct sim *sim = frontend->setup.sim;
-    const struct node *node;
 
     if (sim_now_us(sim) < mirror->due_us)
         return;
     mirror->node = (uint32_t)(++mirror->polls % sim_nodes(sim));
-    node = host_node(sim, mirror->node);
-    if (!node || !node_is_finalized(node))
+    if (!host_node(sim, mirror->node))
         return;
     mirror->due_us = sim_now_us(sim) + PATIENCE_US;
     if (!mirror->began_us)

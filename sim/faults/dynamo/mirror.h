@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A consumer of the feed of the table that is never deleted. At each mark, its copy counts as
-// a read of every item, which began after the previous mark. It runs only in a finalized cluster.
+// a read of every item, which began after the previous mark.
 #ifndef SIM_FAULTS_DYNAMO_MIRROR_H
 #define SIM_FAULTS_DYNAMO_MIRROR_H
 

@@ -144,7 +144,6 @@ static void tick(void *data, uint64_t number)
         pages_compare(&server->frontend->setup, server->node, &server->rng);
     if (server->delays && rng_below(&server->rng, 100) == 0)
         host_lose_index(sim, server->node);
-    duty.is_finalized = node_is_finalized(node);
     duty.is_idle = server->is_idle;
     node_take_provisional(node, &provisional);
     duty.provisional = buffer_slice(&provisional);

@@ -265,9 +265,6 @@ static void key_begin(struct retriers *all, struct retrier *client)
     key->is_conditional = chance(all, 3);
     key->ending =
         (enum ending)rng_below(&all->rng, key->is_conditional ? ENDING_DELETE + 1 : ENDINGS);
-    if (endings[key->ending].method == METHOD_EXPIRE &&
-        !node_is_finalized(host_node(all->sim, client->node)))
-        key->ending = ENDING_DELETE;
     key->last_is_conditional = key->ending == ENDING_PUT ? chance(all, 3) : key->is_conditional;
     key->is_strict = key->ending != ENDING_PUT || chance(all, 2);
     client->found = 0;

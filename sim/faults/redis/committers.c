@@ -37,8 +37,8 @@ struct trial {
     const struct form *form;
     enum redis_outcome filled, changed;
     const struct redis_link *links[2]; // of those commands
-    bool is_void;      // a node was not finalized for 0.6, or a final read has failed
-    uint32_t old, new; // entries in the final reads
+    bool is_void;                      // a program was declined, or a final read has failed
+    uint32_t old, new;                 // entries in the final reads
 };
 
 enum step { STEP_FILL, STEP_CHANGE, STEP_READ };
@@ -205,7 +205,7 @@ void redis_committers_start(struct redis_committers *all)
 {
     struct redis_run *run = all->clients->run;
 
-    if (!run->frontend->setup.has_tags || run->flushes_all || redis_any_unfinalized(run) ||
+    if (!run->frontend->setup.has_tags || run->flushes_all ||
         (run->phase != FRONTEND_FAULTS && run->phase != FRONTEND_FINAL))
         return;
     for (struct committer *self = all->clients; self < all->clients + CLIENTS; self++) {

@@ -32,7 +32,6 @@ struct redis_op {
     uint64_t ended;      // UINT64_MAX if the outcome is unknown
     uint32_t region;     // the first node in the region of the node that was asked
     uint32_t ttl_ms;     // of a short time to live
-    bool is_unfinalized; // a node was not finalized when it began
     bool is_local;       // its level is `local`, and other clients use other regions
     bool is_conditional; // it rewrites the value by compare-and-set
     bool is_script;      // or a part of a block

@@ -261,7 +261,6 @@ static void cluster_make(struct maintenance *run, uint64_t seed)
         run->apart_us[i] = 100U << rng_below(&run->rng, 7);
     settings.apart_us = run->apart_us;
     settings.memtable_bytes = 8 << 20;
-    settings.finalizes = rng_below(&run->rng, 4);
     settings.calls.message = on_message;
     redis_cluster_init(&run->cluster, &settings, run->verdict);
     check(sim_init(run->cluster.sim, SHARDS, 3) == 0);

@@ -227,7 +227,6 @@ static void cluster_make(struct outage *run, uint64_t seed)
     settings.dot_log_bytes = rng_below(&run->rng, 4) ? 1 << 20 : 4 << 10;
     settings.repair_keys_per_s = 20 << rng_below(&run->rng, 3);
     settings.diff_records = DIFF_RECORDS;
-    settings.finalizes = true;
     settings.calls.configure_node = limits_shrink;
     settings.calls.configure_store = index_enable;
     settings.feed_bytes = 1 << 20;

@@ -48,8 +48,7 @@ struct redis_player {
     const struct redis_probe *probe;
     const char *expected; // the rest of the probe's replies
     uint64_t began;
-    bool is_dropped;     // the client disconnects on purpose
-    bool is_unfinalized; // when the pipeline began
+    bool is_dropped; // the client disconnects on purpose
     bool has_failed;
     bool listed[REDIS_KEYS_MAX]; // by KEYS or SCAN
     int64_t cursor;              // of a SCAN that continues; else 0
@@ -112,22 +111,6 @@ static uint32_t region_of(const struct sim *sim, uint32_t node)
     return first;
 }
 
-bool redis_any_unfinalized(struct redis_run *run)
-{
-    const struct sim *sim = run->frontend->setup.sim;
-
-    for (uint32_t i = 0; i < sim_nodes(sim); i++) {
-        const struct topology *topology =
-            host_node(sim, i) ? node_topology(host_node(sim, i)) : NULL;
-
-        if (topology && topology->finalized)
-            run->unfinalized &= ~(UINT64_C(1) << i);
-        else if (topology)
-            run->unfinalized |= UINT64_C(1) << i;
-    }
-    return run->unfinalized;
-}
-
 // Sets the outcome and the times of the command's operations.
 static enum redis_outcome conclude(struct redis_player *player, struct redis_command *command,
                                    const struct redis_reply *reply)
@@ -148,7 +131,6 @@ static enum redis_outcome conclude(struct redis_player *player, struct redis_com
         op->began = player->began;
         op->is_local = run->frontend->setup.is_everywhere;
         op->is_listing = player->mode == MODE_WHOLE;
-        op->is_unfinalized = player->is_unfinalized;
         op->ended = outcome == OUTCOME_UNKNOWN ? UINT64_MAX : redis_now_us(run);
         op->is_final = run->phase == FRONTEND_FINAL;
         op->is_faultless =
@@ -452,7 +434,6 @@ static void count_keys(void *data, uint64_t number)
     (void)number;
     player->has_counted = true;
     player->began = redis_now_us(player->run);
-    player->is_unfinalized = redis_any_unfinalized(player->run);
     player->mode = MODE_WHOLE;
     add_command(player, (struct redis_command){.row = &redis_rows[redis_row_count - 1]});
     redis_client_send(&player->client, redis_patience_us(player->run));
@@ -485,7 +466,6 @@ static void play(void *data, uint64_t number)
     player->count = 0;
     player->is_dropped = false;
     player->began = redis_now_us(run);
-    player->is_unfinalized = redis_any_unfinalized(run);
     if (run->phase == FRONTEND_FINAL)
         add_final(player);
     else if (run->phase != FRONTEND_STOP && run->phase != FRONTEND_ROLLED && player->rounds-- > 0)

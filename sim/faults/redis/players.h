@@ -13,7 +13,4 @@ void redis_players_free(struct redis_player *players);
 // Starts them for the current phase.
 void redis_players_start(struct redis_run *run);
 
-// Whether some node may not know that the cluster is finalized.
-bool redis_any_unfinalized(struct redis_run *run);
-
 #endif

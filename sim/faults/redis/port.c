@@ -56,8 +56,6 @@ static struct frontend_question question_of(struct redis_link *link, uint32_t id
         redis_exposure_begin(link->ports->frontend, link->node, request);
     uint64_t number = (uint64_t)(link->requests.size / sizeof exposed) << 32 | id;
 
-    if (!link->session.all->has_programs)
-        leader_lack(link, &exposed);
     buffer_add(&link->requests, &exposed, sizeof exposed);
     return (struct frontend_question){NULL, {.user = link->ports->user}, answer, link, number};
 }

@@ -29,7 +29,7 @@ struct redis_link {
     struct buffer output; // all that the node has written
     size_t received;      // bytes of it that have arrived
     bool ran_unisolated;  // for some command of this connection
-    bool lacked_leader;   // a program was declined, or the cluster was not finalized
+    bool lacked_leader;   // a program was declined
     bool is_pausing;      // the session waits for an overloaded node
     bool is_ended;        // the client has learned that the connection is closed or was refused
     // The node's end.

@@ -66,7 +66,6 @@ struct ranker {
     uint32_t commands; // that remain in the phase, or attempts of a final read
     bool is_active;
     bool is_in_block;
-    bool was_finalized; // its node, for release 0.5, when the command was sent
     uint32_t board;
     const struct ranker_row *row;
     struct board_op *op;
@@ -260,9 +259,7 @@ static void command_answered(void *data, uint32_t at, const struct redis_reply *
         self->op->ended = redis_now_us(run);
     if (reply->type > TYPE_ERROR)
         result_take(self, reply);
-    has_failed =
-        reply->type <= TYPE_ERROR &&
-        (self->was_finalized || !redis_text_begins(reply->text, "CLUSTERDOWN sorted sets need"));
+    has_failed = reply->type <= TYPE_ERROR;
     if (error || (has_failed && (is_final ? !self->commands : redis_is_calm(run, self->op->began))))
         verdict_add(run->frontend->setup.verdict, VERDICT_REDIS,
                     "sorted set z%" PRIu32 ": command %" PRIu32 " fails without a cause",
@@ -275,13 +272,6 @@ static void command_answered(void *data, uint32_t at, const struct redis_reply *
 }
 
 // ---- the clients --------------------------------------------------------------------------------
-
-static bool is_finalized(const struct node *node)
-{
-    const struct topology *topology = node ? node_topology(node) : NULL;
-
-    return topology && topology->finalized >= 5;
-}
 
 static void command_send(void *data, uint64_t number)
 {
@@ -307,7 +297,6 @@ static void command_send(void *data, uint64_t number)
                           self->board);
     op_begin(self, &self->all->boards[self->board], &words);
     redis_client_roam(client);
-    self->was_finalized = is_finalized(host_node(run->frontend->setup.sim, client->node));
     (void)redis_client_add(client, slice_of_text("quorate level quorum quorum quorum quorum"));
     self->is_in_block = wrapping == 1;
     if (self->is_in_block)

@@ -175,7 +175,7 @@ static void chore_send(void *data, uint64_t number)
     char words[64];
 
     (void)number;
-    if (!self->commands || run->phase == FRONTEND_STOP || redis_any_unfinalized(run)) {
+    if (!self->commands || run->phase == FRONTEND_STOP) {
         redis_client_disconnect(&self->client);
         self->is_active = false;
         run->busy -= 1;
@@ -199,7 +199,7 @@ void redis_renewers_start(struct redis_renewers *all)
 {
     struct redis_run *run = all->run;
 
-    if (!run->frontend->setup.has_watch || run->flushes_all || redis_any_unfinalized(run))
+    if (!run->frontend->setup.has_watch || run->flushes_all)
         return;
     for (struct renewer *self = all->clients; self < all->clients + CLIENTS; self++) {
         self->commands = run->phase == FRONTEND_FAULTS ? PHASE_COMMANDS : KEY_COMMANDS / 2;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The workload and checker of the expiry of whole sets and hashes in a finalized cluster. A client
+// The workload and checker of the expiry of whole sets and hashes. A client
 // fills a key of database 1, and then renews it, adds to it and reads it around its deadlines, at
 // strict quorums and through any node.
 //

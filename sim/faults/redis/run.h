@@ -37,9 +37,8 @@ struct redis_run {
     struct redis_committers *committers;
     struct redis_tagged *tagged;
     uint64_t beat;
-    uint32_t turns;       // taken in that beat
-    uint32_t busy;        // clients that have not finished the phase
-    uint64_t unfinalized; // a bit for each node whose last topology was not finalized
+    uint32_t turns; // taken in that beat
+    uint32_t busy;  // clients that have not finished the phase
     // workload.c
     const struct request *setup; // the requests that remain before the phase can begin
     uint32_t setup_count;

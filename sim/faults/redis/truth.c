@@ -86,22 +86,14 @@ static bool resets_ttl(const struct redis_op *op)
 
 static bool allows(const struct sight *sight, enum exemption exemption)
 {
-    bool needs_disturbance =
-        exemption == EXEMPT_REDIS_SLOPPY || exemption == EXEMPT_REDIS_LOCAL ||
-        exemption == EXEMPT_REDIS_REWRITE_RACE || exemption == EXEMPT_REDIS_UNFINALIZED ||
-        exemption == EXEMPT_COORDINATOR_TOTAL || exemption == EXEMPT_COUNTER_UNFINALIZED ||
-        exemption == EXEMPT_REDIS_TWO_TYPES;
+    bool needs_disturbance = exemption == EXEMPT_REDIS_SLOPPY || exemption == EXEMPT_REDIS_LOCAL ||
+                             exemption == EXEMPT_REDIS_REWRITE_RACE ||
+                             exemption == EXEMPT_COORDINATOR_TOTAL ||
+                             exemption == EXEMPT_REDIS_TWO_TYPES;
 
     if (needs_disturbance && !sight->is_disturbed)
         return false;
     return sight->allowed >> exemption & 1;
-}
-
-// Until the cluster is finalized, a change of expiry writes a copy of the value.
-static bool copies_value(const struct sight *sight, const struct redis_op *op)
-{
-    return (op->action.verb == VERB_EXPIRE || is_script_expiry(op)) && op->is_unfinalized &&
-           allows(sight, EXEMPT_REDIS_UNFINALIZED);
 }
 
 static bool key_had(const struct sight *sight, unsigned incidents, uint64_t from, uint64_t to)
@@ -114,12 +106,6 @@ static bool element_had(const struct sight *sight, unsigned incidents, uint64_t 
 {
     return incidents_on_key(sight->incidents, incidents, sight->key->element_hashes[sight->element],
                             from, to);
-}
-
-static bool has_old_sums(const struct sight *sight)
-{
-    return allows(sight, EXEMPT_COUNTER_UNFINALIZED) &&
-           element_had(sight, INCIDENT_OLD_SUM, 0, sight->by->ended);
 }
 
 static bool listing_was_disturbed(const struct redis_key *key, const struct incidents *incidents,
@@ -269,9 +255,7 @@ static bool may_race(const struct sight *sight, const struct redis_op *rewrite,
 {
     if (rewrite->is_calm && write->is_calm)
         return false;
-    if (rewrite->action.verb == VERB_EXPIRE)
-        return copies_value(sight, rewrite);
-    return allows(sight, EXEMPT_REDIS_REWRITE_RACE);
+    return rewrite->action.verb != VERB_EXPIRE && allows(sight, EXEMPT_REDIS_REWRITE_RACE);
 }
 
 // ---- may ----------------------------------------------------------------------------------------
@@ -287,9 +271,8 @@ static bool may_be_undone(const struct sight *sight, const struct redis_op *remo
         return false;
     for (const struct redis_op *op = sight->ops; op < sight->end; op++) {
         if (!rewrites(op) || !touches(sight, op) || op->ended < removal->began ||
-            op->began > sight->by->ended ||
-            (op->action.verb == VERB_EXPIRE && !copies_value(sight, op)) ||
-            (is_increment(op) && removal->action.verb == VERB_REMOVE && !has_old_sums(sight)))
+            op->began > sight->by->ended || op->action.verb == VERB_EXPIRE ||
+            (is_increment(op) && removal->action.verb == VERB_REMOVE))
             continue;
         if (op->began <= removal->ended || is_increment(op) ? may_race(sight, op, removal)
                                                             : may_miss(sight, op, removal))
@@ -355,27 +338,6 @@ static bool counts(const struct sight *sight, const struct redis_op *reply,
     return (total + redis_bit_of(0) / 2) & redis_bit_of(write->action.index);
 }
 
-static bool counts_removed(const struct sight *sight, const struct redis_op *increment,
-                           const struct redis_op *removal)
-{
-    for (const struct redis_op *op = sight->ops; op < sight->end; op++) {
-        if (op->action.verb != VERB_REMOVE && op->began <= removal->ended && touches(sight, op) &&
-            (copies_value(sight, op) || counts(sight, increment, op)))
-            return true;
-    }
-    return false;
-}
-
-// Whether neither of the two commands need have seen the other.
-static bool may_be_unordered(const struct sight *sight, const struct redis_op *increment,
-                             const struct redis_op *expiry)
-{
-    if (expiry->began > increment->ended)
-        return may_miss(sight, expiry, increment);
-    return expiry->ended >= increment->began || was_undelivered(sight, expiry, increment) ||
-           key_had(sight, INCIDENT_FALLBACK | INCIDENT_DECLARED_DEAD, 0, increment->ended);
-}
-
 // Whether the increment overlaps the put, or may continue a series of increments that began before.
 static bool is_concurrent(const struct sight *sight, const struct redis_op *increment,
                           const struct redis_op *put)
@@ -389,25 +351,17 @@ static bool is_concurrent(const struct sight *sight, const struct redis_op *incr
     return false;
 }
 
-// A put discards the concurrent increments whose replies show that they have not seen it. Until the
-// cluster is finalized, an increment is lost with any value that was replaced, deleted or copied.
-//
-// A script's increment replaces nothing. An expiry replaces only what it has read from a majority,
-// which includes every increment that the owners had acknowledged before it began.
+// A put discards the concurrent increments whose replies show that they have not seen it.
 static bool may_have_missed(const struct sight *sight, const struct redis_op *increment,
                             const struct redis_op *op)
 {
-    if (!is_increment(increment) || increment->is_calm)
+    if (!is_increment(increment) || increment->is_calm || !sight->is_disturbed ||
+        is_increment(op) || is_script_expiry(op) || op->action.verb == VERB_EXPIRE ||
+        op->action.verb == VERB_REMOVE)
         return false;
-    if (is_script_expiry(op) || op->action.verb == VERB_EXPIRE)
-        return copies_value(sight, op) && may_be_unordered(sight, increment, op);
-    if (is_increment(op) || !sight->is_disturbed)
-        return false;
-    if (op->action.verb == VERB_REMOVE)
-        return has_old_sums(sight) && counts_removed(sight, increment, op);
     return !counts(sight, increment, op) && counts(sight, sight->by, op) &&
            (op->began <= increment->ended || may_miss(sight, op, increment)) &&
-           (is_concurrent(sight, increment, op) || has_old_sums(sight));
+           is_concurrent(sight, increment, op);
 }
 
 // EXPIRE keeps the timestamp of a string, so it cannot win over a later put. But a counter that was
@@ -422,8 +376,7 @@ static bool keeps_stamp(const struct sight *sight, const struct redis_op *op)
 static bool may_overtake(const struct sight *sight, const struct redis_op *op,
                          const struct redis_op *write)
 {
-    return !is_increment(write) &&
-           (copies_value(sight, op) || (!is_increment(op) && op->action.verb != VERB_EXPIRE)) &&
+    return !is_increment(write) && !is_increment(op) && op->action.verb != VERB_EXPIRE &&
            may_miss(sight, op, write);
 }
 
@@ -455,7 +408,7 @@ static bool may_erase(const struct sight *sight, const struct redis_op *op,
         return true; // SET replaces a key of any type
     if (op == write || !touches(sight, op))
         return false;
-    if ((mark || op->action.verb == VERB_REMOVE) && may_have_missed(sight, write, op))
+    if (mark && may_have_missed(sight, write, op))
         return true;
     if (op->action.verb == VERB_REMOVE)
         return op->ended >= write->began && op != sight->by;

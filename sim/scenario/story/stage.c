@@ -371,6 +371,7 @@ void scene_cluster(struct stage *stage, struct phrase *words)
     settings.old_nodes = last_nodes(stage, words, "old", settings.nodes) |
                          last_nodes(stage, words, "previous", settings.nodes) |
                          last_nodes(stage, words, "old_0_4", settings.nodes);
+    settings.finalizes |= settings.old_nodes != 0; // or the others would refuse them
     settings.dot_log_bytes =
         stage_number(stage, phrase_value(words, "dot_log", "1048576"), UINT32_MAX);
     settings.siblings_max =
@@ -406,7 +407,7 @@ void scene_cluster(struct stage *stage, struct phrase *words)
     else if (stage->topology->shards == 1)
         placement_tell(stage, stage->topology->replicas);
     if (settings.old_nodes)
-        buffer_add_format(stage->out, "old nodes emulate release 0.5, the oldest supported peer\n");
+        buffer_add_format(stage->out, "old nodes emulate release 0.6, the oldest supported peer\n");
 }
 
 // ---- time ---------------------------------------------------------------------------------------

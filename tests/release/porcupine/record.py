@@ -151,7 +151,7 @@ class Programs:
         request["seen"] = "".join(member for member, _ in self.db.zpopmin("set"))
 
     def send(self, request):
-        if not (FOLDER / "finalized").exists():
+        if not (FOLDER / "upgraded").exists():
             return None
         try:
             random.choice([self.script, self.script, self.block, self.pop])(request)

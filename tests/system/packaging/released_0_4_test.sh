@@ -47,29 +47,10 @@ new_values_are_there() {
         fail "$state: accounts: $out"
 }
 
-# Until the cluster is finalized, a copy from Redis skips and reports sorted sets, as in 0.4.
-sorted_sets_are_skipped() {
-    local port
-    command -v redis-server >/dev/null || return 0 # an optional dependency
-    port=$("$QUORATE_BIN/../tests/system/free_port_main")
-    redis-server --bind 127.0.0.1 --port "$port" --save '' --dir "$TMPDIR" >"$TMPDIR/redis.log" &
-    node_pids[5]=$!
-    SOON_HAS='0 written' soon 0 load --from-redis "127.0.0.1:$port"
-    redis_says "$port" 'zadd ranks 1 a' 1
-    redis_says "$port" 'sadd copied a' 1
-    says 0 load --from-redis "127.0.0.1:$port" --partial
-    has '1 of type zset'
-    has '1 written, 0 failed'
-    says 2 load --from-redis "127.0.0.1:$port" --dry-run
-    has 'quorate cluster finalize'
-    node_stop 5
-}
-
 for state in clean killed; do
     directories_open
     new_values_are_there
-    soon 0 cluster status --format json
-    has '"finalized":false' # for the current release
+    SOON_HAS='"finalized":true' soon 0 cluster status --format json
     says 0 cluster plan unpin 0 --dry-run # fails unless the shard is pinned
     says 0 watch -b news --cursor "$TMPDIR/news.cursor" --emit-cursors --once
     grep -q '"delete".*"gone"' <<<"$out" || fail "$state: no delete in the feed: $out"
@@ -79,7 +60,6 @@ for state in clean killed; do
         [[ $out != *'may be partial'* ]] || fail "the new point is not whole: $out"
         says 0 backup verify "$TMPDIR/backup"
         programs_run "$TMPDIR/headers"
-        [ -n "${RELEASE:-}" ] || sorted_sets_are_skipped
     fi
     cluster_delete 1 2 3 4
 done

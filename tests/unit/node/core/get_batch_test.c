@@ -47,8 +47,8 @@ static uint32_t offer(struct world *world, struct quick_get gets[GETS])
 
 static struct world *world_of(uint32_t nodes)
 {
-    struct world *world = world_new(&(struct world_settings){
-        .nodes = nodes, .seed = 7, .delay_us_max = 200, .finalizes = true});
+    struct world *world =
+        world_new(&(struct world_settings){.nodes = nodes, .seed = 7, .delay_us_max = 200});
     struct quick_get gets[GETS];
 
     assert_int_equal(world_init(world, 16, 3), 0);

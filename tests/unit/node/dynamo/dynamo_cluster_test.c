@@ -171,7 +171,7 @@ static uint64_t succeed(uint32_t node, const char *operation, const char *reques
     return call->took_us / ROUND_US;
 }
 
-static void cluster_begin(uint32_t nodes, uint32_t shards, bool is_finalized, uint32_t round_us)
+static void cluster_begin(uint32_t nodes, uint32_t shards, uint32_t round_us)
 {
     static const struct frontend_workload workload = {.create = on_create, .destroy = on_destroy};
     static uint32_t apart_us[NODES_MAX * NODES_MAX];
@@ -183,7 +183,6 @@ static void cluster_begin(uint32_t nodes, uint32_t shards, bool is_finalized, ui
     sim_settings_init(&settings);
     settings.nodes = nodes;
     settings.apart_us = apart_us;
-    settings.finalizes = is_finalized;
     settings.calls = (struct sim_calls){.reply = on_native_reply,
                                         .local_reply = on_reply,
                                         .resume = on_resume,
@@ -227,7 +226,7 @@ static int cluster_end(void **state)
 static void writes_take_two_rounds_and_transactions_eight(void **state)
 {
     (void)state;
-    cluster_begin(3, 1, true, ROUND_US);
+    cluster_begin(3, 1, ROUND_US);
     succeed(leader, "TransactWriteItems", put_both); // caches the description and bucket properties
     succeed(other, "TransactWriteItems", put_both);
     pass(10 * SECOND);
@@ -256,7 +255,7 @@ static const char *const writes[][2] = {
 static void a_table_is_replaced_while_a_node_is_down(void **state)
 {
     (void)state;
-    cluster_begin(3, 8, true, 1000);
+    cluster_begin(3, 8, 1000);
     succeed(other, "PutItem", PUT("a"));
     host_stop(sim, leader, HOST_KILLED);
     pass(SECOND);
@@ -275,7 +274,7 @@ static void a_table_is_replaced_while_a_node_is_down(void **state)
 static void cached_descriptions_do_not_miss_a_new_index(void **state)
 {
     (void)state;
-    cluster_begin(3, 8, true, 1000);
+    cluster_begin(3, 8, 1000);
     succeed(other, "TransactWriteItems", add_to_both);
     succeed(third, "UpdateItem", ADD("c"));
     succeed(leader, "UpdateTable", create_index);
@@ -313,7 +312,7 @@ static void a_transaction_does_not_straddle_the_deletion_of_a_table(void **state
     struct call *transaction;
 
     (void)state;
-    cluster_begin(3, 1, true, 1000);
+    cluster_begin(3, 1, 1000);
     succeed(leader, "CreateTable", TWO SCHEMA);
     holding = real_driver = *servers[other].records.driver;
     holding.ask = ask_or_hold;
@@ -367,7 +366,7 @@ static int description_ask(enum method method, enum condition condition)
 static void writes_follow_a_loaded_description(void **state)
 {
     (void)state;
-    cluster_begin(3, 8, true, 1000);
+    cluster_begin(3, 8, 1000);
     assert_int_equal(description_ask(METHOD_GET, CONDITION_NONE), 0);
     for (int item = 0; item < 6; item++) {
         const char *put = arena_text(&arena, PUT("%d"), item);
@@ -392,7 +391,7 @@ static void a_load_may_lose_its_coordinator_at_any_step(void **state)
     for (uint64_t delay_us = 15000;; delay_us += 40000) {
         bool has_ended;
 
-        cluster_begin(3, 8, true, 20000);
+        cluster_begin(3, 8, 20000);
         assert_int_equal(description_ask(METHOD_GET, CONDITION_NONE), 0);
         succeed(third, "DeleteTable", TABLE "}");
         succeed(third, "CreateTable", create_table);
@@ -419,7 +418,7 @@ static void a_load_may_lose_its_coordinator_at_any_step(void **state)
 static void a_load_waits_for_a_stuck_write(void **state)
 {
     (void)state;
-    cluster_begin(3, 1, true, 1000);
+    cluster_begin(3, 1, 1000);
     assert_int_equal(description_ask(METHOD_GET, CONDITION_NONE), 0);
     loses_applies = true;
     begin(leader, "PutItem", PUT("b"));
@@ -436,7 +435,7 @@ static void a_paused_leader_does_not_write_to_a_deleted_table(void **state)
     struct call *late;
 
     (void)state;
-    cluster_begin(3, 1, true, 1000);
+    cluster_begin(3, 1, 1000);
     succeed(leader, "PutItem", PUT("a"));
     host_pause(sim, leader);
     late = begin(leader, "PutItem", PUT("a"));
@@ -451,7 +450,7 @@ static void a_paused_leader_does_not_write_to_a_deleted_table(void **state)
 static void a_change_reaches_many_shards(void **state)
 {
     (void)state;
-    cluster_begin(3, 1024, true, 1000);
+    cluster_begin(3, 1024, 1000);
     succeed(other, "TransactWriteItems", put_both);
     succeed(leader, "DeleteTable", TABLE "}");
     pass(SECOND);
@@ -464,7 +463,7 @@ static void a_change_fails_while_a_write_is_stuck(void **state)
     uint64_t leased;
 
     (void)state;
-    cluster_begin(3, 1, true, ROUND_US);
+    cluster_begin(3, 1, ROUND_US);
     succeed(leader, "PutItem", PUT("a"));
     leased = succeed(leader, "PutItem", PUT("a"));
     loses_applies = true;
@@ -504,7 +503,7 @@ static void records_corrupt(const char *text)
 static void writes_do_not_outlive_a_lost_description(void **state)
 {
     (void)state;
-    cluster_begin(3, 1, true, 1000);
+    cluster_begin(3, 1, 1000);
     for (size_t i = 0; i < sizeof writes / sizeof *writes; i++) {
         succeed(other, writes[i][0], writes[i][1]);
         succeed(leader, writes[i][0], writes[i][1]);
@@ -521,7 +520,7 @@ static void writes_do_not_outlive_a_lost_description(void **state)
 static void a_corrupt_item_is_deleted_from_an_indexed_table(void **state)
 {
     (void)state;
-    cluster_begin(3, 1, true, 1000);
+    cluster_begin(3, 1, 1000);
     succeed(leader, "UpdateTable", create_index);
     pass(5 * SECOND);
     for (uint32_t node = 0; node < 3; node++) {
@@ -558,7 +557,7 @@ static void an_unknown_outcome_is_retried_only_if_that_is_harmless(void **state)
                  {"ADD m :i SET n = :i", "n = :i", 400}}; // it only looks guarded
 
     (void)state;
-    cluster_begin(3, 1, true, 1000);
+    cluster_begin(3, 1, 1000);
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct call *call;
 
@@ -579,7 +578,7 @@ static void an_unknown_outcome_is_retried_only_if_that_is_harmless(void **state)
 static void a_transaction_that_waits_meets_its_deadline(void **state)
 {
     (void)state;
-    cluster_begin(5, 16, false, 250000);
+    cluster_begin(5, 16, 250000);
     succeed(leader, "UpdateTable", create_index);
     for (uint32_t i = 0; i < 15; i++) {
         struct call *waiting, *holding;
@@ -610,7 +609,7 @@ static struct call *ttl_set(bool is_enabled)
 static void a_write_that_must_renew_its_item_meets_its_deadline(void **state)
 {
     (void)state;
-    cluster_begin(3, 1, false, ROUND_US);
+    cluster_begin(3, 1, ROUND_US);
     succeed(other, "TransactWriteItems", add_to_both);
     for (uint32_t i = 0; i < 4; i++) {
         struct call *update;
@@ -630,7 +629,7 @@ static void a_write_that_must_renew_its_item_meets_its_deadline(void **state)
 static void a_queued_indexed_write_meets_its_deadline(void **state)
 {
     (void)state;
-    cluster_begin(3, 1, false, ROUND_US);
+    cluster_begin(3, 1, ROUND_US);
     succeed(leader, "UpdateTable", create_index);
     for (uint32_t i = 0; i < 30; i++) {
         struct call *queued[6];
@@ -660,7 +659,7 @@ static void a_write_ends_although_its_table_keeps_changing(void **state)
     struct call *put;
 
     (void)state;
-    cluster_begin(3, 1, false, ROUND_US);
+    cluster_begin(3, 1, ROUND_US);
     succeed(leader, "UpdateTable", create_index);
     pass(10 * SECOND);
     put = begin(other, "PutItem", PUT("a"));
@@ -675,7 +674,7 @@ static void leader_returns(void **state, bool is_partition)
     for (uint32_t i = 0; i < 24; i++) {
         struct call *puts[6];
 
-        cluster_begin(3, 1, false, 300000);
+        cluster_begin(3, 1, 300000);
         succeed(other, "PutItem", PUT("a"));
         succeed(third, "PutItem", PUT("a"));
         for (uint32_t node = 0; node < 3 && is_partition; node++) {

@@ -364,7 +364,6 @@ static void test_script_ignores_a_stale_journal(void **state)
                       ":0\r\n:2\r\n:0\r\n");
 }
 
-// Until the cluster is finalized, a change of expiry writes a copy, which can undo a delete.
 static void test_getex_leaves_fields_beside_its_string(void **state)
 {
     struct typed_store store;

@@ -97,8 +97,7 @@ static int turns_at_rest(struct world *world)
 
 static void an_idle_node_with_many_shards_rests(void **state)
 {
-    struct world *world =
-        world_new(&(struct world_settings){.nodes = 2, .delay_us_max = 1, .finalizes = true});
+    struct world *world = world_new(&(struct world_settings){.nodes = 2, .delay_us_max = 1});
     struct request put = query_put("key", "value");
     struct arena arena = {0};
     struct store_view view;

@@ -13,8 +13,8 @@ enum { NODES = 5, SECOND = 1000000, READS = 200 };
 // Reads 50 times a second through all nodes. Returns the number of reports.
 static uint64_t reports_under(uint64_t max_rate)
 {
-    struct world *world = world_new(&(struct world_settings){
-        .nodes = NODES, .seed = 1, .delay_us_max = 100, .finalizes = true});
+    struct world *world =
+        world_new(&(struct world_settings){.nodes = NODES, .seed = 1, .delay_us_max = 100});
     struct request request;
     uint64_t reports;
 

@@ -56,12 +56,11 @@ static void count_reads(void *data, uint32_t from, uint32_t to, const struct mes
     *reads += message->kind == MESSAGE_READ && slice_is(message->replica.bucket, BUCKET_PROPERTIES);
 }
 
-static struct world *world_with(uint64_t seed, bool finalizes, uint32_t *reads)
+static struct world *world_of(uint64_t seed, uint32_t *reads)
 {
     struct world_settings settings = {.nodes = NODES,
                                       .seed = seed,
                                       .delay_us_max = 500,
-                                      .finalizes = finalizes,
                                       .watch = count_reads,
                                       .watch_data = reads};
     struct world *world = world_new(&settings);
@@ -70,11 +69,6 @@ static struct world *world_with(uint64_t seed, bool finalizes, uint32_t *reads)
     assert_int_equal(world_init(world, 16, 3), 0);
     world_run(world, 1000000);
     return world;
-}
-
-static struct world *world_of(uint64_t seed, uint32_t *reads)
-{
-    return world_with(seed, false, reads);
 }
 
 static void they_hold_for_each_bucket_that_was_never_set(void **state)
@@ -349,7 +343,7 @@ static void restart(struct world *world, uint32_t node)
 static void a_restarted_node_keeps_what_it_knew(void **state)
 {
     uint32_t reads, nodes[NODES];
-    struct world *world = world_with(9, true, &reads);
+    struct world *world = world_of(9, &reads);
 
     (void)state;
     roles_find(world, nodes);
@@ -399,7 +393,7 @@ static void any_member_that_has_seen_a_change_supplies_it(void **state)
         enum conflict_rule before = resets ? CONFLICT_LWW : CONFLICT_SIBLINGS;
         enum conflict_rule now = resets ? CONFLICT_SIBLINGS : CONFLICT_LWW;
         uint32_t reads, nodes[NODES];
-        struct world *world = world_with(11, true, &reads);
+        struct world *world = world_of(11, &reads);
 
         roles_find(world, nodes);
         set_conflict(world, nodes[0], "", before);
@@ -435,7 +429,7 @@ static void any_member_that_has_seen_a_change_supplies_it(void **state)
 static void a_node_that_may_yet_reach_others_does_not_trust_its_saved_cache(void **state)
 {
     uint32_t reads, nodes[NODES];
-    struct world *world = world_with(12, true, &reads);
+    struct world *world = world_of(12, &reads);
 
     (void)state;
     roles_find(world, nodes);

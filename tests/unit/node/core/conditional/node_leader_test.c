@@ -39,11 +39,8 @@ static uint64_t put(struct world *world, uint32_t key, enum condition condition,
 // Afterwards, key 0 exists and the shard has a leader.
 static int setup(void **state)
 {
-    struct world *world = world_new(&(struct world_settings){.nodes = 3,
-                                                             .seed = 1,
-                                                             .delay_us_max = 1000,
-                                                             .value_size_max = VALUE_MAX,
-                                                             .finalizes = true});
+    struct world *world = world_new(&(struct world_settings){
+        .nodes = 3, .seed = 1, .delay_us_max = 1000, .value_size_max = VALUE_MAX});
 
     assert_int_equal(world_init(world, 1, 3), 0);
     world_run(world, 5 * SECOND);

@@ -63,8 +63,8 @@ static bool expect(struct world *world, uint32_t node, const char *command, cons
 // There is no anti-entropy.
 static struct world *begin(void)
 {
-    struct world *world = world_new(&(struct world_settings){
-        .nodes = NODES, .seed = 1, .delay_us_max = 100, .finalizes = true, .indexed = true});
+    struct world *world = world_new(
+        &(struct world_settings){.nodes = NODES, .seed = 1, .delay_us_max = 100, .indexed = true});
 
     assert_int_equal(world_init(world, 1, NODES), 0);
     world_run(world, SETTLE_US);

@@ -18,8 +18,7 @@ static struct world *world;
 
 static void cluster_begin(uint32_t nodes)
 {
-    world = world_new(&(struct world_settings){
-        .nodes = nodes, .seed = 1, .delay_us_max = 200, .finalizes = true});
+    world = world_new(&(struct world_settings){.nodes = nodes, .seed = 1, .delay_us_max = 200});
     assert_int_equal(world_init(world, 8, nodes), 0);
     world_run(world, 3 * SECOND_US);
 }

@@ -237,7 +237,7 @@ static void an_idle_feed_sends_little_and_wakes_for_its_keys(void **state)
 static void a_new_disk_is_noticed_although_its_node_is_down(void **state)
 {
     const struct world_settings settings = {
-        .nodes = 3, .seed = 1, .delay_us_max = 500, .feed_bytes = LOG_BYTES, .finalizes = true};
+        .nodes = 3, .seed = 1, .delay_us_max = 500, .feed_bytes = LOG_BYTES};
     struct consumer *consumer = consumer_new_in(&settings, 3);
 
     (void)state;

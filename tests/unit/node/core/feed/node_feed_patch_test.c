@@ -22,13 +22,12 @@ static void message_count(void *data, uint32_t from, uint32_t to, const struct m
 }
 
 // With one replica, the coordinator must ask the other nodes for most shards.
-static struct consumer *consumer_begin(bool finalizes)
+static struct consumer *consumer_begin(void)
 {
     const struct world_settings settings = {.nodes = 3,
                                             .seed = 1,
                                             .delay_us_max = 500,
                                             .feed_bytes = LOG_BYTES,
-                                            .finalizes = finalizes,
                                             .watch = message_count};
     struct consumer *consumer = calloc(1, sizeof *consumer);
 
@@ -44,7 +43,7 @@ static struct consumer *consumer_begin(bool finalizes)
 
 static void a_page_carries_only_its_changes(void **state)
 {
-    struct consumer *consumer = consumer_begin(true);
+    struct consumer *consumer = consumer_begin();
     struct slice cursor = consumer->request.feed.cursor;
     struct arena arena = {0};
 
@@ -71,7 +70,7 @@ static void a_page_carries_only_its_changes(void **state)
 
 static void a_handle_serves_one_request_at_its_node(void **state)
 {
-    struct consumer *consumer = consumer_begin(true);
+    struct consumer *consumer = consumer_begin();
 
     (void)state;
     consumer->request.feed.cursor = consumer->last.reply->feed.handle;
@@ -83,7 +82,7 @@ static void a_handle_serves_one_request_at_its_node(void **state)
 
 static void a_restarted_owner_is_asked_in_full(void **state)
 {
-    struct consumer *consumer = consumer_begin(true);
+    struct consumer *consumer = consumer_begin();
 
     (void)state;
     consumer_write(consumer, 0, 0, 20, "v");
@@ -92,16 +91,6 @@ static void a_restarted_owner_is_asked_in_full(void **state)
     world_run(consumer->world, UINT64_C(5) * SECOND_US);
     assert_int_equal(consumer_take(consumer, 0), 0);
     assert_int_equal(consumer->counts[FEED_PUT], 20);
-    consumer_free(consumer);
-}
-
-static void cursors_keep_version_1_until_finalization(void **state)
-{
-    struct consumer *consumer = consumer_begin(false);
-
-    (void)state;
-    assert_int_equal(consumer->last.reply->after.data[0], 1);
-    assert_int_equal(consumer->last.reply->feed.handle.size, 0);
     consumer_free(consumer);
 }
 
@@ -142,7 +131,6 @@ int main(void)
         cmocka_unit_test(a_page_carries_only_its_changes),
         cmocka_unit_test(a_handle_serves_one_request_at_its_node),
         cmocka_unit_test(a_restarted_owner_is_asked_in_full),
-        cmocka_unit_test(cursors_keep_version_1_until_finalization),
         cmocka_unit_test(a_question_may_fill_the_memory_of_a_step),
         cmocka_unit_test(malformed_patches_are_refused),
     };

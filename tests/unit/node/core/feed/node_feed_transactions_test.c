@@ -16,7 +16,7 @@ enum { NODES = 3, LAGGING = 2 };
 static int begin(void **state)
 {
     const struct world_settings settings = {
-        .nodes = NODES, .seed = 1, .delay_us_max = 500, .feed_bytes = LOG_BYTES, .finalizes = true};
+        .nodes = NODES, .seed = 1, .delay_us_max = 500, .feed_bytes = LOG_BYTES};
     struct consumer *consumer = consumer_new_in(&settings, NODES);
 
     consumer->request.bucket = slice_of_text("$table.t");

@@ -137,12 +137,8 @@ static void put_many(struct world *world, uint32_t node, const char *prefix, uin
 // Three nodes, of which the first two own the shard, with 600 keys and a small dot log.
 static struct world *world_to_move(void)
 {
-    struct world *world = world_new(&(struct world_settings){.nodes = 3,
-                                                             .seed = 1,
-                                                             .delay_us_max = 500,
-                                                             .finalizes = true,
-                                                             .dot_log_bytes = 4096,
-                                                             .page_items = 64});
+    struct world *world = world_new(&(struct world_settings){
+        .nodes = 3, .seed = 1, .delay_us_max = 500, .dot_log_bytes = 4096, .page_items = 64});
 
     assert_int_equal(world_init(world, 1, 2), 0);
     put_many(world, 0, "k", 600);
@@ -390,7 +386,7 @@ static void catch_up_adapts_to_slow_links(void **state)
 
     (void)state;
     for (uint64_t seed = 1; seed <= 4; seed++)
-        thin_check(seed, 128 << 10, true, &verdict);
+        thin_check(seed, 128 << 10, &verdict);
     if (verdict_count(&verdict))
         fail_msg("%.*s", (int)verdict.text.size, (const char *)verdict.text.data);
     verdict_done(&verdict);

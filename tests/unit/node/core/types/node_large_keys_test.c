@@ -14,8 +14,8 @@ enum { SECOND_US = 1000000 };
 
 static struct world *world_of(uint32_t nodes)
 {
-    struct world *world = world_new(&(struct world_settings){
-        .nodes = nodes, .seed = 1, .delay_us_max = 200, .finalizes = true, .indexed = true});
+    struct world *world = world_new(
+        &(struct world_settings){.nodes = nodes, .seed = 1, .delay_us_max = 200, .indexed = true});
 
     assert_int_equal(world_init(world, 1, nodes), 0);
     world_run(world, 3 * SECOND_US);

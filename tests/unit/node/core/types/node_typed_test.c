@@ -206,8 +206,8 @@ static void field_lapse(struct world *world, uint32_t node, int number)
 // expires after it, and stays on disk because node 2 is down, so none can begin earlier.
 static struct world *world_with_periods(int count)
 {
-    struct world *world = world_new(&(struct world_settings){
-        .nodes = 3, .seed = 1, .delay_us_max = 500, .calm_us = 1000000, .finalizes = true});
+    struct world *world = world_new(
+        &(struct world_settings){.nodes = 3, .seed = 1, .delay_us_max = 500, .calm_us = 1000000});
     struct request put = typed_put("h", "hkept", "1");
 
     assert_int_equal(world_init(world, 1, 3), 0);

@@ -49,8 +49,7 @@ static void pass(struct dynamo_client *c, int seconds, bool is_keeper)
         c->memory.now_ms += 250;
         dynamo_tick(c->dynamo, &(struct dynamo_duty){.now_ms = c->memory.now_ms,
                                                      .monotonic_ms = c->memory.now_ms,
-                                                     .is_keeper = is_keeper,
-                                                     .is_finalized = true});
+                                                     .is_keeper = is_keeper});
         dynamo_client_drain(c);
     }
 }
