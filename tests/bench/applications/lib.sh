@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # SPDX-License-Identifier: Apache-2.0
 #
-# What applications.sh and operations.sh share: the generator and the report.
+# What applications.sh, operations.sh and instructions.sh share: the generator and the report.
 # shellcheck source=tests/bench/lib.sh
 . tests/bench/lib.sh
 
@@ -21,14 +21,18 @@ choose() {
     done
 }
 
-# Installs what $systems need, and begins the results with a line that names their versions.
-begin() {
-    local versions=()
-    choose APPS "$apps" 'sessions limiter leaderboard transfers'
+generator_build() {
     go version 2>/dev/null | grep -qE 'go1\.(2[6-9]|[3-9][0-9])' || bench_conda go go-nocgo
     mkdir -p "${generator%/*}" && cp "$sources"/{*.go,go.mod} "${generator%/*}"
     CGO_ENABLED=0 GOMAXPROCS='' go build -C "${generator%/*}" -mod=mod -buildvcs=false ||
         bench_fail 'cannot build the generator'
+}
+
+# Installs what $systems need, and begins the results with a line that names their versions.
+begin() {
+    local versions=()
+    choose APPS "$apps" 'sessions limiter leaderboard transfers'
+    generator_build
     if [[ $systems == *valkey* ]]; then
         bench_conda valkey valkey-server
         versions+=("$(valkey-server --version | awk '{ print "Valkey", substr($3, 3) }').")

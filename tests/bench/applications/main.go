@@ -6,9 +6,12 @@
 //
 // With -duration, it measures for that time. Without, it runs until SIGTERM and then audits the data.
 // It prints one line for each application, whose fields tables.py names, and logs errors to stderr.
+//
+// With -counted, it instead reads numbers from stdin. For each, it makes that many requests and prints "done".
 package main
 
 import (
+	"bufio"
 	"context"
 	"flag"
 	"fmt"
@@ -18,6 +21,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -32,6 +36,7 @@ var (
 	waitAOF     = flag.Bool("waitaof", false, "end each pipeline that writes with WAIT and WAITAOF")
 	warmUp      = flag.Duration("warm-up", 0, "time before the measurement")
 	duration    = flag.Duration("duration", 0, "time of the measurement")
+	counted     = flag.Bool("counted", false, "make the numbers of requests that stdin gives; any error is fatal")
 	watch       = flag.String("watch", "", "pids of the servers, with commas")
 	prefix      = flag.String("prefix", "app", "start of every key; its keys must not exist yet")
 	ttl         = flag.Duration("ttl", 5*time.Minute, "lifetime of a session")
@@ -98,6 +103,28 @@ func (r *run) user(ctx context.Context, number int, measured time.Time) {
 	}
 }
 
+// repeat makes a number of requests, which all users share.
+func (r *run) repeat(requests int64) {
+	var begun atomic.Int64
+	var active sync.WaitGroup
+	for number := range *users {
+		active.Go(func() {
+			for begun.Add(1) <= requests {
+				check(r.step(number))
+			}
+		})
+	}
+	active.Wait()
+}
+
+func serveCounts(runs []*run) {
+	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); fmt.Println("done") {
+		for _, r := range runs {
+			r.repeat(int64(integer(lines.Text())))
+		}
+	}
+}
+
 // cpuSeconds includes the children that have ended, such as Valkey's rewrites of its append-only file.
 func cpuSeconds(pids string) (seconds float64) {
 	for pid := range strings.FieldsFuncSeq(pids, func(letter rune) bool { return letter == ',' }) {
@@ -127,6 +154,10 @@ func main() {
 		runs = append(runs, &run{application: applications[name](), name: name})
 	}
 	*timeout = deadline
+	if *counted {
+		serveCounts(runs)
+		return
+	}
 
 	ctx, _ := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	measured := time.Now().Add(*warmUp)
