@@ -5,9 +5,11 @@
 #   make bench PARTS=applications   APPS='sessions limiter leaderboard transfers' (also as steps)
 #                                   SYSTEMS='quorate valkey kvrocks' ROUNDS=3 DURATION=4 WARM_UP=2 TTL=4
 #                                   USERS=256 KEYS=10000 PLAYERS=100000 MEMTABLE=8M
-# Times are in seconds, and sessions warm up for their TTL plus WARM_UP. CONNECTIONS gives every system
-# the same number of connections per node. Each measurement has new servers, whose pids it prints, so
-# APPS=limiter SYSTEMS=quorate ROUNDS=1 DURATION=30 suits a profiler.
+#                                   VARIANTS='lone slow large' VARIANT_ROUNDS=$ROUNDS
+# The variants run on quorate and Valkey: a lone client, 2 ms added to every sync, and sessions that fill
+# ten memtables. Times are in seconds, and sessions warm up for their TTL plus WARM_UP. CONNECTIONS sets
+# the connections per node for every system. Each measurement has new servers, whose pids it prints, so
+# APPS=limiter SYSTEMS=quorate VARIANTS= ROUNDS=1 DURATION=30 suits a profiler.
 # Results and logs stay in build/bench/applications. --write updates the manual and the README.
 set -u -o pipefail
 cd "$(dirname "$0")/../.." || exit 1
@@ -17,6 +19,7 @@ APPS=${APPS:-${PARTS:-}}
 
 systems=${SYSTEMS:-quorate valkey kvrocks} rounds=${ROUNDS:-3} duration=${DURATION:-4} warm_up=${WARM_UP:-2}
 ttl=${TTL:-4} users=${USERS:-256} keys=${KEYS:-10000} memtable=${MEMTABLE:-8M}
+variants=${VARIANTS-lone slow large} variant_rounds=${VARIANT_ROUNDS:-$rounds}
 
 # Each start_SYSTEM keeps its data in $bench_dir/servers, and sets addresses.
 start_quorate() {
@@ -44,27 +47,41 @@ start_kvrocks() {
     addresses=127.0.0.1:$port
 }
 
-# Few connections make long pipelines, which suit a server that syncs a whole pipeline at once.
+start_slow() {
+    "${CC:-cc}" -D_GNU_SOURCE -O2 -shared -fPIC -o "$bench_dir/slow_disk.so" tests/bench/slow_disk.c ||
+        bench_fail 'cannot build slow_disk.so'
+    SLOW_DISK=$bench_dir/servers/delay LD_PRELOAD=$bench_dir/slow_disk.so "start_$system"
+    echo 2 >"$bench_dir/servers/delay"
+}
+
+# Kvrocks syncs each write of a pipeline separately, so it gets a connection for each user.
 connections() {
-    case $system:$app in
-    valkey:* | quorate:sessions | quorate:limiter) echo "${CONNECTIONS:-8}" ;;
-    *) echo "${CONNECTIONS:-$users}" ;;
-    esac
+    if [[ $system = kvrocks || $users = 1 ]]; then
+        echo "${CONNECTIONS:-$users}"
+    else
+        echo "${CONNECTIONS:-8}"
+    fi
 }
 
 # The mean of a column of KiB, in MiB.
 mean_mib() { awk '{ sum += $1 } END { print sum / NR / 1024 }'; }
 
 measure() {
-    local line log=$kept/$system-$app-$round.log options=(-warm-up "${warm_up}s")
-    [ "$app" != sessions ] || options=(-warm-up "$(calc "$ttl + $warm_up")s")
+    local line log=$kept/$system-${variant:+$variant-}$app-$round.log options=(-warm-up "${warm_up}s")
+    local users=$users ttl=$ttl start=start_$system
+    case $variant in
+    lone) users=1 ;;
+    slow) start=start_slow ;;
+    large) ttl=3600 options+=(-sessions "$large_sessions") ;;
+    esac
+    [[ $app != sessions || $variant = large ]] || options=(-warm-up "$(calc "$ttl + $warm_up")s")
     mkdir "$bench_dir/servers"
-    "start_$system"
-    step "round $round of $rounds: $app on $system, pids $(joined "${bench_pids[@]}")"
+    "$start"
+    step "round $round: $app${variant:+ ($variant)} on $system, pids $(joined "${bench_pids[@]}")"
     line=$("$generator" "${options[@]}" -duration "${duration}s" -ttl "${ttl}s" -users "$users" -keys "$keys" \
         -players "$players" -connections "$(connections)" -watch "$(joined "${bench_pids[@]}")" \
         "$addresses" "$app" 2>"$log") || bench_fail "$app failed on $system" "$log"
-    echo "$system $round $line $(bench_memory "${bench_pids[@]}" | mean_mib)" \
+    echo "$system $round ${variant:+$variant:}$line $(bench_memory "${bench_pids[@]}" | mean_mib)" \
         "$(du -sk "$bench_dir"/servers/n? 2>/dev/null | mean_mib)" >>"$results"
     tail -v -n +1 "$bench_dir"/servers/*.log >>"$log"
     bench_kill "${bench_pids[@]}"
@@ -72,14 +89,28 @@ measure() {
     sync -f "$bench_dir" # so that the next system does not pay for these files
 }
 
-choose SYSTEMS "$systems" 'quorate valkey kvrocks'
-begin "Medians of $rounds rounds of $duration s, with $users users and \`--memtable $memtable\`." \
-    "Sessions live for $ttl s. There are $keys limiter keys, $keys pairs of accounts and $players players."
-for round in $(seq "$rounds"); do
-    for app in $apps; do
-        for system in $(tr ' ' '\n' <<<"$systems" | if ((round % 2)); then cat; else tac; fi); do
-            measure
+# measure_rounds VARIANT ROUNDS SYSTEMS
+measure_rounds() {
+    local variant=$1 round app system
+    for round in $(seq "$2"); do
+        for app in $apps; do
+            [[ $variant != large || $app = sessions ]] || continue
+            for system in $(tr ' ' '\n' <<<"$3" | if ((round % 2)); then cat; else tac; fi); do
+                measure
+            done
         done
     done
+}
+
+choose SYSTEMS "$systems" 'quorate valkey kvrocks'
+choose VARIANTS "$variants" 'lone slow large'
+memtable_bytes=$(numfmt --from=iec "$memtable") || bench_fail 'MEMTABLE must be a size such as 8M'
+large_sessions=$((10 * memtable_bytes / 220)) # the bytes of a session's key and value
+begin "Medians of $rounds rounds of $duration s, with $users users, ${CONNECTIONS:-8} connections per node" \
+    "and \`--memtable $memtable\`." \
+    "Sessions live for $ttl s. There are $keys limiter keys, $keys pairs of accounts and $players players."
+measure_rounds '' "$rounds" "$systems"
+for name in $variants; do
+    measure_rounds "$name" "$variant_rounds" "${systems/kvrocks/}"
 done
 report

@@ -79,6 +79,7 @@ done
 SYSTEMS=quorate APPS=transfers ROUNDS=1 DURATION=1 WARM_UP=0 tests/bench/applications.sh >"$TMPDIR/out" 2>&1 ||
     fail "$(cat "$TMPDIR/out")"
 grep -q '^| Transfers | quorate | [1-9]' "$TMPDIR/out" || fail "transfers are missing: $(cat "$TMPDIR/out")"
+grep -q '^| Slow disk | Transfers | 1 | [1-9]' "$TMPDIR/out" || fail "a variant is missing: $(cat "$TMPDIR/out")"
 SYSTEMS=quorate EVENTS=plant KEYS=1 PLAYERS=1000 tests/bench/operations.sh >"$TMPDIR/out" 2>&1
 case $? in
 77) ;; # no network namespaces

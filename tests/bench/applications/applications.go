@@ -62,7 +62,19 @@ var randomText = func() string {
 	return string(letters)
 }()
 
-func newSessions() application { return make(sessions, *users) }
+func newSessions() application {
+	all := make(sessions, *users)
+	var active sync.WaitGroup
+	for user := range all {
+		active.Go(func() {
+			for i := user; i < *stored; i += *users {
+				check(all.create(user))
+			}
+		})
+	}
+	active.Wait()
+	return all
+}
 
 func (s *session) value(version int) string {
 	return strconv.Itoa(version) + " " + randomText[int(slotOf(s.key))*sessionSize:][:sessionSize]
@@ -106,9 +118,9 @@ func (s *session) read() error {
 
 // Of ten requests, two create a session. One updates, two renew and five read a recent one.
 func (all sessions) step(user int) error {
-	own, choice := all[user], rand.IntN(10)
+	own, choice, recent := all[user], rand.IntN(10), max(16, *stored / *users)
 	if len(own) > 0 && choice >= 2 {
-		switch s := own[len(own)-1-rand.IntN(min(len(own), 16))]; {
+		switch s := own[len(own)-1-rand.IntN(min(len(own), recent))]; {
 		case !s.isLive():
 		case choice < 3:
 			return s.write()
@@ -118,8 +130,12 @@ func (all sessions) step(user int) error {
 			return s.read()
 		}
 	}
-	s := &session{key: fmt.Sprintf("%s:session:%d:%d", *prefix, user, len(own))}
-	all[user] = append(own, s)
+	return all.create(user)
+}
+
+func (all sessions) create(user int) error {
+	s := &session{key: fmt.Sprintf("%s:session:%d:%d", *prefix, user, len(all[user]))}
+	all[user] = append(all[user], s)
 	return s.write()
 }
 

@@ -40,6 +40,7 @@ var (
 	watch       = flag.String("watch", "", "pids of the servers, with commas")
 	prefix      = flag.String("prefix", "app", "start of every key; its keys must not exist yet")
 	ttl         = flag.Duration("ttl", 5*time.Minute, "lifetime of a session")
+	stored      = flag.Int("sessions", 0, "sessions to create at the start, which all stay in use")
 	keys        = flag.Int("keys", 10000, "clients of the rate limiter, and pairs of accounts")
 	players     = flag.Int("players", 100000, "players on the leaderboard")
 )

@@ -3,6 +3,7 @@
 
 The first line of the results describes the run. Each other line has the fields of a Row: a system,
 a round or an event, a line of the generator, and for applications.sh the MiB of one node.
+A variant precedes the name of its application, as in lone:limiter.
 """
 import sys
 from collections.abc import Callable
@@ -36,6 +37,7 @@ SYSTEMS = {"quorate": "quorate", "valkey": "Valkey", "kvrocks": "Kvrocks"}
 PEERS = "valkey", "kvrocks"
 APPS = {"sessions": "Sessions", "limiter": "Rate limiter", "leaderboard": "Leaderboard",
         "transfers": "Transfers"}
+VARIANTS = {"lone": "Lone client", "slow": "Slow disk", "large": "Ten memtables"}
 EVENTS = {"restart": "Rolling restart", "join": "Join", "leave": "Leave", "kill": "`kill -9`",
           "link": "Lost link", "outage": "Long outage", "plant": "Planted loss"}
 COUNTS = {"requests": "Requests", "errors": "Errors", "wrong": "Wrong results",
@@ -70,6 +72,20 @@ def lead(app: str, peer: str, measure: Measure) -> str:
     return spread(ratios) if ratios else ""
 
 
+def both(app: str, measure: Measure) -> str:
+    return " / ".join(number(median(map(measure, rows))) if (rows := select(system=side, app=app))
+                      else "–" for side in ("quorate", "valkey"))
+
+
+def variants() -> None:
+    if cells := [[name, title, str(len({row.turn for row in rows})), both(rows[0].app, rate),
+                  both(rows[0].app, lambda row: row.p99), lead(rows[0].app, "valkey", rate)]
+                 for variant, name in VARIANTS.items() for app, title in APPS.items()
+                 if (rows := select(app=f"{variant}:{app}"))]:
+        table(["Variant (quorate / Valkey)", "Application", "Rounds", "Operations per second",
+               "p99 (ms)", "Throughput ratio"], cells, 2)
+
+
 def applications() -> None:
     print(SETTINGS, end="\n\n")
     table(["Application", "System", *MEASURES, "Generator's share of CPU (%)"],
@@ -81,6 +97,7 @@ def applications() -> None:
                   for peer in PEERS for app, title in APPS.items() if lead(app, peer, rate)]:
         print("A ratio above 1 favours quorate, and its range covers all rounds.\n")
         table(["Application", "Ratio to", "Throughput", "CPU", "p99", "Memory", "Disk"], ratios, 2)
+    variants()
     print("Errors and wrong results:", "; ".join(
         f"{name} {total(rows, 'errors')} and {total(rows, 'wrong')}"
         for system, name in SYSTEMS.items() if (rows := select(system=system))), end=".\n")
