@@ -7,10 +7,11 @@
 # PREVIOUS is a build to compare with, such as the last release. It needs the same compiler and LTO setting.
 # ONLY is a regular expression that selects rows. PROFILES names a folder for callgrind's files.
 #
-# The rows are native gets and puts, Redis commands, and the workloads of applications.sh with USERS=256
+# The rows are native gets and puts, Redis commands, and the workloads of applications.sh with USERS=64
 # CONNECTIONS=8 KEYS=1000 PLAYERS=5000. Hashes and applications make a quarter of the requests.
 # Periodic background work is counted too. Many connections and few shards keep its share small,
-# but a busy machine changes the counts by about a tenth.
+# but a busy machine changes the counts by about a tenth, and can make requests time out. SLOWDOWN=30 prevents
+# most of that: it slows the nodes' clocks about as much as Valgrind slows their work.
 set -u -o pipefail
 cd "$(dirname "$0")/../.." || exit 1
 PLAYERS=${PLAYERS:-5000}
@@ -25,16 +26,20 @@ wants() { grep -qE -- "${ONLY:-.}" < <(printf '%s\n' "$@"); }
 
 # shellcheck disable=SC2317 # cluster_add calls it
 counted() {
-    exec valgrind -q --tool=callgrind --compress-strings=no --callgrind-out-file="$cluster_dir/counts.%p" \
-        "${binaries[$build]}" "${@:2}"
+    [ -z "${SLOWDOWN:-}" ] || export SLOW_TIME=$bench_dir/time LD_PRELOAD=$bench_dir/slow_time.so
+    exec valgrind -q --tool=callgrind --instr-atstart=no --compress-strings=no \
+        --callgrind-out-file="$cluster_dir/counts.%p" "${binaries[$build]}" "${@:2}"
 }
 
 start() {
+    head -c 8 /dev/zero >"$bench_dir/time"
     cluster_start nodes 3 --redis 127.0.0.1:0 --gossip-profile lan "$@"
     addresses=$(sed -n 's/^redis=//p' "$cluster_dir"/n?.ports | paste -sd ,)
     bench_await "$bench_bin/quorate" -e "$cluster_endpoints" cluster status ||
         bench_fail 'the cluster does not become healthy' "$cluster_dir/n1.log"
     sleep 5 # for two seconds after a member appears, a write reads its key first
+    printf '\1' 1<>"$bench_dir/time"
+    control 'instrumentation on'
 }
 
 stop() {
@@ -118,19 +123,20 @@ measure_commands() {
 
 # ---- applications -------------------------------------------------------------------------------
 
-# generate REQUESTS
+# generate REQUESTS: sets failed.
 generate() {
-    { echo "$1" >&"$commands" && read -r -u "$replies"; } || bench_fail "$app failed" "$output"
+    { echo "$1" >&"$commands" && read -r -u "$replies" failed; } || bench_fail "$app failed" "$output"
 }
 
 measure_application() {
-    local commands replies keys=${KEYS:-1000} requests=$((requests / 4))
-    coproc "$generator" -counted -users "${USERS:-256}" -connections "${CONNECTIONS:-8}" -keys "$keys" \
+    local commands replies failed keys=${KEYS:-1000} requests=$((requests / 4))
+    coproc "$generator" -counted -users "${USERS:-64}" -connections "${CONNECTIONS:-8}" -keys "$keys" \
         -players "$players" "$addresses" "$app" 2>"$output"
     replies=${COPROC[0]} commands=${COPROC[1]}
     generate 8             # lets Valgrind translate the code
     generate $((2 * keys)) # creates most keys
     measure "$app" generate "$requests"
+    [ "$failed" = 0 ] || bench_fail "$failed requests of $app failed; on a busy machine, set SLOWDOWN" "$output"
     exec {commands}>&-
     wait $!
 }
@@ -144,6 +150,8 @@ measure_applications() {
     stop
 }
 
+[ -z "${SLOWDOWN:-}" ] ||
+    "${CC:-cc}" -D_GNU_SOURCE -O2 -shared -fPIC -o "$bench_dir/slow_time.so" tests/bench/slow_time.c || exit 8
 for build in ${PREVIOUS:+previous} current; do
     [ -x "${binaries[$build]}" ] || bench_fail "${binaries[$build]} is not a program"
     ! wants GET get-r1 get-r2 SET INCR put HGETALL HMSET || measure_commands

@@ -266,12 +266,15 @@ type leaderboard struct {
 
 func newLeaderboard() application {
 	key := *prefix + ":board"
-	for first := 0; first < *players; first += 1000 {
+	batch := min(1000, *players/100+1) // small enough for a server under Valgrind
+	for first := 0; first < *players; first += batch {
 		words := command{"zadd", key}
-		for i := first; i < min(first+1000, *players); i++ {
+		for i := first; i < min(first+batch, *players); i++ {
 			words = append(words, i, player(i))
 		}
-		must(call(key, true, words))
+		if _, err := call(key, true, words); err != nil {
+			must(call(key, true, words))
+		}
 	}
 	access := func(i int, isWrite bool) (int, error) {
 		words := command{"zscore", key, player(i)}

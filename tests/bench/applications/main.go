@@ -7,7 +7,8 @@
 // With -duration, it measures for that time. Without, it runs until SIGTERM and then audits the data.
 // It prints one line for each application, whose fields tables.py names, and logs errors to stderr.
 //
-// With -counted, it instead reads numbers from stdin. For each, it makes that many requests and prints "done".
+// With -counted, it instead reads numbers from stdin. For each, it makes that many requests of the first
+// application, and prints how many failed.
 package main
 
 import (
@@ -36,7 +37,7 @@ var (
 	waitAOF     = flag.Bool("waitaof", false, "end each pipeline that writes with WAIT and WAITAOF")
 	warmUp      = flag.Duration("warm-up", 0, "time before the measurement")
 	duration    = flag.Duration("duration", 0, "time of the measurement")
-	counted     = flag.Bool("counted", false, "make the numbers of requests that stdin gives; any error is fatal")
+	counted     = flag.Bool("counted", false, "make the numbers of requests that stdin gives")
 	watch       = flag.String("watch", "", "pids of the servers, with commas")
 	prefix      = flag.String("prefix", "app", "start of every key; its keys must not exist yet")
 	ttl         = flag.Duration("ttl", 5*time.Minute, "lifetime of a session")
@@ -104,26 +105,23 @@ func (r *run) user(ctx context.Context, number int, measured time.Time) {
 	}
 }
 
-// repeat makes a number of requests, which all users share.
-func (r *run) repeat(requests int64) {
-	var begun atomic.Int64
+// repeat makes a number of requests, which all users share, and returns how many failed.
+func (r *run) repeat(requests int64) int64 {
+	var begun, failed atomic.Int64
 	var active sync.WaitGroup
 	for number := range *users {
 		active.Go(func() {
 			for begun.Add(1) <= requests {
-				check(r.step(number))
+				if err := r.step(number); isWrong(err) {
+					log.Fatal(err)
+				} else if err != nil && failed.Add(1) == 1 {
+					log.Print(err)
+				}
 			}
 		})
 	}
 	active.Wait()
-}
-
-func serveCounts(runs []*run) {
-	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); fmt.Println("done") {
-		for _, r := range runs {
-			r.repeat(int64(integer(lines.Text())))
-		}
-	}
+	return failed.Load()
 }
 
 // cpuSeconds includes the children that have ended, such as Valkey's rewrites of its append-only file.
@@ -156,7 +154,9 @@ func main() {
 	}
 	*timeout = deadline
 	if *counted {
-		serveCounts(runs)
+		for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
+			fmt.Println(runs[0].repeat(int64(integer(lines.Text()))))
+		}
 		return
 	}
 
