@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Counts the work of one pipelined request with callgrind: the instructions and messages of all three
-# nodes, and the syncs of one. Messages include those from a node to itself. Needs valgrind and redis-benchmark.
+# nodes, and the syncs of one. Only messages between nodes count. Needs valgrind and redis-benchmark.
 #   tests/bench/instructions.sh [QUORATE-NODE]      PREVIOUS=QUORATE-NODE REQUESTS=20000
 # PREVIOUS is a build to compare with, such as the last release. It needs the same compiler and LTO setting.
 # ONLY is a regular expression that selects rows. PROFILES names a folder for callgrind's files.
@@ -65,8 +65,9 @@ measure() {
     # The write-ahead log syncs with pwritev2 and RWF_DSYNC where the file system allows it.
     awk -F '[ =]' -v row="$build $1" -v n="$requests" '
         $1 == "summary:" { instructions += $2 }
+        $1 == "fl" { is_inbound = $2 ~ /inbound\.c$/ }
         $1 == "cfn" { called = $2 }
-        $1 == "calls" && called == "peer_message_decode" { messages += $2 }
+        $1 == "calls" && is_inbound && called == "peer_message_decode" { messages += $2 }
         $1 == "calls" && called ~ /^(fsync|fdatasync|pwritev(64v)?2)$/ { syncs += $2 }
         END { print row, instructions / n, messages / n, syncs / 3 / n }' "$cluster_dir"/counts.*.* >>"$bench_dir/results"
     [ -z "${PROFILES:-}" ] || install -D -t "$PROFILES/$build/$1" "$cluster_dir"/counts.*.*

@@ -203,6 +203,8 @@ func connect(addresses []string) {
 	}
 	if len(seeds) > 1 {
 		check(refreshMap())
+	}
+	if len(seeds) > 1 && !*counted {
 		go func() {
 			for range time.Tick(mapRefresh) {
 				refreshMap() // if that node is down, the next tick probably asks another
