@@ -6,9 +6,10 @@
 #include "node/wire/peer.h"
 
 enum {
-    ROUNDS_MAX = 64,       // of one turn; what is left waits for the next
-    TO_SELF_SHARE = 16,    // of memory_max
-    TO_SELF_KEEP = 1 << 20 // bytes
+    ROUNDS_MAX = 64,        // of one turn; what is left waits for the next
+    TO_SELF_SHARE = 16,     // of memory_max
+    TO_SELF_KEEP = 1 << 19, // bytes
+    UNENCODED = 0           // precedes a struct message in the queue; no frame begins with it
 };
 
 void turn_begin(struct turn *turn)
@@ -23,6 +24,7 @@ void turn_done(struct turn *turn)
 {
     wire_decoder_done(&turn->decoder);
     buffer_done(&turn->to_self);
+    buffer_done(&turn->spare);
     buffer_done(&turn->deferred);
 }
 
@@ -37,12 +39,37 @@ __attribute__((noinline)) static void send_encoded(struct turn *turn, const stru
     wire_decoder_done(&decoder);
 }
 
+// Whether the message refers to no memory except its payload, bucket and key.
+static bool is_flat(const struct message *message)
+{
+    if (message->kind == MESSAGE_APPLY_ALL || message->kind == MESSAGE_DIFF)
+        return !message->replica.relay_count;
+    return message_has(message, BODY_ACKS) || message_has(message, BODY_BALLOT) ||
+           message_has(message, BODY_PAYLOAD);
+}
+
+// A leader sends every round to itself too. Those messages need no encoding and no checksum.
+static void message_enqueue(const struct message *message, struct buffer *queue)
+{
+    if (!is_flat(message)) {
+        peer_message_encode(message, queue);
+        return;
+    }
+    buffer_add_u8(queue, UNENCODED);
+    buffer_add(queue, message, sizeof *message);
+    buffer_add_slice(queue, message->payload);
+    if (message_has(message, BODY_REPLICA)) {
+        buffer_add_slice(queue, message->replica.bucket);
+        buffer_add_slice(queue, message->replica.key);
+    }
+}
+
 static void act(struct turn *turn, const struct action *action)
 {
     if (action->kind == ACTION_TOPOLOGY)
         turn->topology_changed = true;
     else if (action->kind == ACTION_SEND && action->to == turn->self)
-        peer_message_encode(&action->message, &turn->to_self);
+        message_enqueue(&action->message, &turn->to_self);
     else if (action->kind == ACTION_SEND && action->message.kind == MESSAGE_FORWARDED &&
              !action->message.reply)
         send_encoded(turn, action);
@@ -72,11 +99,24 @@ size_t turn_memory(const struct turn *turn)
 static size_t message_at(struct turn *turn, const struct buffer *queue, size_t at,
                          struct message *out)
 {
+    struct slice rest = slice_of(queue->data + at, queue->size - at);
+    struct reader reader = reader_of(rest);
     size_t size;
 
-    check(peer_message_size(slice_of(queue->data + at, queue->size - at), &size) == 0);
-    check(peer_message_decode(slice_of(queue->data + at, size), &turn->decoder, out) == 0);
-    return size;
+    if (reader_u8(&reader) != UNENCODED) {
+        check(peer_message_size(rest, &size) == 0);
+        check(peer_message_decode(slice_of(rest.data, size), &turn->decoder, out) == 0);
+        return size;
+    }
+    check(reader_slice(&reader, sizeof *out).size);
+    memcpy(out, rest.data + 1, sizeof *out);
+    out->payload = reader_slice(&reader, out->payload.size);
+    if (message_has(out, BODY_REPLICA)) {
+        out->replica.bucket = reader_slice(&reader, out->replica.bucket.size);
+        out->replica.key = reader_slice(&reader, out->replica.key.size);
+    }
+    check(!reader.failed);
+    return rest.size - reader_left(&reader);
 }
 
 // A read is small and its answer may be large, so reads wait while the queue is full.
@@ -111,7 +151,8 @@ static bool step_to_self(struct turn *turn)
 
     if (batch.size == 0)
         return false;
-    turn->to_self = (struct buffer){0};
+    turn->to_self = turn->spare;
+    turn->spare = (struct buffer){0};
     event.message = &message;
     for (size_t at = 0; at < batch.size; at += size) {
         size = message_at(turn, &batch, at, &message);
@@ -120,12 +161,8 @@ static bool step_to_self(struct turn *turn)
         else
             turn_step(turn, &event);
     }
-    if (turn->to_self.data || batch.capacity > TO_SELF_KEEP) {
-        buffer_done(&batch);
-    } else {
-        batch.size = 0;
-        turn->to_self = batch;
-    }
+    buffer_reset(&batch, TO_SELF_KEEP);
+    turn->spare = batch;
     return true;
 }
 

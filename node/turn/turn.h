@@ -34,7 +34,8 @@ struct turn {
     void *data;
     struct wire_decoder decoder; // for whatever is decoded right before a step
     // inside
-    struct buffer to_self;  // encoded messages
+    struct buffer to_self;  // queued messages
+    struct buffer spare;    // becomes the queue while its messages are handled
     struct buffer deferred; // reads among them that wait until earlier answers have been taken
     uint64_t durable;       // the log position that the machine knows of
     uint64_t fetched;       // the same for fetches of pages
