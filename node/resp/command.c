@@ -226,7 +226,7 @@ static int compare(struct slice name, const char *command)
         int byte = name.data[i] >= 'A' && name.data[i] <= 'Z' ? name.data[i] | 0x20 : name.data[i];
 
         if (byte != command[i] || !command[i])
-            return byte - (uint8_t)command[i];
+            return byte < (uint8_t)command[i] ? -1 : 1;
     }
     return -(uint8_t)command[name.size];
 }
@@ -234,11 +234,14 @@ static int compare(struct slice name, const char *command)
 const struct command *command_find(struct slice name)
 {
     size_t first = 0, end = command_count;
+    int initial = name.size ? name.data[0] | 0x20 : 0; // every command begins with a letter
 
     while (first < end) {
         size_t middle = (first + end) / 2;
-        int order = compare(name, commands[middle].name);
+        int order = initial - commands[middle].name[0];
 
+        if (order == 0)
+            order = compare(name, commands[middle].name);
         if (order == 0)
             return &commands[middle];
         if (order < 0)

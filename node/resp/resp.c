@@ -4,6 +4,7 @@
 #include "node/resp/resp.h"
 
 #include "base/check.h"
+#include "base/decimal.h"
 #include "base/err.h"
 #include "node/data/typed.h"
 
@@ -323,19 +324,13 @@ static void add_end(struct buffer *to)
 // A type, a number, the end of the line.
 static void add_head(struct buffer *to, char type, int64_t number)
 {
-    uint64_t rest = number < 0 ? 0 - (uint64_t)number : (uint64_t)number;
-    char line[24];
+    char line[1 + DECIMAL_SIZE_MAX + 2];
     char *at = line + sizeof line;
 
     *--at = '\n';
     *--at = '\r';
-    do {
-        *--at = (char)('0' + rest % 10);
-        rest /= 10;
-    } while (rest);
-    if (number < 0)
-        *--at = '-';
-    buffer_add_u8(to, (uint8_t)type);
+    at = decimal_prepend(at, number);
+    *--at = type;
     buffer_add(to, at, (size_t)(line + sizeof line - at));
 }
 
