@@ -70,7 +70,7 @@ static uint64_t septets_join(uint64_t word)
     return (word & 0x000000000fffffff) | (word & 0x0fffffff00000000) >> 4;
 }
 
-struct varint varint_read(struct slice bytes)
+static struct varint varint_read_any(struct slice bytes)
 {
     uint64_t word = bytes.size >= sizeof word ? bytes_u64(bytes.data) : UINT64_MAX;
     uint64_t ends = ~word & 0x8080808080808080, value = 0;
@@ -92,4 +92,13 @@ struct varint varint_read(struct slice bytes)
         return (struct varint){value, i + 1};
     }
     return (struct varint){0};
+}
+
+struct varint varint_read(struct slice bytes)
+{
+    const uint8_t *at = bytes.data;
+
+    if (bytes.size >= 2 && (int8_t)at[1] > 0 && at[0] >= 0x80) // two bytes, as most sizes
+        return (struct varint){(at[0] & 0x7fU) | (uint64_t)at[1] << 7, 2};
+    return varint_read_any(bytes);
 }

@@ -22,7 +22,13 @@ static void *memory_must(void *memory, size_t size)
 
 void *memory_new(size_t size)
 {
-    return memory_must(calloc(1, size ? size : 1), size);
+    enum { CACHED_MAX = 1024 }; // glibc caches such blocks for malloc, but not for calloc
+    void *volatile block;       // or the compiler would turn malloc and memset into calloc
+
+    if (size > CACHED_MAX)
+        return memory_must(calloc(1, size), size);
+    block = memory_must(malloc(size ? size : 1), size);
+    return memset(block, 0, size);
 }
 
 void *memory_grow(void *old, size_t size)

@@ -448,57 +448,68 @@ void clock_encode(const struct clock *clock, struct buffer *out)
     }
 }
 
-static inline int run_decode(struct reader *reader, struct clock *out, uint64_t actor,
-                             uint64_t last)
+// Advances *at past a varint. Unlike a struct reader, two pointers stay in registers.
+static inline bool number_decode(const uint8_t **at, const uint8_t *end, uint64_t *out)
 {
-    uint64_t gap = reader_varint(reader);
-    uint64_t more = reader_varint(reader);
-    uint64_t first = last + gap + 2;
+    struct varint varint = *at != end && **at < 0x80
+                               ? (struct varint){**at, 1}
+                               : varint_read(slice_of(*at, (size_t)(end - *at)));
 
-    if (reader->failed || last > UINT64_MAX - 2 || gap > UINT64_MAX - 2 - last ||
-        more > UINT64_MAX - first || out->count >= CLOCK_RUNS_MAX)
-        return ERR_PROTOCOL;
-    runs_reserve(out, out->count + 1);
-    out->runs[out->count++] = (struct run){actor, first, first + more};
-    return 0;
+    *out = varint.value;
+    *at += varint.size;
+    return varint.size;
 }
 
-static inline int actor_decode(struct reader *reader, struct clock *out)
+static inline bool run_push(struct clock *out, struct run run)
 {
-    uint64_t before = out->count ? out->runs[out->count - 1].actor : 0;
-    uint64_t actor = reader_u64(reader);
-    uint64_t last = reader_varint(reader);
-    uint64_t above = reader_varint(reader);
+    if (out->count >= CLOCK_RUNS_MAX)
+        return false;
+    runs_reserve(out, out->count + 1);
+    out->runs[out->count++] = run;
+    return true;
+}
 
-    if (reader->failed || actor <= before || (last == 0 && above == 0) ||
-        (before && era_is_first(actor)) || out->count >= CLOCK_RUNS_MAX)
-        return ERR_PROTOCOL;
-    if (last > 0) {
-        runs_reserve(out, out->count + 1);
-        out->runs[out->count++] = (struct run){actor, 1, last};
+// Returns the end of the actor's runs, or NULL if they are invalid.
+static inline const uint8_t *runs_decode(const uint8_t *at, const uint8_t *end, uint64_t actor,
+                                         struct clock *out)
+{
+    uint64_t last, above, gap, more;
+
+    if (!number_decode(&at, end, &last) || !number_decode(&at, end, &above) ||
+        (last ? !run_push(out, (struct run){actor, 1, last}) : !above))
+        return NULL;
+    for (; above; above--) {
+        struct run run = {.actor = actor};
+
+        if (!number_decode(&at, end, &gap) || !number_decode(&at, end, &more) ||
+            last > UINT64_MAX - 2 || __builtin_add_overflow(last + 2, gap, &run.first) ||
+            __builtin_add_overflow(run.first, more, &run.last) || !run_push(out, run))
+            return NULL;
+        last = run.last;
     }
-    for (uint64_t i = 0; i < above; i++) {
-        if (run_decode(reader, out, actor, last))
-            return ERR_PROTOCOL;
-        last = out->runs[out->count - 1].last;
-    }
-    return 0;
+    return at;
 }
 
 int clock_decode(struct reader *reader, struct clock *out)
 {
-    struct reader near = *reader; // which no store to a run can change
-    uint64_t actors = reader_varint(&near);
-    int err = near.failed ? ERR_PROTOCOL : 0;
+    uint64_t actors = reader_varint(reader);
+    const uint8_t *at = reader->failed ? NULL : reader->at, *end = reader->end;
 
     check(out->count == 0);
-    for (uint64_t i = 0; i < actors && !err; i++)
-        err = actor_decode(&near, out);
-    if (err)
+    for (uint64_t before = 0; actors && at; actors--) {
+        uint64_t actor = end - at >= 8 ? bytes_u64(at) : 0;
+        bool is_next = actor > before && !(before && era_is_first(actor));
+
+        at = is_next ? runs_decode(at + 8, end, actor, out) : NULL;
+        before = actor;
+    }
+    if (!at) {
         clock_done(out);
-    reader->at = near.at;
-    reader->failed = near.failed;
-    return err;
+        reader->failed = true;
+        return ERR_PROTOCOL;
+    }
+    reader->at = at;
+    return 0;
 }
 
 bool clock_valid(const struct clock *clock)

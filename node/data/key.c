@@ -24,17 +24,16 @@ static int size_check(size_t size, size_t max)
 }
 
 // Records of a group stand side by side (group.h): the low half comes from bucket and group alone.
-static int low_of_group(uint64_t seed, struct slice bucket, struct slice key, uint64_t *out_low)
+// `bytes` already holds the bucket.
+static int low_of_group(uint64_t seed, struct slice bucket, struct slice key, uint8_t *bytes,
+                        uint64_t *out_low)
 {
     enum { SLOT_SHIFT = 64 - SLOT_BITS };
-    uint8_t bytes[1 + BUCKET_SIZE_MAX + KEY_SIZE_MAX];
     struct slice group, rest;
     uint64_t low;
 
     if (group_decode(key, &group, &rest) || group.size + rest.size > GROUP_SIZE_MAX)
         return ERR_INVALID;
-    bytes[0] = (uint8_t)bucket.size;
-    memcpy(bytes + 1, bucket.data, bucket.size);
     if (group.size)
         memcpy(bytes + 1 + bucket.size, group.data, group.size);
     low = hash_128(slice_of(bytes, 1 + bucket.size + group.size), seed).low;
@@ -64,7 +63,7 @@ int key_make(uint64_t seed, uint32_t shards, struct slice bucket, struct slice k
     memcpy(bytes + 1, bucket.data, bucket.size);
     memcpy(bytes + 1 + bucket.size, key.data, key.size);
     hash = hash_128(slice_of(bytes, 1 + bucket.size + key.size), seed);
-    if (bucket_is_typed(bucket) && low_of_group(seed, bucket, key, &hash.low))
+    if (bucket_is_typed(bucket) && low_of_group(seed, bucket, key, bytes, &hash.low))
         return ERR_INVALID;
     if (key.data[key.size - 1] == GROUP_LIFETIME && record_is_lifetime(bucket, key))
         hash.high = key_lifetime_high(hash.low, key);

@@ -236,9 +236,10 @@ void object_encode(const struct object *object, struct buffer *out)
     clock_encode(&object->rest, out);
 }
 
-int object_decode(struct reader *reader, struct arena *arena, struct object *out)
+__attribute__((flatten)) int object_decode(struct reader *reader, struct arena *arena,
+                                           struct object *out)
 {
-    struct object object = {.rest = clock_in(arena)};
+    struct object object = {.rest.arena = arena};
 
     if (versions_decode(reader, arena, &object.versions, &object.count))
         return ERR_PROTOCOL;
@@ -263,7 +264,7 @@ void delta_encode(const struct delta *delta, struct buffer *out)
 
 int delta_decode(struct reader *reader, struct arena *arena, struct delta *out)
 {
-    struct delta delta = {.context = clock_in(arena), .dots = clock_in(arena)};
+    struct delta delta = {.context.arena = arena, .dots.arena = arena};
     const uint8_t *begin = reader->at;
 
     if (versions_decode(reader, arena, &delta.versions, &delta.count))

@@ -304,7 +304,7 @@ static int apply_replay(struct store *store, uint64_t position, const struct log
     int err = change_begin_anyway(store, &record->key, &arena, &change);
 
     if (!err) {
-        change_new_dots(store, &change, &record->delta);
+        change_new_dots(&change, &record->delta);
         if (clock_size(&change.dots) > DELTA_DOTS_MAX)
             err = ERR_DAMAGED; // none of ours
         else if (change.damaged)

@@ -132,6 +132,8 @@ static void role_decode(struct reader *reader, struct arena *arena, struct messa
     out->replica.is_survey = role & ROLE_SURVEY;
     out->replica.is_clock_only = role & ROLE_CLOCK;
     out->replica.generation = role & ROLE_GENERATION ? reader_varint(reader) : 1;
+    if (!role)
+        return;
     if (role & ROLE_TERM) {
         out->replica.term.number = reader_varint(reader);
         out->replica.term.life = reader_u64(reader);
@@ -282,21 +284,24 @@ void peer_message_encode(const struct message *message, struct buffer *out)
 {
     static const uint8_t head[HEAD_SIZE] = {0x92, 0xcf, [10] = 0xc6};
     struct slice name = message_rows[message->kind].name;
-    size_t at = out->size;
+    size_t start = out->size;
+    uint8_t *at = buffer_reserve(out, HEAD_NAME + name.size + HEAD_SIZE + 2 + 2 * VARINT_SIZE_MAX);
 
     check(name.size <= WORD_MAX);
-    buffer_add_u8(out, 0x93);
-    buffer_add_u8(out, RPC_NOTIFICATION);
-    buffer_add_u8(out, (uint8_t)(0xa0 | name.size));
-    buffer_add_slice(out, name);
-    buffer_add(out, head, sizeof head);
-    buffer_add_u8(out, (uint8_t)(message->kind | (message->sent_ms ? HAS_TIME : 0)));
+    *at++ = 0x93;
+    *at++ = RPC_NOTIFICATION;
+    *at++ = (uint8_t)(0xa0 | name.size);
+    memcpy(at, name.data, name.size);
+    memcpy(at + name.size, head, sizeof head);
+    at += name.size + sizeof head;
+    *at++ = (uint8_t)(message->kind | (message->sent_ms ? HAS_TIME : 0));
     if (message->sent_ms)
-        buffer_add_varint(out, message->sent_ms);
-    buffer_add_varint(out, message->op);
-    buffer_add_u8(out, (uint8_t)-message->err);
+        at = bytes_put_varint(at, message->sent_ms);
+    at = bytes_put_varint(at, message->op);
+    *at++ = (uint8_t)-message->err;
+    buffer_end_at(out, at);
     write_body(message, out);
-    peer_message_seal(out, at);
+    peer_message_seal(out, start);
 }
 
 void peer_message_seal(struct buffer *out, size_t at)

@@ -41,15 +41,18 @@ void poll_set_owners(struct node *node, struct poll *poll)
 
 void poll_begin(struct node *node, struct poll *poll, uint32_t needed, uint32_t needed_owners)
 {
+    const uint16_t *owners;
+
     if (!poll->begun_us)
         poll->begun_us = node->now_us;
     poll_set_owners(node, poll);
+    owners = topology_owners(node->topology, poll->key.shard);
     quorum_init(&poll->quorum, poll->answer_count, UINT32_MAX, needed, needed_owners);
     if (cluster_has_regions(node))
         levels_count_by_region(node, poll);
     for (uint32_t rank = 0; rank < poll->answer_count; rank++) {
         if (!node_reachable(node, poll->answers[rank].node) ||
-            member_is_dead(node, poll->answers[rank].node) ||
+            node->topology->members[owners[rank]].role == ROLE_DEAD ||
             (!quorum_counts(&poll->quorum, rank) && poll_reads(poll)))
             answer_fail(poll, rank, ERR_CLOSED);
     }

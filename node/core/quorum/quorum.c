@@ -3,9 +3,12 @@
 
 #include "base/check.h"
 
+// Portable builds have no instruction for this, so masks of up to four ranks use a table.
 static uint32_t bits(uint32_t mask)
 {
-    return (uint32_t)__builtin_popcount(mask);
+    static const uint8_t small[] = {0, 1, 1, 2, 1, 2, 2, 3, 1, 2, 2, 3, 2, 3, 3, 4};
+
+    return mask < sizeof small ? small[mask] : (uint32_t)__builtin_popcount(mask);
 }
 
 // Nobody has both answered and failed, and whoever did either is among those asked.

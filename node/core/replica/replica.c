@@ -99,14 +99,18 @@ static int delta_apply(struct node *node, const struct key *key, const struct me
     return err;
 }
 
-// Appends a struct store_write for each record that a commit has in the shard.
-static int records_decode(struct node *node, uint32_t shard, struct reader commit,
-                          struct buffer *out)
+// Appends a struct store_write for each record that a commit has in the shard. `first` is the key
+// that the message names, which need not be hashed again.
+static int records_decode(struct node *node, const struct key *first, uint32_t shard,
+                          struct reader commit, struct buffer *out)
 {
+    buffer_reserve(out, 4 * sizeof(struct store_write)); // enough for most commits
     for (struct written written; written_next(&commit, &node->arena, &written);) {
-        struct store_write write = {.delta = written.delta};
+        struct store_write write = {*first, written.delta};
+        bool is_first =
+            slice_equal(written.key, first->key) && slice_equal(written.bucket, first->bucket);
 
-        if (key_locate(node, written.bucket, written.key, &write.key))
+        if (!is_first && key_locate(node, written.bucket, written.key, &write.key))
             return ERR_INVALID;
         if (write.key.shard % SLOTS != shard % SLOTS)
             return ERR_STALE;
@@ -120,11 +124,11 @@ static int records_decode(struct node *node, uint32_t shard, struct reader commi
 }
 
 // Applies all of those records, or none.
-static int records_apply(struct node *node, uint32_t shard, struct slice commit,
-                         uint64_t *out_position)
+static int records_apply(struct node *node, const struct key *first, uint32_t shard,
+                         struct slice commit, uint64_t *out_position)
 {
     struct buffer list = {0};
-    int err = records_decode(node, shard, reader_of(commit), &list);
+    int err = records_decode(node, first, shard, reader_of(commit), &list);
     const struct store_write *writes = (const void *)list.data;
     uint32_t count = (uint32_t)(list.size / sizeof *writes);
     struct store_view view;
@@ -143,13 +147,14 @@ static int records_apply(struct node *node, uint32_t shard, struct slice commit,
 }
 
 // A commit is in one shard, unless a doubling has divided its slot (conditional/divided.h).
-static int slot_apply(struct node *node, uint32_t shard, struct slice commit,
+static int slot_apply(struct node *node, const struct key *first, struct slice commit,
                       uint64_t *out_position)
 {
     int err = commit.size ? 0 : ERR_INVALID;
 
-    for (shard %= SLOTS; shard < node->topology->shards && !err; shard += SLOTS)
-        err = records_apply(node, shard, commit, out_position);
+    for (uint32_t shard = first->shard % SLOTS; shard < node->topology->shards && !err;
+         shard += SLOTS)
+        err = records_apply(node, first, shard, commit, out_position);
     return err;
 }
 
@@ -172,7 +177,7 @@ int replica_apply(struct node *node, uint64_t from, const struct message *messag
     if (!answer.err)
         answer.err = message->kind == MESSAGE_APPLY
                          ? delta_apply(node, &key, message, &position)
-                         : slot_apply(node, key.shard, message->payload, &position);
+                         : slot_apply(node, &key, message->payload, &position);
     if (!answer.err && !guest && !takeover_acknowledges(node, key.shard))
         answer.err = ERR_AGAIN; // it is here, but who had the place before may still count
     if (message->op)            // a repair is not answered

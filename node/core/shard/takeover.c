@@ -241,10 +241,11 @@ bool takeover_acknowledges(const struct node *node, uint32_t shard)
 
 int takeover_refusal(const struct node *node, uint32_t shard)
 {
-    const struct own_copy *own = own_copy_find(node, shard);
+    const struct own_copy *own;
 
     if (node_serves(node, shard))
         return node->shards->listens ? ERR_AGAIN : 0;
+    own = own_copy_find(node, shard);
     if (!own || !node_holds(node, shard) || owner_since(node, shard) == 1)
         return ERR_NOT_SERVING;
     for (uint32_t i = 0; i < own->word_count; i++) {

@@ -364,8 +364,13 @@ void clocks_compare(struct node *node, uint64_t from, uint64_t sent_ms)
 
 void clocks_step(struct node *node, const struct event *event)
 {
+    // Most steps of a loop iteration share one reading of the clocks.
+    if (node->now_us == node->time->read_us && event->wall_ms == node->time->clock_ms &&
+        event->wall_part_us == node->time->clock_part_us && node->time->wall.by == WALL_BY_MEMBERS)
+        return;
     if (wall_own_leaps(&node->time->wall, node->now_us, event->wall_ms))
         doubt_begin(node);
+    node->time->read_us = node->now_us;
     node->time->clock_ms = event->wall_ms;
     node->time->clock_part_us = event->wall_part_us;
     if (wall_own(&node->time->wall, node->now_us, event->wall_ms)) {

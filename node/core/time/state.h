@@ -10,6 +10,7 @@ struct time_state {
     struct wall wall;            // the members' clocks (clocks.c)
     uint64_t clock_ms;           // what our own wall clock shows: for the others, for nothing here
     uint32_t clock_part_us;      // microseconds past clock_ms
+    uint64_t read_us;            // the monotonic time of that reading
     uint64_t mark_ms;            // as the disk has it
     uint64_t mark_due_us;        // when it may be written
     uint64_t clocks_due_us;      // when they are looked at

@@ -146,9 +146,14 @@ struct renewed renewals_apply(const struct object *object, const struct version 
 
 uint64_t renewed_deadline(const struct object *object, const struct version *version)
 {
-    const struct version *host = counter_host(object, version);
-    uint64_t stamp_ms = version->stamp >> STAMP_LOGICAL_BITS, deadline_ms;
+    uint64_t stamp_ms = version->stamp >> STAMP_LOGICAL_BITS, deadline_ms = version->expires_ms;
+    const struct version *host;
 
+    for (uint32_t i = 0; i < object->count && !deadline_ms; i++)
+        deadline_ms = object->versions[i].expires_ms;
+    if (!deadline_ms) // no version expires, and none is a renewal
+        return 0;
+    host = counter_host(object, version);
     if (version_is_reset(version)) // it never expires, but the sweep is to report it
         return reset_is_needed(object, version) ? 0 : EXPIRES_LIFETIME | stamp_ms;
     if (version_is_renewal(version))

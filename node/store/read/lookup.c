@@ -178,7 +178,8 @@ int object_read(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE], stru
         return ERR_DAMAGED;
     }
     found->rest = out->object.rest.count > 0;
-    found->stripped = object_strip(&out->object, &replica_of(store, tree_key)->clock);
+    found->stripped =
+        found->rest && object_strip(&out->object, &replica_of(store, tree_key)->clock);
     out->bucket = name.bucket;
     out->key = name.key;
     out->position = found->position;
@@ -194,19 +195,21 @@ static bool is_collision(const struct key *key, const struct store_item *item)
            (!slice_equal(item->bucket, key->bucket) || !slice_equal(item->key, key->key));
 }
 
-int object_of_key(struct store *store, const struct key *key, struct lookup *found,
-                  struct arena *arena, struct store_item *out)
+// The item gets its tree key even after an error. Every read and write comes through here.
+__attribute__((flatten)) int object_of_key(struct store *store, const struct key *key,
+                                           struct lookup *found, struct arena *arena,
+                                           struct store_item *out)
 {
     uint8_t tree_key[TREE_KEY_SIZE];
     int err;
 
     key_tree(key, tree_key);
+    memcpy(out->tree_key, tree_key, TREE_KEY_SIZE);
     err = object_find(store, tree_key, found);
     if (err)
         return err;
     if (!found->body.size) {
         out->object = (struct object){.rest = clock_in(arena)};
-        memcpy(out->tree_key, tree_key, TREE_KEY_SIZE);
         return 0;
     }
     err = object_read(store, tree_key, found, arena, out);

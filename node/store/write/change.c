@@ -14,42 +14,35 @@
 #include "node/store/write/provisional.h"
 #include "node/store/write/write_state.h"
 
-static struct change change_of(struct store *store, const struct key *key, struct arena *arena)
-{
-    struct change change = {.key = *key,
-                            .arena = arena,
-                            .old = {.rest = clock_in(arena)},
-                            .passed = clock_in(arena),
-                            .dots = clock_in(arena)};
-
-    check(key->shard < store->shards);
-    key_tree(key, change.tree_key);
-    replica_join_passed(replica_of(store, change.tree_key), change.tree_key, &change.passed);
-    return change;
-}
-
+// After ERR_DAMAGED, *out describes a key of which nothing is stored.
 int change_begin(struct store *store, const struct key *key, struct arena *arena,
                  struct change *out)
 {
-    struct change change = change_of(store, key, arena);
+    const struct clock empty = {.arena = arena};
     struct store_item item;
     struct lookup found;
-    int err = object_of_key(store, key, &found, arena, &item);
+    int err;
 
+    check(key->shard < store->shards && key != &out->key);
+    err = object_of_key(store, key, &found, arena, &item);
+    *out = (struct change){.arena = arena, .old.rest = empty, .passed = empty, .dots = empty};
+    out->key = *key;
+    out->replica = &store->replicas[key_shard(key, store->shards)];
+    memcpy(out->tree_key, item.tree_key, TREE_KEY_SIZE);
+    replica_join_passed(out->replica, out->tree_key, &out->passed);
     if (err)
         return err;
-    change.lookup = found;
-    change.old_position = found.position;
+    out->lookup = found;
+    out->old_position = found.position;
     if (found.body.size) {
-        change.found = true;
-        change.old = item.object;
-        change.old_rest = found.rest;
+        out->found = true;
+        out->old = item.object;
+        out->old_rest = found.rest;
         if (!key_is_named(key)) {
-            change.key.bucket = item.bucket;
-            change.key.key = item.key;
+            out->key.bucket = item.bucket;
+            out->key.key = item.key;
         }
     }
-    *out = change;
     return 0;
 }
 
@@ -58,11 +51,8 @@ int change_begin_anyway(struct store *store, const struct key *key, struct arena
 {
     int err = change_begin(store, key, arena, out);
 
-    if (err != ERR_DAMAGED)
-        return err;
-    *out = change_of(store, key, arena);
-    out->damaged = true;
-    return 0;
+    out->damaged = err == ERR_DAMAGED;
+    return out->damaged ? 0 : err;
 }
 
 bool change_resume(struct store *store, struct change *change, bool is_untouched)
@@ -74,7 +64,7 @@ bool change_resume(struct store *store, struct change *change, bool is_untouched
         change->passed.count || change->old.rest.count || key_set_count(&store->damaged_keys))
         return false;
     lookup_remember(store, change->tree_key, &change->lookup);
-    clock_subtract(&change->dots, &replica_of(store, change->tree_key)->clock);
+    clock_subtract(&change->dots, &change->replica->clock);
     return true;
 }
 
@@ -171,7 +161,7 @@ static int64_t stored_bytes(const struct key *key, const struct object *object)
 void change_put(struct store *store, const struct change *change, const struct object *next,
                 uint64_t position)
 {
-    struct replica *replica = replica_of(store, change->tree_key);
+    struct replica *replica = change->replica;
     struct replica *counted = count_of_key(store, change->tree_key);
     struct lookup old = {.position = position, .rest = change->old_rest};
     struct memtable_entry *entry;
@@ -219,10 +209,11 @@ void dots_evict(struct store *store)
     }
 }
 
-void dots_enter(struct store *store, const struct change *change, uint64_t position)
+// The shard clock already has the change's dots.
+static void dots_record(struct store *store, const struct change *change, uint64_t position)
 {
-    struct replica *replica = replica_of(store, change->tree_key);
-    uint32_t shard = key_tree_shard(change->tree_key, store->shards);
+    struct replica *replica = change->replica;
+    uint32_t shard = key_shard(&change->key, store->shards);
     uint64_t own = clock_last(&change->dots, store->actor);
 
     if (change->dots.count == 0)
@@ -230,7 +221,7 @@ void dots_enter(struct store *store, const struct change *change, uint64_t posit
     // Own dots count as issued once they are in the log.
     if (own > replica->counter)
         replica->counter = own;
-    clock_join(&replica->clock, &change->dots);
+    check_slow(clock_covers(&replica->clock, &change->dots));
     if (replica->fill_count > replica->filling)
         replica_drop_fills(replica);
     replica->changes += 1;
@@ -243,43 +234,53 @@ void dots_enter(struct store *store, const struct change *change, uint64_t posit
     check(replica->dots <= store->dot_log.count);
 }
 
-void change_new_dots(struct store *store, struct change *change, const struct delta *delta)
+void dots_enter(struct store *store, const struct change *change, uint64_t position)
 {
+    clock_join(&change->replica->clock, &change->dots);
+    dots_record(store, change, position);
+}
+
+void change_new_dots(struct change *change, const struct delta *delta)
+{
+    if (delta_is_single(delta)) {
+        change->dots.count = 0;
+        if (!clock_contains(&change->replica->clock, delta->versions->dot))
+            clock_copy(&change->dots, &delta->dots);
+        return;
+    }
     clock_copy(&change->dots, &delta->dots);
     for (uint32_t i = 0; i < delta->count; i++)
         clock_add(&change->dots, delta->versions[i].dot);
-    clock_subtract(&change->dots, &replica_of(store, change->tree_key)->clock);
+    clock_subtract(&change->dots, &change->replica->clock);
 }
 
 // What the key holds afterwards.
-static struct object change_result(struct store *store, const struct change *change,
-                                   const struct delta *delta)
+static struct object change_result(const struct change *change, const struct delta *delta)
 {
-    return object_apply(change->arena, &change->old, &replica_of(store, change->tree_key)->clock,
+    return object_apply(change->arena, &change->old, &change->replica->clock,
                         change->passed.count ? &change->passed : NULL, delta);
 }
 
 void change_apply(struct store *store, struct change *change, const struct delta *delta,
                   uint64_t position)
 {
-    struct object next = change_result(store, change, delta);
+    struct object next = change_result(change, delta);
 
     provisional_classify(store, change, &next);
-    dots_enter(store, change, position);
+    dots_record(store, change, position);
     change_put(store, change, &next, position);
 }
 
-bool context_too_large(const struct store *store, const struct change *change,
-                       const struct clock *context)
+bool context_too_large(const struct change *change, const struct clock *context)
 {
-    const struct clock *clock = &replica_of(store, change->tree_key)->clock;
+    const struct clock *clock = &change->replica->clock;
     uint64_t runs =
         (uint64_t)clock->count + change->old.rest.count + change->passed.count + context->count;
 
     return runs > CLOCK_RUNS_MAX / 2;
 }
 
-bool change_is_nothing(struct store *store, const struct change *change, const struct delta *delta)
+bool change_is_nothing(const struct change *change, const struct delta *delta)
 {
     struct clock kept = clock_in(change->arena);
     struct object next;
@@ -287,7 +288,7 @@ bool change_is_nothing(struct store *store, const struct change *change, const s
     if (change->dots.count > 0)
         return false;
     // The clock has all the dots: it stays as it is.
-    next = change_result(store, change, delta);
+    next = change_result(change, delta);
     // `next.rest` also gains the dots of versions from a running transfer, which are not new.
     clock_copy(&kept, &delta->context);
     clock_intersect(&kept, &next.rest);

@@ -9,6 +9,7 @@
 struct change {
     struct key key; // with the name that is stored, when it came without one
     uint8_t tree_key[TREE_KEY_SIZE];
+    struct replica *replica; // of the key's shard
     struct arena *arena;
     struct lookup lookup;
     struct object old;
@@ -20,6 +21,15 @@ struct change {
     struct clock dots;           // new ones
     enum store_change_kind kind; // for the change log, if the key has a name
 };
+
+// Whether the delta has one version and stands for no other dot, as a put does.
+static inline bool delta_is_single(const struct delta *delta)
+{
+    const struct run *run = delta->dots.runs;
+
+    return delta->count == 1 && delta->dots.count == 1 && run->first == run->last &&
+           run->actor == delta->versions->dot.actor && run->last == delta->versions->dot.counter;
+}
 
 // What is stored of a key. ERR_DAMAGED, ERR_COLLISION, ERR_IO.
 int change_begin(struct store *store, const struct key *key, struct arena *arena,
@@ -34,15 +44,14 @@ int change_begin_anyway(struct store *store, const struct key *key, struct arena
 bool change_resume(struct store *store, struct change *change, bool is_untouched);
 
 // The dots that a delta has here are new ones: those of its versions too.
-void change_new_dots(struct store *store, struct change *change, const struct delta *delta);
+void change_new_dots(struct change *change, const struct delta *delta);
 
 // True when the delta tells this replica nothing: it was here before.
-bool change_is_nothing(struct store *store, const struct change *change, const struct delta *delta);
+bool change_is_nothing(const struct change *change, const struct delta *delta);
 
 // What is stored must stay within what a peer accepts: the shard's clock, the object's rest and
 // what fills say, together with all that a context may add.
-bool context_too_large(const struct store *store, const struct change *change,
-                       const struct clock *context);
+bool context_too_large(const struct change *change, const struct clock *context);
 
 // Once the delta is in the log. Nothing can fail any more.
 void change_apply(struct store *store, struct change *change, const struct delta *delta,

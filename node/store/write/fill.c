@@ -272,7 +272,7 @@ static int item_merge(struct store *store, const struct log_record *came, struct
     if (clock_folded(&out->change.dots))
         return ERR_INVALID;
     return clock_size(&out->change.dots) > DELTA_DOTS_MAX ||
-                   context_too_large(store, &out->change, &out->context)
+                   context_too_large(&out->change, &out->context)
                ? ERR_TOO_LARGE
                : 0;
 }

@@ -67,7 +67,7 @@ uint64_t store_dots_room(const struct store *store)
 
 static bool dots_fit(const struct store *store, const struct change *change, uint64_t new)
 {
-    return !replica_keeps_dots(replica_of(store, change->tree_key)) ||
+    return !replica_keeps_dots(change->replica) ||
            store->dot_log.count + new <= store->dot_log.count_max || new <= store_dots_room(store);
 }
 
@@ -75,30 +75,26 @@ static bool dots_fit(const struct store *store, const struct change *change, uin
 // items of a sync for several or for older ones.
 static enum log_use delta_use(const struct delta *delta)
 {
-    bool put = delta->count == 1 && !delta_deletes(delta) && clock_size(&delta->dots) == 1 &&
-               clock_contains(&delta->dots, delta->versions[0].dot);
-
-    return put ? LOG_USE_PUT : LOG_USE_RESERVE;
+    return delta_is_single(delta) && !delta_deletes(delta) ? LOG_USE_PUT : LOG_USE_RESERVE;
 }
 
 // What must hold before a delta may be written.
 static int apply_admit(const struct store *store, const struct change *change,
                        const struct delta *delta, enum log_use use)
 {
+    uint64_t dots = clock_size(&change->dots);
     int err;
 
     if (clock_folded(&change->dots))
         return ERR_INVALID;
-    if (clock_size(&change->dots) > DELTA_DOTS_MAX ||
-        context_too_large(store, change, &delta->context))
+    if (dots > DELTA_DOTS_MAX || context_too_large(change, &delta->context))
         return ERR_TOO_LARGE;
-    if (!dots_fit(store, change, clock_size(&change->dots)))
+    if (!dots_fit(store, change, dots))
         return ERR_OVERLOADED;
+    if (use == LOG_USE_PUT)
+        return room_admit_put(store, change->key.bucket);
     err = delta_deletes(delta) ? 0 : room_refusal(store); // also what comes from other owners
-    if (err)
-        return err;
-    return use == LOG_USE_PUT ? room_admit_put(store, change->key.bucket)
-                              : store_admit(store, LOG_USE_RESERVE);
+    return err ? err : store_admit(store, LOG_USE_RESERVE);
 }
 
 // A log that cannot have another segment lives on those that checkpoints give back: there puts may
@@ -134,8 +130,8 @@ int store_apply(struct store *store, const struct key *key, const struct delta *
         err = change_begin(store, key, arena, &change);
     if (err)
         return err;
-    change_new_dots(store, &change, delta);
-    if (change_is_nothing(store, &change, delta)) {
+    change_new_dots(&change, delta);
+    if (change_is_nothing(&change, delta)) {
         *out_position = change.old_position;
         return 0;
     }
@@ -168,8 +164,8 @@ static int commit_admit(struct store *store, const struct store_write *write, st
 
     if (err)
         return err;
-    change_new_dots(store, change, &write->delta);
-    if (change_is_nothing(store, change, &write->delta))
+    change_new_dots(change, &write->delta);
+    if (change_is_nothing(change, &write->delta))
         return 0;
     admitted->records[admitted->count++] =
         (struct log_apply){.key = &write->key, .delta = &write->delta};
@@ -187,7 +183,7 @@ static void commit_apply(struct store *store, const struct log_apply *record, st
     if (!change_resume(store, change, is_untouched)) {
         if (change_begin_anyway(store, record->key, change->arena, change))
             return;
-        change_new_dots(store, change, record->delta);
+        change_new_dots(change, record->delta);
     }
     if (change->damaged)
         dots_enter(store, change, record->position);
@@ -257,7 +253,7 @@ int store_apply_corrupt(struct store *store, const struct key *key, const struct
 
     if (err || !key_set_has(&store->damaged_keys, change.tree_key))
         return ERR_DAMAGED;
-    change_new_dots(store, &change, delta);
+    change_new_dots(&change, delta);
     err = apply_admit(store, &change, delta, delta_use(delta));
     if (!err)
         err = log_append(&store->log, &record, LOG_USE_RESERVE, &position);
