@@ -281,6 +281,7 @@ static void phrases_make(struct bench *bench)
     phrases->values = &bench->values;
     phrases->wait = bench->options->wait;
     phrases->wait_aof = bench->options->wait_aof;
+    phrases->wait_first = bench->options->wait_first;
     phrases->wait_ms = cli->timeout_ms ? cli->timeout_ms : WAIT_MS_DEFAULT;
     phrases->echo = (bench->options->given & GIVEN_FLOOR) && bench->options->floor == FLOOR_ECHO &&
                     strcmp(bench->options->workload, "read") != 0;

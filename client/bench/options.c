@@ -122,6 +122,8 @@ static const struct option_row rows[] = {
      AT(wait), NULL, 0, REPLICAS_MAX, .repeat = OPTION_LAST},
     {"fsync", NULL, "redis: send one WAITAOF after each pipeline, instead of WAIT (Redis 7.2)",
      option_on, AT(wait_aof)},
+    {"wait-first", NULL, "redis: with --fsync, send one WAIT before each WAITAOF", option_on,
+     AT(wait_first), .later = 7},
     {"floor", "KIND",
      "Measure built-in baseline servers instead of a cluster: echo, fanout or fanout-log",
      option_word, AT(floor), .words = floor_words, .mark = GIVEN_FLOOR, .repeat = OPTION_LAST},
@@ -191,6 +193,8 @@ static int finish_against(struct bench_options *options)
         return refuse("--wait applies only to --protocol redis; use --w for quorate");
     if (options->wait_aof && !redis)
         return refuse("--fsync applies only to --protocol redis");
+    if (options->wait_first && !(options->wait_aof && options->wait))
+        return refuse("--wait-first needs --fsync and --wait");
     if (options->conditional && (redis || options->given & GIVEN_FLOOR))
         return refuse("--conditional requires the quorate protocol");
     if (redis && options->mix.other == OP_RMW)

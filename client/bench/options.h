@@ -46,7 +46,7 @@ struct bench_options {
     // against what
     enum protocol protocol;
     uint32_t wait; // redis
-    bool wait_aof;
+    bool wait_aof, wait_first;
     enum floor_kind floor;
     // what is told
     bool check;

@@ -46,6 +46,13 @@ static void redis_login(const struct login *login, struct buffer *out)
     add_bulk(out, login->password);
 }
 
+static void add_wait(struct buffer *out, const struct phrases *phrases)
+{
+    buffer_add(out, "*3\r\n$4\r\nWAIT\r\n", 14);
+    add_number(out, phrases->wait);
+    add_number(out, phrases->wait_ms);
+}
+
 static bool waits_for_each(const struct phrases *phrases)
 {
     return phrases->wait > 0 && !phrases->wait_aof;
@@ -61,21 +68,20 @@ static void redis_ask(struct speech *speech, const struct ask *ask, struct buffe
     buffer_add(out, "*3\r\n$3\r\nSET\r\n", 13);
     add_bulk(out, ask->name);
     add_bulk(out, ask->value);
-    if (!waits_for_each(speech->phrases))
-        return;
-    buffer_add(out, "*3\r\n$4\r\nWAIT\r\n", 14);
-    add_number(out, speech->phrases->wait);
-    add_number(out, speech->phrases->wait_ms);
+    if (waits_for_each(speech->phrases))
+        add_wait(out, speech->phrases);
 }
 
 static void redis_end_batch(struct speech *speech, uint32_t count, struct buffer *out)
 {
     if (!speech->phrases->wait_aof)
         return;
+    if (speech->phrases->wait_first)
+        add_wait(out, speech->phrases);
     buffer_add_slice(out, slice_of_text("*4\r\n$7\r\nWAITAOF\r\n$1\r\n1\r\n"));
     add_number(out, speech->phrases->wait);
     add_number(out, speech->phrases->wait_ms);
-    speech->pipelines.due += count + 1;
+    speech->pipelines.due += count + speech->phrases->wait_first + 1;
 }
 
 // Redis's own words that stand for something else than a wrong request.
@@ -115,7 +121,7 @@ static int part_err(const struct speech *speech, const struct resp_token *part, 
 static int pipeline_await(struct speech *speech, struct resp_reader reader)
 {
     struct pipelines *pipelines = &speech->pipelines;
-    uint32_t count = 0;
+    uint32_t count = 0, waits = speech->phrases->wait_first;
     int64_t local, replicas;
 
     while (resp_take(&reader).type != '*' && !reader.err) {
@@ -124,21 +130,22 @@ static int pipeline_await(struct speech *speech, struct resp_reader reader)
     }
     local = resp_take(&reader).number;
     replicas = resp_take(&reader).number;
-    if (reader.err || !count)
+    if (reader.err || count <= waits)
         return reader.err ? reader.err : ERR_PROTOCOL;
     pipelines->due -= count + 1;
-    pipelines->ready = count;
+    pipelines->ready = count - waits;
     pipelines->err = local < 1 || replicas < speech->phrases->wait ? ERR_TIMEOUT : 0;
     return 0;
 }
 
-// The last reply of a pipeline also consumes the reply to WAITAOF.
-static void pipeline_advance(struct pipelines *pipelines, struct resp_reader *reader)
+// The last reply of a pipeline also consumes the replies to WAIT and WAITAOF.
+static void pipeline_advance(struct speech *speech, struct resp_reader *reader)
 {
     enum { WAITAOF_TOKENS = 3 };
 
-    pipelines->ready -= 1;
-    for (int i = 0; !pipelines->ready && i < WAITAOF_TOKENS; i++)
+    if (--speech->pipelines.ready)
+        return;
+    for (int i = 0; i < speech->phrases->wait_first + WAITAOF_TOKENS; i++)
         (void)resp_take(reader);
 }
 
@@ -168,7 +175,7 @@ static int redis_next(struct speech *speech, struct slice bytes, bool write, str
     if (write && !out->err)
         out->err = pipelines->err;
     if (pipelines->ready)
-        pipeline_advance(pipelines, &reader);
+        pipeline_advance(speech, &reader);
     out->size = bytes.size - reader.rest.size;
     out->frame = slice_of(bytes.data, out->size);
     out->found = part.type == '$' && !part.is_null;

@@ -29,6 +29,7 @@ struct phrases {
     uint32_t wait;    // redis: replicas that must have a write; 0: no WAIT
     uint32_t wait_ms; // for so long
     bool wait_aof;    // one WAITAOF follows each pipeline, instead of a WAIT after each write
+    bool wait_first;  // one WAIT precedes that WAITAOF
 };
 
 enum { ANSWER_VALUES_MAX = 128 };

@@ -11,7 +11,7 @@ _quorate() {
         --hot-keys --value-size --values-from --seed --load --load-only --conditional
         --connections --depth --threads --spread
         --rate --arrivals --warm-up --duration --operations --protocol --wait --fsync --floor --check --watch
-        --histogram --r --w --pr --pw -c --strict --bucket --blind'
+        --wait-first --histogram --r --w --pr --pw -c --strict --bucket --blind'
     local plan='join leave replace remove weight label copies balance move unpin partners align double fold show commit abort'
     local command='' sub='' word words
 

@@ -779,10 +779,11 @@ scans and is not supported.
 	one server that replies at once. _fanout_ is three servers that replicate and reply when two have the
 	request. _fanout-log_ also makes it durable. The difference from a cluster is quorate's own overhead.
 
-*--protocol*=redis, *--wait*=COUNT, *--fsync*
+*--protocol*=redis, *--wait*=COUNT, *--fsync*, *--wait-first*
 	Measure a RESP server with GET and SET. With *--wait*, each SET is followed by a WAIT for COUNT
 	replicas, and the two count as one operation. With *--fsync*, one WAITAOF follows each pipeline
-	instead, so writes are on disk at the primary and at COUNT replicas.
+	instead, so writes are on disk at the primary and at COUNT replicas. *--wait-first* sends one WAIT
+	before that WAITAOF, which can otherwise stall until a replica's next periodic report.
 
 *--histogram*=FILE
 	Write the latency distribution in the format of HdrHistogram's plotter.

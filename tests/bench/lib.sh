@@ -179,14 +179,23 @@ valkey_replicate() {
     valkey_endpoint=127.0.0.1:$primary
 }
 
-# Unpacks Debian's etcd in build/peers/etcd, and adds it to the PATH.
+# Unpacks etcd from the Debian release ETCD_SUITE, whichever release this machine runs. conda-forge has
+# only older versions. apt gets private package lists, so the system does not change.
 etcd_install() {
-    local prefix=$PWD/build/peers/etcd
+    local suite=${ETCD_SUITE:-sid} state=$bench_dir/apt
+    local prefix=$PWD/build/peers/etcd-$suite
+    local apt=(apt-get -o Dir::Etc::SourceList="$state/sources.list" -o Dir::Etc::SourceParts=-
+        -o Dir::State::Lists="$state/lists" -o Dir::Cache="$state" -o Acquire::Languages=none)
     [ -x "$prefix/usr/bin/etcd" ] || (
-        mkdir -p "$prefix" && cd "$bench_dir" && apt-get download etcd-client etcd-server &&
+        . tests/lib/root.sh
+        mkdir -p "$prefix" "$state/lists/partial" && cd "$state" &&
+            echo "deb $(root_mirror) $suite main" >sources.list && "${apt[@]}" update &&
+            "${apt[@]}" download etcd-client etcd-server &&
             dpkg -x etcd-client_*.deb "$prefix" && dpkg -x etcd-server_*.deb "$prefix"
-    ) >"$bench_dir/apt.log" 2>&1 || bench_fail 'cannot download etcd; try apt-get update' "$bench_dir/apt.log"
+    ) >"$bench_dir/apt.log" 2>&1 ||
+        bench_fail "cannot download etcd from Debian $suite; try apt-get update" "$bench_dir/apt.log"
     PATH=$prefix/usr/bin:$PATH
+    etcd --version >/dev/null || bench_fail "etcd of Debian $suite does not run here; try ETCD_SUITE=stable"
 }
 
 etcd_is_whole() { ETCDCTL_API=3 etcdctl --endpoints "$etcd_endpoints" endpoint health; }

@@ -8,7 +8,7 @@
 #
 # The systems take turns, in reverse order in every second round. A round of quorate's writes is
 # meant to reach a checkpoint, and the report shows how many each node completed.
-# DURATION gives every round the same length. A run takes about four minutes.
+# DURATION gives every round the same length. A run takes about five minutes.
 #
 # Raw results stay in build/bench/peers. The report merges all complete runs of the same sources
 # and settings, so ROUNDS=0 only repeats the report. --write puts it into the manual.
@@ -74,14 +74,17 @@ checkpoints() {
 
 # Prints a round: the target, work, duration and options of each measurement.
 # Neighbours are compared. etcd's client does not pipeline, nor can WAIT.
+# The report keeps the faster of Valkey's two ways to wait for a durable write.
 plan() {
     if wants durable && [ "$depth" = 1 ]; then
         echo 'etcd put 3s
               quorate put 10s write --w 2
-              valkey put 6s write --wait 1 --fsync'
+              valkey put 6s write --wait 1 --fsync
+              valkey put-wait-first 6s write --wait 1 --fsync --wait-first'
     elif wants durable; then
         echo 'quorate put 6s write --w 2
               valkey put 6s write --wait 1 --fsync
+              valkey put-wait-first 6s write --wait 1 --fsync --wait-first
               quorate.redis put 6s write'
     fi
     ! wants reads || echo 'quorate.redis get 1.5s read

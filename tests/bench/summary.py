@@ -57,6 +57,11 @@ def compare(lines: list[list[str]]) -> list[Comparison]:
         rounds[int(depth), work].append(
             Round(float(rate), float(p99_us) / 1000, float(cpu_us), int(checkpoints)))
     depths = sorted({depth for depth, _ in rounds})
+    for depth in depths:
+        # The median decides, because the best of each round would turn noise into a lead.
+        ways = filter(None, (rounds[depth, "valkey put"], rounds[depth, "valkey put-wait-first"]))
+        rounds[depth, "valkey put"] = max(
+            ways, key=lambda way: median(each.rate for each in way), default=[])
     suffixes = {depth: f", depth {depth}" for depth in depths} | {depths[-1]: ", pipelined", 1: ""}
     return [Comparison(title + suffixes[depth], etcd if theirs.startswith("etcd") else valkey,
                        rounds[depth, ours], rounds[depth, theirs])

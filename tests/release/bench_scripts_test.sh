@@ -48,6 +48,12 @@ done
 row=$(python3 tests/bench/summary.py "$TMPDIR/peers"{,/a,/b} | tail -n 1)
 [ "$row" = '| Durable writes, pipelined | Valkey | 0.75 (0.50–4.00) | 3.0 / 2.0 | 2.0 / 2.0 | 9.0 / 9.0 | 0 |' ] ||
     fail "summary.py: $row"
+# Valkey's other way to wait counts only if its median is higher.
+for line in '1000 2.0' '3000 3.0'; do
+    printf "16\tvalkey put-wait-first\t%s\t${line% *}\t1\t2000\t3\t9\t3\t2\t0\n" 1 2 3 >"$TMPDIR/peers/c"
+    row=$(python3 tests/bench/summary.py "$TMPDIR/peers"{,/a,/b,/c} | tail -n 1)
+    [[ $row == *"| 3.0 / ${line#* } |"* ]] || fail "summary.py, with WAIT at ${line% *}: $row"
+done
 rm -r "$TMPDIR/peers"
 
 [[ $(tests/bench/run.sh tls lib 2>&1) == 'bench: there is no part lib; the parts are: applications '* ]] ||

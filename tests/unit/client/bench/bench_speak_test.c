@@ -405,6 +405,33 @@ static void redis_pipelines_wait_for_the_disk(void **state)
     buffer_done(&out);
 }
 
+static void redis_pipelines_can_wait_for_replicas_first(void **state)
+{
+    struct speech speech = speech_of();
+    struct slice replies = slice_of_text("+OK\r\n+OK\r\n:1\r\n*2\r\n:1\r\n:1\r\n"
+                                         "+OK\r\n:1\r\n*2\r\n:1\r\n:0\r\n");
+    const int outcomes[] = {0, 0, ERR_TIMEOUT};
+    struct buffer out = {0};
+    struct answer answer;
+
+    (void)state;
+    phrases.wait = phrases.wait_ms = 1;
+    phrases.wait_aof = phrases.wait_first = true;
+    speaker_redis.end_batch(&speech, 2, &out);
+    assert_true(slice_is(buffer_slice(&out),
+                         "*3\r\n$4\r\nWAIT\r\n$1\r\n1\r\n$1\r\n1\r\n"
+                         "*4\r\n$7\r\nWAITAOF\r\n$1\r\n1\r\n$1\r\n1\r\n$1\r\n1\r\n"));
+    speaker_redis.end_batch(&speech, 1, &out);
+    for (int i = 0; i < 3; i++) {
+        assert_int_equal(speaker_redis.next(&speech, replies, true, &answer), 0);
+        assert_int_equal(answer.err, outcomes[i]);
+        replies = slice_of(replies.data + answer.size, replies.size - answer.size);
+    }
+    assert_int_equal(replies.size, 0);
+    assert_int_equal(speech.pipelines.due, 0);
+    buffer_done(&out);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -418,6 +445,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(redis_asks, begin, end),
         cmocka_unit_test_setup_teardown(redis_answers, begin, end),
         cmocka_unit_test_setup_teardown(redis_pipelines_wait_for_the_disk, begin, end),
+        cmocka_unit_test_setup_teardown(redis_pipelines_can_wait_for_replicas_first, begin, end),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
