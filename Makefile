@@ -144,7 +144,7 @@ test-s3:
 other-system: ## run make test in a Debian 13 root directory; COMMAND='make check'
 	$(Q)MAKEFLAGS= tests/other_system.sh trixie $(COMMAND)
 
-bench: bench-programs ## run benchmarks; PARTS='peers ycsb' compares with other stores, WRITE=1 updates the manual
+bench: bench-programs ## run benchmarks; PARTS='peers ycsb failures' compares with other stores, WRITE=1 updates the manual
 	$(Q)QUORATE_BIN=$(BIN) tests/bench/run.sh $(if $(WRITE),--write) $(PARTS)
 
 bench-programs: deps
@@ -155,7 +155,7 @@ $(addprefix bench-,balance grow large members peers processes regions scale size
 	$(Q)QUORATE_BIN=$(BIN) tests/bench/run.sh $(if $(WRITE),--write) '$(@:bench-%=%):$(PARTS)'
 
 bench-release: bench-programs
-	$(Q)QUORATE_BIN=$(BIN) tests/bench/run.sh --write $(or $(SECTIONS:space=uncached:space),peers ycsb)
+	$(Q)QUORATE_BIN=$(BIN) tests/bench/run.sh --write $(or $(SECTIONS:space=uncached:space),peers ycsb failures)
 
 profile: deps ## profile a node's CPU time and allocations under PUT and GET
 	$(Q)$(MAKE) CFG=release cfg-programs cfg-malloc-count

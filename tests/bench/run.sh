@@ -15,7 +15,6 @@ for part in "$@"; do
     case $part in
     --write) write=yes ;;
     disk | rates | calls | space) queue+=("nodes:$part") ;; # as released
-    failures) queue+=(operations) ;;                        # its successor
     peers) queue=(peers "${queue[@]}") ;;                   # the README's table needs its results
     *)
         [[ " $known " == *" ${part%%:*} "* ]] || bench_fail "there is no part ${part%%:*}; the parts are: $known"
@@ -28,7 +27,7 @@ mkdir -p build/bench
 for part in "${queue[@]:-nodes}"; do
     IFS=: read -r name steps <<<"$part"
     options=()
-    [[ ! $write || ! $name =~ ^(peers|ycsb|applications|operations)$ ]] || options=(--write)
+    [[ ! $write || ! $name =~ ^(peers|ycsb|failures|applications|operations)$ ]] || options=(--write)
     if ! PARTS=${steps//,/ } "tests/bench/$name.sh" "${options[@]}" | tee "build/bench/$name.md"; then
         failed+=("$name")
     elif [ "${#options[@]}" != 0 ]; then

@@ -12,10 +12,10 @@ cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/bench/ycsb/lib.sh
 . tests/bench/ycsb/lib.sh
 
-records=${RECORDS:-200000}
+records=${RECORDS:-1000000}
 small=$((records / 10)) # for ten fields, and for DynamoDB
-rounds=${ROUNDS:-2}
-duration=${DURATION:-8}
+rounds=${ROUNDS:-3}
+duration=${DURATION:-30}
 warm_up=${WARM_UP:-120} # of Cassandra after each start; loading replaces half of it
 threads=${THREADS:-128}
 rate=${RATE:-1000}

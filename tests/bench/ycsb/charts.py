@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The SVG chart of report.py."""
+"""The SVG charts of report.py."""
 import html
+import math
 from statistics import median
 
-LIGHT_BLUE, RED = "#8cc4e6", "#d55e00"
-WIDTH = 860
+BLUE, LIGHT_BLUE, RED, GREEN, GRID = "#0072b2", "#8cc4e6", "#d55e00", "#009e73", "#d8d8d8"
+WIDTH, PANEL = 860, 225
 BOLD = ' font-weight="bold"'
+Timeline = list[dict[str, float]]
 
 
 def svg(height: int, parts: list[str]) -> str:
@@ -46,3 +48,46 @@ def ratios(titles: list[str], columns: dict[str, list[list[float]]]) -> str:
         parts += [line([(left + scale, 60), (left + scale, bottom)], "#666"),
                   label(left + scale, bottom + 15, "Cassandra", "middle")]
     return svg(bottom + 28, parts)
+
+
+def panel(left: int, top: int, steps: Timeline, has_scale: bool) -> list[str]:
+    """The share of successful requests, above latencies on a logarithmic scale."""
+    def share_y(share: float) -> float:
+        return top + 34 - 28 * share
+
+    def latency_y(milliseconds: float) -> float:
+        return top + 118 - 22 * math.log10(min(max(milliseconds, 0.1), 2000))
+
+    parts = []
+    for y, text in [(share_y(1), "100%"), (share_y(0), "0%"),
+                    *((latency_y(ms), f"{ms:,} ms") for ms in (0.1, 1, 10, 100, 1000))]:
+        parts.append(line([(left, y), (left + PANEL, y)], GRID))
+        if has_scale:
+            parts.append(label(left - 6, y + 4, text, "end", ' font-size="11"'))
+    points = [(left + PANEL * (i + 0.5) / len(steps), step)
+              for i, step in enumerate(steps) if "p50" in step]
+    return [*parts,
+            line([(x, share_y(step["succeeded"] / (step["succeeded"] + step["failed"])))
+                  for x, step in points], GREEN, 2.5),
+            *(line([(x, latency_y(step[rank])) for x, step in points], colour, 1.5)
+              for rank, colour in (("p99", RED), ("p50", BLUE)))]
+
+
+def timelines(cases: dict[tuple[str, str], Timeline], before: int, fault_seconds: int) -> str:
+    faults, systems = (list(dict.fromkeys(names)) for names in zip(*cases))
+    bottom, parts = 50 + 165 * len(systems), []
+    for x, colour, width, text in (
+            (140, GREEN, 2.5, "Successful requests"), (330, RED, 1.5, "p99 latency"),
+            (480, BLUE, 1.5, "Median latency"), (640, "#eee", 14, "One node is faulty")):
+        parts += [line([(x, 18), (x + 22, 18)], colour, width), label(x + 28, 22, text)]
+    for (fault, system), steps in cases.items():
+        left, top = 140 + (PANEL + 16) * faults.index(fault), 60 + 165 * systems.index(system)
+        seconds = round(sum(step["seconds"] for step in steps))
+        scale, lasts = PANEL / seconds, seconds - before if fault == "Killed" else fault_seconds
+        parts += [box(left + scale * before, top, scale * lasts, 140, "#eee"),
+                  *panel(left, top, steps, fault == faults[0]),
+                  label(left + PANEL / 2, 52, fault, "middle", BOLD),
+                  label(8, top + 24, system, style=BOLD),
+                  *(label(left + scale * (before + at), bottom + 2, f"{at} s", "middle")
+                    for at in range(0, seconds - before, max(2, seconds // 6)))]
+    return svg(bottom + 14, list(dict.fromkeys(parts)))  # panels share their labels

@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2034
 # SPDX-License-Identifier: Apache-2.0
 #
-# Cassandra, the generator and the files of results, for ycsb.sh.
+# What ycsb.sh and failures.sh share: Cassandra, the generator and the files of results.
 # shellcheck source=tests/bench/lib.sh
 . tests/bench/lib.sh
 
@@ -68,6 +68,7 @@ report() {
     [ "$failures" = 0 ] || bench_fail "$failures measurements failed; the results are in $results"
     [ -n "$write" ] || return 0
     cp "$chart" docs/reference/ && bench_page "$1"
+    [ "$1" = ycsb ] || return 0
     python3 -B "$sources/report.py" readme build/bench/peers/summary.tsv "${@:2}" >"$output" &&
         bench_page performance README.md
 }

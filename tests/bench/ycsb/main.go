@@ -11,6 +11,7 @@
 //	warmup, seconds   the seconds before and during the measurement; without them, load the records
 //	rate              operations per second; 0 is as fast as possible
 //	watch             the pids of the servers, with commas
+//	started           a file to create when the measurement starts; also asks for a timeline
 //	label.NAME        copied to the result
 package main
 
@@ -38,6 +39,8 @@ import (
 	_ "github.com/pingcap/go-ycsb/pkg/workload"
 	"github.com/pingcap/go-ycsb/pkg/ycsb"
 )
+
+const timelineStep = 250 * time.Millisecond
 
 func check(err error) {
 	if err != nil {
@@ -122,12 +125,12 @@ func (w *timedWorkload) DoTransaction(ctx context.Context, db ycsb.DB) error {
 	return w.record(began, w.Workload.DoTransaction(context.WithoutCancel(ctx), db))
 }
 
-// summary describes the operations that began during the measurement.
-func (w *timedWorkload) summary(until time.Duration) map[string]any {
+// summary describes the operations that began in a period. Latencies include failed operations.
+func (w *timedWorkload) summary(from, until time.Duration) map[string]any {
 	var latencies []time.Duration
 	result, failed := map[string]any{}, 0
 	for _, one := range w.samples {
-		if one.at < 0 || one.at >= until {
+		if one.at < from || one.at >= until {
 			continue
 		}
 		latencies = append(latencies, one.latency)
@@ -138,7 +141,7 @@ func (w *timedWorkload) summary(until time.Duration) map[string]any {
 	}
 	slices.Sort(latencies)
 	result["succeeded"], result["failed"] = len(latencies)-failed, failed
-	result["seconds"] = until.Seconds()
+	result["seconds"] = (until - from).Seconds()
 	for name, share := range map[string]float64{"p50": 0.5, "p99": 0.99, "p99.9": 0.999, "max": 1} {
 		if count := len(latencies); count > 0 {
 			latency := latencies[min(count-1, int(share*float64(count)))]
@@ -166,7 +169,7 @@ func cpuSeconds(files map[string][]string) map[string]float64 {
 	seconds := map[string]float64{}
 	for kind, paths := range files {
 		for _, path := range paths {
-			text, _ := os.ReadFile(path) // a compiler thread can end
+			text, _ := os.ReadFile(path) // failures.sh kills a server
 			if _, fields, found := strings.Cut(string(text), ") "); found {
 				for _, ticks := range strings.Fields(fields)[11:13] {
 					seconds[kind] += must(strconv.ParseFloat(ticks, 64)) / 100
@@ -195,6 +198,10 @@ func measure(p *properties.Properties, db ycsb.DB) map[string]any {
 	}()
 
 	time.Sleep(w.warmup)
+	started, wantsTimeline := p.Get("started")
+	if wantsTimeline {
+		check(os.WriteFile(started, nil, 0o644))
+	}
 	before := cpuSeconds(files)
 	if duration == 0 {
 		<-done
@@ -205,9 +212,14 @@ func measure(p *properties.Properties, db ycsb.DB) map[string]any {
 	stop()
 	<-done
 
-	result := w.summary(duration)
+	result := w.summary(0, duration)
 	for name := range files {
 		result[name] = after[name] - before[name]
+	}
+	var timeline []map[string]any
+	for at := time.Duration(0); wantsTimeline && at < duration; at += timelineStep {
+		timeline = append(timeline, w.summary(at, at+timelineStep))
+		result["timeline"] = timeline
 	}
 	return result
 }
@@ -246,7 +258,7 @@ func main() {
 		result[name] = value
 	}
 	check(output.Encode(result))
-	if result["failed"] != 0 || result["succeeded"] == 0 {
+	if result["timeline"] == nil && (result["failed"] != 0 || result["succeeded"] == 0) {
 		log.Fatalf("%v operations succeeded and %v failed: %v", result["succeeded"], result["failed"], result["error"])
 	}
 }

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Prints tables from the results of one or more runs.
 
-    report.py ycsb CHART RESULTS...        also draws the chart
-    report.py readme SUMMARY RESULTS...    SUMMARY is the summary.tsv of peers.sh
+    report.py ycsb|failures CHART RESULTS...    also draws the chart
+    report.py readme SUMMARY RESULTS...         SUMMARY is the summary.tsv of peers.sh
 
 A file of results has one JSON object on each line, and the first holds the settings.
 """
@@ -20,11 +20,12 @@ Row = dict[str, Any]
 Pairs = list[tuple[Row, Row]]  # quorate and Cassandra in the same round
 Measure = Callable[[Row], float]
 
-SYSTEMS = {"quorate": "quorate", "cassandra": "Cassandra"}
+SYSTEMS = {"quorate": "quorate", "cassandra": "Cassandra", "etcd": "etcd"}
 DURABILITIES = {"sync": "synced", "periodic": "periodic"}
 WORKS = {"a": "A (50% updates)", "b": "B (5% updates)", "c": "C (reads)",
          "f": "F (read-modify-write)", "uniform": "A, uniform keys", "wide": "A, ten fields",
          "dynamodb": "A, DynamoDB API"}
+FAULTS = {"kill": "Killed", "pause": "Paused", "disk": "Disk hangs"}
 README_WORKS = ("a", "sync"), ("a", "periodic"), ("c", "periodic"), ("wide", "periodic")
 README_PEERS = (("Durable writes, pipelined", "Valkey"), ("Reads at R=2, pipelined", "Valkey"),
                 ("Conditional writes", "etcd"), ("Conditional writes to one key", "etcd"))
@@ -170,9 +171,33 @@ def readme(results: Results, summary: Path) -> None:
     table(["Workload", "Compared with", "quorate, per second", "Ratio (range)"], rows, 2)
 
 
+def failures(results: Results, chart: Path) -> None:
+    def extremes(texts: Iterable[str]) -> str:
+        low, *others = dict.fromkeys(texts)
+        return "–".join([low, *others[-1:]])
+
+    its = results.settings
+    cases = {(title, name): rows for fault, title in FAULTS.items()
+             for system, name in SYSTEMS.items()
+             if (rows := results.select(fault=fault, system=system))}
+    if not cases:
+        sys.exit("no timeline was measured")
+    print(f"![Successful requests and latency while one node fails]({chart.name})\n\n"
+          f"Cassandra {its['cassandra']} after a warm-up of {its['warm_up']} s, and etcd "
+          f"{its['etcd']}. {int(its['rate']):,} requests per second on {int(its['records']):,} "
+          f"records of {its['size']} bytes.\nThe table covers the whole timelines of "
+          f"{results.runs}, and the chart shows the latest. Latencies include failed requests.\n")
+    table(["Fault", "System", "Failed requests", "p50 (ms)", "p99 (ms)", "Slowest (ms)"],
+          ([*case, extremes(f"{count:,}" for count in sorted(row["failed"] for row in rows)),
+            *(extremes(number(value, 2) for value in sorted(row[rank] for row in rows))
+              for rank in ("p50", "p99", "max"))] for case, rows in cases.items()), 2)
+    chart.write_text(charts.timelines({case: rows[-1]["timeline"] for case, rows in cases.items()},
+                                      int(its["before"]), int(its["fault_seconds"])))
+
+
 if __name__ == "__main__":
     try:
-        report = {"ycsb": ycsb, "readme": readme}[sys.argv[1]]
+        report = {"ycsb": ycsb, "readme": readme, "failures": failures}[sys.argv[1]]
         report(Results(sys.argv[3:]), Path(sys.argv[2]))
     except (OSError, json.JSONDecodeError) as error:
         sys.exit(f"cannot report on the results: {error}")
