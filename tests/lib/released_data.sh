@@ -38,6 +38,10 @@ transfer() {
     [ "$(dynamo TransactWriteItems "{\"TransactItems\":[${add//AMOUNT/-7},${add//AMOUNT/7}]}")" = '{}' ]
 }
 
+# A Redis script moves 7 between two keys in one commit, and returns the second balance.
+# shellcheck disable=SC2034
+payment="eval \"redis.call('decrby', KEYS[1], 7) return redis.call('incrby', KEYS[2], 7)\" 2 {bank}a {bank}b"
+
 # Prints keys and values that compress well only with a dictionary.
 documents() {
     seq -w 1000 | sed "s/.*/&\t& $(seq -s , 1000 37 3500)/"
@@ -96,6 +100,10 @@ programs_run() {
     done
     PYTHONDONTWRITEBYTECODE=1 PYTHONPATH=client/python python3 "$release/program.py" || fail program.py
     node "$release/program.js" || fail program.js
+    if [ -e "$release/program.go" ]; then
+        need go
+        (cd client/go && go run "$release/program.go" "127.0.0.1:$http") || fail program.go
+    fi
     metric_names | still_there "$release/metrics.txt" || fail 'these metrics are gone'
     setting_names | still_there "$release/settings.txt" || fail 'these settings are gone'
 }

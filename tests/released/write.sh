@@ -55,6 +55,7 @@ done
 plan show
 says 0 put -b news gone 1 --w all
 says 0 watch -b news --from snapshot --cursor news.cursor --once
+says 0 watch -b "\$redis.0" series --from snapshot --cursor series.cursor --once
 (umask 077 && printf 'not a secret: only for this test' | base64 >backup.key)
 back_up
 
@@ -75,6 +76,13 @@ redis_says "$redis" 'zrem board dee' 1
 redis_says "$redis" 'incrby stock 5' 5
 redis_says "$redis" 'set stock 100' OK
 redis_says "$redis" 'decrby stock 7' 93
+# Consecutive members take short entries in the change log.
+redis_says "$redis" "sadd series-gone $(echo member-{001..200})" 200
+redis_says "$redis" "sadd series-kept $(echo member-{001..300})" 300
+redis_says "$redis" 'del series-gone' 1
+# The increments of a commit are stored apart from the plain ones.
+redis_says "$redis" 'incrby {bank}a 100' 100
+redis_says "$redis" "$payment" 7
 # n1 forwards some of these expires, whose versions then store the id of that operation.
 PYTHONPATH=$OLDPWD/client/python python3 -B -c 'import quorate
 db = quorate.Client(discover=False, timeout=30)
@@ -106,7 +114,7 @@ says 0 verify --wait 50s
 values_are_there
 back_up
 "$QUORATE_BIN/quorate" dump >dump.jsonl || fail dump
-archive saved backup encrypted backup.key dump.jsonl news.cursor
+archive saved backup encrypted backup.key dump.jsonl {news,series}.cursor
 metric_names | sort -u >"$release/metrics.txt"
 setting_names | sort -u >"$release/settings.txt"
 node_stop 1 2 3 4
@@ -122,6 +130,7 @@ soon 0 cluster status
 kill -KILL "${node_pids[3]}"
 says 0 load <(seq 100 | awk '{ printf "without-n3-%03d\tn3 was away %d\n", $1, $1 }')
 redis_says "$redis" 'hset ada died 1852' 1
+redis_says "$redis" "$payment" 14
 for n in {1..8}; do
     while transfer "$n"; do :; done 2>/dev/null &
 done

@@ -20,9 +20,25 @@ values_of_0_5_are_there() {
     [ "$(grep -c 'renewed value' <<<"$out")" = 32 ] || fail "$state: renewed values: $out"
 }
 
+values_of_0_6_are_there() {
+    local paid=14
+    [ "$state" != killed ] || paid=21
+    redis_says "$redis" "$payment" "$paid"
+    redis_says "$redis" 'get {bank}a' $((100 - paid))
+    redis_says "$redis" 'scard series-kept' 300
+    redis_says "$redis" 'exists series-gone' 0
+    [[ $state =~ clean|killed ]] || return 0
+    says 0 watch -b "\$redis.0" series --cursor "$TMPDIR/series.cursor" --emit-cursors --once
+    [ "$(grep '"put".*series-kept' <<<"$out" | grep -o 'member-...' | sort -u | wc -l)" = 300 ] ||
+        fail "$state: the feed lacks new members: $out"
+    [ "$(grep '"delete".*series-gone' <<<"$out" | grep -o 'member-...' | sort -u | wc -l)" = 200 ] ||
+        fail "$state: the feed lacks deleted members: $out"
+}
+
 new_values_are_there() {
     local n deadline=$((SECONDS + 60))
     [ -z "${RELEASE:-}" ] || values_of_0_5_are_there
+    [ ! -e "$TMPDIR/series.cursor" ] || values_of_0_6_are_there
     says 0 get -b documents {0001..1000} --r all --timeout 30s
     [ "$(grep -cFf <(documents | cut -f 2) <<<"$out")" = 1000 ] || fail "$state: compressed values"
     says 0 bucket show limited --format json
