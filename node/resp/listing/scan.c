@@ -156,7 +156,7 @@ static uint64_t take_in_order(struct task *task, struct walk *walk, struct scan 
     for (uint32_t i = 0; i < walk->count; i++) {
         add_stretch(task, scan, walk->first[i]);
         if (!walk->stretches[i].is_over)
-            return bytes_u64_big(walk->stretches[i].after) + 1;
+            return stretch_place(&walk->stretches[i]);
     }
     if (walk->next == UINT32_MAX)
         return 0;
@@ -188,7 +188,7 @@ static void scan_on(struct task *task)
         return;
     }
     walk->shards = shards_needed(walk, scan);
-    walk_begin(task, at);
+    walk_resume(task, at);
     walk_on(task);
 }
 

@@ -19,6 +19,17 @@ static uint64_t place_of(const struct task *task, const struct scan_item *item, 
     return bytes_u64_big(tree_key);
 }
 
+// Whether the stretch continues among the records of one hash.
+static bool is_within_place(const struct stretch *stretch)
+{
+    return bytes_u64_big(stretch->after + TREE_KEY_SIZE / 2) != UINT64_MAX;
+}
+
+uint64_t stretch_place(const struct stretch *stretch)
+{
+    return bytes_u64_big(stretch->after) + !is_within_place(stretch);
+}
+
 static void meet(struct task *task, uint32_t at, const struct scan_item *item)
 {
     struct walk *walk = task->state;
@@ -34,6 +45,10 @@ static void meet(struct task *task, uint32_t at, const struct scan_item *item)
         return;
     // The records of keys with the same hash are interleaved.
     for (met = last && last->at == place ? walk->first[at] : NULL; met; met = met->next) {
+        if (slice_equal(met->key, key))
+            return;
+    }
+    for (met = walk->stretches[at].listed; met && met->at == place; met = met->next) {
         if (slice_equal(met->key, key))
             return;
     }
@@ -72,6 +87,21 @@ static void page_make(struct task *task, uint32_t part, struct request *out)
         out->list.after = slice_of(stretch->after, TREE_KEY_SIZE);
 }
 
+static void listed_keep(struct task *task, struct stretch *stretch, const struct met *met)
+{
+    for (; met; met = met->next) {
+        if (met->at == stretch_place(stretch)) {
+            struct met *kept = arena_alloc(&task->arena, sizeof *kept);
+
+            *kept = (struct met){arena_copy(&task->arena, met->key), met->kind, met->at,
+                                 stretch->listed};
+            stretch->listed = kept;
+        }
+    }
+}
+
+// The rest of a page's last hash cannot be skipped, because another key may share that hash.
+//
 // A page may end among the expired records of a key that also has live ones. The next page then
 // begins with that key again, or continues within it if this page held nothing else.
 static void page_take(struct task *task, uint32_t part, const struct reply *reply)
@@ -79,7 +109,7 @@ static void page_take(struct task *task, uint32_t part, const struct reply *repl
     struct walk *walk = task->state;
     uint32_t at = walk->asked[part];
     struct stretch *stretch = &walk->stretches[at];
-    uint64_t begin = stretch->has_after ? bytes_u64_big(stretch->after) + !stretch->is_inside : 0;
+    uint64_t begin = stretch_place(stretch);
     uint8_t last[TREE_KEY_SIZE];
     uint64_t end, low;
     bool is_found;
@@ -97,10 +127,12 @@ static void page_take(struct task *task, uint32_t part, const struct reply *repl
                 place_of(task, &reply->scan.items[reply->scan.item_count - 1], &low) == end);
     stretch->has_after = true;
     stretch->is_inside = !is_found && end <= begin;
-    if (stretch->is_inside)
+    if (is_found || stretch->is_inside)
         memcpy(stretch->after, reply->after.data, TREE_KEY_SIZE);
     else
-        place_end(end - !is_found, stretch->after);
+        place_end(end - 1, stretch->after);
+    if (is_found && is_within_place(stretch))
+        listed_keep(task, stretch, walk->first[at]);
     stretch->is_over = memcmp(stretch->after, last, TREE_KEY_SIZE) >= 0;
 }
 
@@ -167,7 +199,7 @@ bool walk_on(struct task *task)
 
 // ---- the beginning ------------------------------------------------------------------------------
 
-void walk_begin(struct task *task, uint64_t at)
+static void walk_begin(struct task *task, uint64_t at)
 {
     struct walk *walk = task->state;
     uint32_t shards = task->session->all->shards;
@@ -177,6 +209,19 @@ void walk_begin(struct task *task, uint64_t at)
     walk->next = key_tree_shard(first, shards);
     begin_stretches(task);
     stretch_begin(&walk->stretches[0], at);
+}
+
+void walk_resume(struct task *task, uint64_t at)
+{
+    struct walk *walk = task->state;
+    struct stretch open = {.is_over = true};
+
+    for (uint32_t i = 0; i < walk->count && open.is_over; i++)
+        open = walk->stretches[i];
+    walk_begin(task, at);
+    open.shard = walk->stretches[0].shard; // the shards may have doubled
+    if (!open.is_over)
+        walk->stretches[0] = open;
 }
 
 static void topology_make(struct task *task, uint32_t part, struct request *out)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A walk through the shards of a data base, in the order of the tree: some shards at a time, page
-// after page. All records of a key are neighbours, so each key is met once; what is left of a long
-// one is stepped over. Each page is read at the database's read quorum.
+// after page. All records of a key are neighbours, so each key is met once. The replicas skip the
+// rest of a large key. Each page is read at the database's read quorum.
 #ifndef NODE_RESP_LISTING_WALK_H
 #define NODE_RESP_LISTING_WALK_H
 
@@ -23,6 +23,7 @@ struct stretch {
     bool has_after;
     bool is_over;
     bool is_inside; // `after` lies within a key of which no record has been found yet
+    struct met *listed; // the keys within whose hash a page has ended, the latest first
 };
 
 struct walk {
@@ -47,7 +48,11 @@ void walk_start(struct task *task, const struct walk *wish, uint64_t at);
 // The next pages of what was begun, or further shards where that is over. False: nothing is left.
 bool walk_on(struct task *task);
 
-// Goes on from another place in the order of the tree; walk_on follows.
-void walk_begin(struct task *task, uint64_t at);
+// The first place in the order of the tree that a stretch has not read in full.
+uint64_t stretch_place(const struct stretch *stretch);
+
+// Continues at the first place that has not been read in full, and discards the progress of the
+// stretches after it. Call walk_on next.
+void walk_resume(struct task *task, uint64_t at);
 
 #endif
