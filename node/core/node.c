@@ -483,7 +483,7 @@ const struct actions *node_step(struct node *node, const struct event *event)
     ops_renew(node);
     leader_step(node);
     for (uint64_t low; leader_take_corrupt(node, &low);)
-        damaged_rebuild_group(node, low);
+        damaged_rebuild_group(node, low, false);
     do
         requests_resume(node);
     while (locks_step(node) || (node->ready_flows && shares_wake(node)));

@@ -23,6 +23,7 @@ static void read_make(struct task *task, uint32_t part, struct request *out)
     out->list.after = gather->groups[at].after;
     out->list.items_max = gather->groups[at].more ? 0 : gather->items_max;
     out->removes = gather->removes ? REMOVES_KEY : 0;
+    out->lock.discards = gather->removes;
     if (!out->lock.mode) // for this page only, so that a long read does not stop the writers
         out->lock.mode = gather->fills_commit ? LOCK_EXCLUSIVE : LOCK_SHARED;
 }

@@ -2,6 +2,7 @@
 #include "node/core/page/page.h"
 
 #include "node/core/lock/lock.h"
+#include "node/core/page/removal.h"
 #include "node/core/quorum/deadlines.h"
 #include "node/core/quorum/poll_reply.h"
 #include "node/core/quorum/pool.h"
@@ -128,6 +129,8 @@ static void group_reply(struct node *node, struct get *get)
     }
     if ((poll->counts || items_may_have_expired(node, reply)) && get_await_time(node, get))
         return;
+    if (get->is_removal && removal_awaits_majority(node, get, reply))
+        return;
     get_mark_fallback_only(node, poll, reply);
     reply_outcome(node, &poll->op, reply);
     poll_end(node, poll);
@@ -155,6 +158,7 @@ void page_read(struct node *node, const struct origin *origin, const struct requ
 {
     static const struct get_kind kind = {.complete = group_reply,
                                          .fail = get_reply_error,
+                                         .retries = removal_awaits_rebuild,
                                          .query = page_query,
                                          .read_local = page_read_local,
                                          .keep_partial = answer_is_partial};
@@ -162,6 +166,9 @@ void page_read(struct node *node, const struct origin *origin, const struct requ
 
     get_set_request(node, get, request, options->properties);
     get->poll.counts = request->list.counts;
+    get->is_removal = !get->poll.counts &&
+                      (request->key.size ? request->lock.discards : request->lock.mode != 0) &&
+                      bucket_class_of(key->bucket)->has_kinds && !request_is_ordered(request);
     if (!get->poll.counts)
         get->poll.range = range_of(request);
     if (request_is_ordered(request))
@@ -217,7 +224,7 @@ static void type_complete(struct node *node, struct get *get)
         err = range_repair_type(node, poll);
     }
     if (err == ERR_DAMAGED)
-        damaged_rebuild_group(node, poll->key.low);
+        damaged_rebuild_group(node, poll->key.low, false);
     // If round numbers were reused, a late page could be merged with those of another range.
     if (err && poll->op.round == UINT8_MAX)
         err = ERR_TIMEOUT;

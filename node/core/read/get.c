@@ -151,9 +151,9 @@ void get_settle(struct node *node, struct op *op)
     else
         ask_enough(node, get); // the local replica, then the fastest owners, then fallback nodes
     verdict = poll_verdict(node, &get->poll);
-    if (verdict == QUORUM_IMPOSSIBLE)
+    if (verdict == QUORUM_IMPOSSIBLE && !(get->kind->retries && get->kind->retries(node, get)))
         get_fail(node, get, ERR_UNAVAILABLE);
-    else if (verdict == QUORUM_WAIT || node->reads->hooks.awaits_local(node, &get->poll))
+    else if (verdict != QUORUM_MET || node->reads->hooks.awaits_local(node, &get->poll))
         return;
     else if (get->kind->complete)
         get->kind->complete(node, get);

@@ -22,6 +22,8 @@ struct get_kind {
 
     // Replaces the merge and the read repair. It must end the read, restart it or await the time.
     void (*complete)(struct node *node, struct get *get);
+    // Too many replicas have failed. Returns true if it has paused the read instead of failing it.
+    bool (*retries)(struct node *node, struct get *get);
     // These replace ask_enough and the hedging. `next` is the result of ask_next.
     void (*ask)(struct node *node, struct get *get);
     void (*hedge)(struct node *node, struct get *get, int next);
@@ -67,6 +69,7 @@ struct get {
     struct internal_read internal;
     get_followed *follow;
     struct buffer saved;
+    bool is_removal; // the client will delete the records that it finds
 };
 
 #endif

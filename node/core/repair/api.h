@@ -12,8 +12,9 @@ void repair_status(struct node *node, struct status *status);
 
 // ---- damaged.c ----------------------------------------------------------------------------------
 
-// Starts to rebuild the first corrupt records of a group, without waiting for the next turn.
-void damaged_rebuild_group(struct node *node, uint64_t low);
+// Starts to rebuild the first corrupt records of a group, without waiting for the next turn. For a
+// delete, it also removes those that no replica can read.
+void damaged_rebuild_group(struct node *node, uint64_t low, bool is_for_delete);
 
 // ---- pull.c -------------------------------------------------------------------------------------
 

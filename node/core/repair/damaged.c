@@ -182,11 +182,25 @@ void damaged_continue(struct node *node)
     window_fill(node);
 }
 
-void damaged_rebuild_group(struct node *node, uint64_t low)
+static void nameless_take(struct node *node, const struct damaged *damaged)
+{
+    struct damaged *entry = damaged_find(node->repair, slice_of(damaged->tree_key, TREE_KEY_SIZE));
+
+    if (!entry && !window_is_full(node->repair)) {
+        key_take(node, damaged);
+    } else if (entry && damaged->is_deleted && !entry->is_deleted) {
+        entry->is_deleted = true;
+        if (!nothing_judge(node, entry, NULL))
+            members_ask(node, entry, false);
+    }
+}
+
+void damaged_rebuild_group(struct node *node, uint64_t low, bool is_for_delete)
 {
     struct key key = {.low = low};
     struct damaged damaged = {.shard = key_shard(&key, node->topology->shards),
-                              .asked_us = node->now_us};
+                              .asked_us = node->now_us,
+                              .is_deleted = is_for_delete};
     uint8_t after[TREE_KEY_SIZE];
 
     if (!repair_ready(node) || !own_copy_find(node, damaged.shard) ||
@@ -199,10 +213,9 @@ void damaged_rebuild_group(struct node *node, uint64_t low)
             return;
         memcpy(after, damaged.tree_key, TREE_KEY_SIZE);
         if (name_recover(node, after, &key))
-            rebuild_start(node, &key);
-        else if (!window_is_full(node->repair) &&
-                 !damaged_find(node->repair, slice_of(after, TREE_KEY_SIZE)))
-            key_take(node, &damaged);
+            (is_for_delete ? rebuild_for_delete : rebuild_start)(node, &key);
+        else
+            nameless_take(node, &damaged);
     }
 }
 
@@ -355,7 +368,7 @@ static bool nothing_is_final(struct node *node, const struct damaged *damaged,
         rebuild_claims_since(node, shard, damaged->asked_us) ||
         name_recover(node, damaged->tree_key, &key))
         return false;
-    if (!damaged->nothing && !rebuild_is_awaited(node, shard))
+    if (!damaged->nothing && !damaged->is_deleted && !rebuild_is_awaited(node, shard))
         return false;
     clock_copy(&known, seen);
     return rebuild_is_last(node, shard) ||
@@ -388,7 +401,8 @@ static bool may_search(struct node *node, const struct damaged *damaged)
 {
     struct key hashed = key_locate_tree(node, damaged->tree_key), named;
 
-    return owners_have_answered(node, damaged) && rebuild_is_awaited(node, damaged->shard) &&
+    return owners_have_answered(node, damaged) &&
+           (damaged->is_deleted || rebuild_is_awaited(node, damaged->shard)) &&
            !rebuild_claims_since(node, damaged->shard, damaged->asked_us) &&
            !write_is_in_flight(node, &hashed) && !name_recover(node, damaged->tree_key, &named);
 }

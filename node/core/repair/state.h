@@ -52,6 +52,7 @@ struct damaged {
     uint64_t asked_us;
     uint32_t answered; // by rank: owners that hold nothing of it, or nothing whole
     bool nothing;      // one of them holds nothing, and its copy is complete
+    bool is_deleted;   // a client is deleting its Redis key
     bool is_corrupt_elsewhere;
     struct search search;
 };

@@ -9,6 +9,18 @@
 struct lifetime;
 struct own_copy;
 
+// ---- erased.c -----------------------------------------------------------------------------------
+
+// The dots in the owners' answers that a majority is not known to have. They are in the arena.
+struct clock minority_dots(struct node *node, uint32_t shard, const struct clock *answers,
+                           uint32_t count);
+
+// Whether one of those dots may have erased a record of the key's group, or of its shard if the key
+// has no name. The records in `found`, by `low ^ high`, do not count. Thousands of dots are not
+// looked up, and count only in a strict database.
+bool erased_may_linger(struct node *node, const struct key *key, const struct clock *dots,
+                       const struct table *found, bool is_strict);
+
 // ---- kind.c -------------------------------------------------------------------------------------
 
 // Nothing was found under the key. When its group holds another kind of record the reply says that

@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: Apache-2.0
+// The reasons for which the read before a Redis DEL or FLUSHDB pauses and starts again.
+#ifndef NODE_CORE_PAGE_REMOVAL_H
+#define NODE_CORE_PAGE_REMOVAL_H
+
+#include "node/core/read/get.h"
+
+// Pauses or fails the read, and returns true, if its merged `reply` may lack a record that only a
+// minority has erased (types/erased.c).
+bool removal_awaits_majority(struct node *node, struct get *get, const struct reply *reply);
+
+// The `retries` hook. Rebuilds the key's corrupt records, or drops those that no replica can read.
+bool removal_awaits_rebuild(struct node *node, struct get *get);
+
+#endif

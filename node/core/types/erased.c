@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+// A delete that timed out may have erased a field on one replica, while a second replica has missed
+// both the field and the delete. A later DEL that reads those two cannot name the field, and so
+// cannot delete it again, yet a third replica still shows it. The DEL must therefore wait until
+// anti-entropy has brought the first delete to a majority.
+#include "node/core/types/api.h"
+
+#include "node/core/runtime/owners.h"
+#include "node/core/shard/copies.h"
+
+enum { LOOKUPS_MAX = 4096 };
+
+// Removes the dots that a majority of the owners has, according to one clock from each.
+static void majority_subtract(struct node *node, struct clock *dots, const struct clock *clocks,
+                              uint32_t count)
+{
+    uint32_t majority = replicas_count(node) / 2 + 1;
+    struct clock held[REPLICAS_MAX + 1] = {*dots}; // by at least that many owners
+    struct clock both = clock_in(&node->arena);
+
+    for (uint32_t owners = 1; owners <= majority; owners++)
+        held[owners] = clock_in(&node->arena);
+    for (uint32_t i = 0; i < count && dots->count; i++) {
+        for (uint32_t owners = majority; owners > 0; owners--) {
+            clock_copy(&both, &held[owners - 1]);
+            clock_intersect(&both, &clocks[i]);
+            clock_join(&held[owners], &both);
+        }
+    }
+    clock_subtract(dots, &held[majority]);
+}
+
+// A clock compaction requires all owners to have the compacted dots.
+static void folded_subtract(struct node *node, struct clock *dots)
+{
+    struct clock fold = clock_in(&node->arena);
+
+    if (clock_folded(dots))
+        clock_add_run(&fold, dots->runs[0]);
+    clock_subtract(dots, &fold);
+}
+
+struct clock minority_dots(struct node *node, uint32_t shard, const struct clock *answers,
+                           uint32_t count)
+{
+    const struct own_copy *own = own_copy_find(node, shard);
+    struct clock dots = clock_in(&node->arena), offers[REPLICAS_MAX];
+    uint32_t offered = 0;
+
+    for (uint32_t i = 0; i < count; i++)
+        clock_join(&dots, &answers[i]);
+    folded_subtract(node, &dots);
+    majority_subtract(node, &dots, answers, count);
+    if (own && owner_is_self(node, shard))
+        offers[offered++] = own->ours.clock;
+    for (uint32_t i = 0; own && i < own->other_count; i++) {
+        if (owner_rank(node, shard, own->others[i]->node) >= 0)
+            offers[offered++] = own->others[i]->offer.clock;
+    }
+    majority_subtract(node, &dots, offers, offered);
+    return dots;
+}
+
+bool erased_may_linger(struct node *node, const struct key *key, const struct clock *dots,
+                       const struct table *found, bool is_strict)
+{
+    if (clock_size(dots) > LOOKUPS_MAX)
+        return is_strict;
+    for (uint32_t i = 0; i < dots->count; i++) {
+        const struct run *run = &dots->runs[i];
+
+        for (struct dot dot = {run->actor, run->first}; dot.counter <= run->last; dot.counter++) {
+            const uint8_t *tree_key = store_dot_key(node->store, key->shard, dot);
+            struct key written;
+
+            if (!tree_key)
+                return true;
+            written = key_of_tree(tree_key, 1);
+            if ((!key->key.size || written.low == key->low) &&
+                !table_find(found, written.low ^ written.high))
+                return true;
+        }
+    }
+    return false;
+}
