@@ -59,3 +59,22 @@ bool divided_proposal(struct node *node, const struct batch *batch)
     }
     return false;
 }
+
+// The commit may have no record in the batch's shard, so the name is found by trial.
+bool divided_readdress(struct node *node, const struct batch *batch, struct slice *name)
+{
+    const struct key *own = &batch->poll.key;
+    uint8_t trial[1 + sizeof(uint64_t)] = {sizeof(uint64_t)}; // see group_encode
+    struct key key;
+
+    if (node->topology->shards <= SLOTS || key_locate(node, own->bucket, *name, &key) ||
+        (owners_generation(node, key.shard) == owners_generation(node, own->shard) &&
+         have_same_owners(node, key.shard, own->shard)))
+        return false;
+    for (uint64_t number = 0; key.shard != own->shard; number++) {
+        bytes_put_u64(trial + 1, number);
+        check(key_locate(node, own->bucket, slice_of(trial, sizeof trial), &key) == 0);
+    }
+    *name = arena_copy(&node->arena, key.key);
+    return true;
+}

@@ -14,4 +14,9 @@ bool divided_slot_bars(struct node *node, const struct batch *batch);
 // cannot show whether it was decided, so its programs must not run again.
 bool divided_proposal(struct node *node, const struct batch *batch);
 
+// Replicas take a message's shard from its key. If `name` is in a half whose replicas have moved
+// apart from the batch's, this replaces it by a name in the batch's shard, and returns true. Those
+// owners then store the other half's records as fallback nodes, and hand them off.
+bool divided_readdress(struct node *node, const struct batch *batch, struct slice *name);
+
 #endif

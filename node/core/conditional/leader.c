@@ -127,7 +127,7 @@ static void apply_ask(struct node *node, struct batch *batch)
     struct written first;
 
     check(written_next(&rest, &node->arena, &first));
-    if (reader_left(&rest))
+    if (divided_readdress(node, batch, &first.key) || reader_left(&rest))
         message = (struct message){.kind = MESSAGE_APPLY_ALL, .payload = commit};
     else
         message.replica.delta = first.delta;
