@@ -144,7 +144,7 @@ static const char *advice(int err)
     case ERR_CONNECT:
         return ": is the node running? Choose other endpoints with -e HOST:PORT";
     case ERR_NO_CLUSTER:
-        return ": form a cluster with quorate cluster init";
+        return ": see quorate cluster status";
     default:
         return "";
     }
@@ -156,7 +156,7 @@ int complain_result(const struct quorate_result *result)
     const char *todo = advice(result->err);
 
     // Some sentences say it already.
-    if (*todo && strstr(message, "cluster init"))
+    if (strstr(message, "cluster init") || strstr(message, "use another node"))
         todo = "";
     complain("%s%s", message, todo);
     // Whoever sees another code may take it that nothing was written.

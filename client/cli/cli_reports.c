@@ -16,7 +16,7 @@ int reports_ask(struct quorate_client *client, enum method method, bool reset, s
         failure = failure ? failure : out->results[member];
     }
     if (!failure)
-        complain("this node belongs to no cluster yet: form one with quorate cluster init");
+        complain("this node belongs to no cluster yet: see quorate cluster status");
     code = failure ? complain_result(failure) : err_exit(ERR_NO_CLUSTER);
     cli_survey_done(out);
     return code;

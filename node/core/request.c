@@ -98,7 +98,7 @@ int admission_refusal(struct node *node, const struct origin *origin, const stru
 static int data_refusal(struct node *node, const struct request *request, const char **out_text)
 {
     if (!node->topology) {
-        *out_text = reply_no_cluster;
+        *out_text = reply_no_cluster(node);
         return ERR_NO_CLUSTER;
     }
     if (request_write(request)->value.size > node->settings.value_size_max &&

@@ -148,6 +148,8 @@ function judge() {
     const ill = owners.filter((one) => one.trouble);
     const behind = owners.filter((one) => one.catching_up);
 
+    if (!epoch && members.some((one) => one.epoch))
+        return ['warn', 'No cluster yet', ['This node is waiting for the topology.']];
     if (!epoch)
         return ['warn', 'No cluster yet', [`${plural(members.length, 'node')} found. To create a ` +
             `cluster, run: quorate cluster init --nodes ${members.length}` +

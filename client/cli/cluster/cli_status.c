@@ -93,9 +93,14 @@ static void no_cluster_text(const struct cluster_report *report, struct output *
     enum { INIT_REPLICAS = 3 }; // the default of cluster init
     uint32_t nodes = 0;
 
-    for (uint32_t i = 0; i < report->count; i++)
+    for (uint32_t i = 0; i < report->count; i++) {
+        if (report->members[i].view.epoch) {
+            output_format(output, "no cluster yet: this node is waiting for the topology\n");
+            return;
+        }
         nodes += report->members[i].first == &report->members[i] &&
                  report->members[i].view.state == MEMBER_ALIVE;
+    }
     output_format(output, "no cluster yet: quorate cluster init --nodes %u", nodes);
     if (nodes < INIT_REPLICAS)
         output_format(output, " --replicas %u", nodes);

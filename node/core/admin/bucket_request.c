@@ -155,7 +155,7 @@ void bucket_request(struct node *node, const struct origin *origin, const struct
     struct key key;
 
     if (!node->topology)
-        reply_error(node, origin, request->method, ERR_NO_CLUSTER, reply_no_cluster);
+        reply_error(node, origin, request->method, ERR_NO_CLUSTER, reply_no_cluster(node));
     else if (request->bucket.size > BUCKET_SIZE_MAX)
         reply_error(node, origin, request->method, ERR_TOO_LARGE, "a bucket name has 1..255 bytes");
     else if (bucket_key(node, request->bucket, &key) ||

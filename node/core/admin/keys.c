@@ -217,7 +217,7 @@ void keys_request(struct node *node, const struct origin *origin, const struct r
 
     if (!node->topology || text) {
         reply_error(node, origin, METHOD_KEYS, text ? ERR_INVALID : ERR_NO_CLUSTER,
-                    text ? text : reply_no_cluster);
+                    text ? text : reply_no_cluster(node));
         return;
     }
     search.reply->keys.items =

@@ -417,7 +417,7 @@ void plan_request(struct node *node, const struct origin *origin, const struct r
     struct key key;
 
     if (!node->topology) {
-        reply_error(node, origin, METHOD_PLAN, ERR_NO_CLUSTER, reply_no_cluster);
+        reply_error(node, origin, METHOD_PLAN, ERR_NO_CLUSTER, reply_no_cluster(node));
         return;
     }
     check(plan_key(node, &key) == 0);

@@ -123,7 +123,7 @@ void sizes_request(struct node *node, const struct origin *origin, const struct 
     struct sizes *sizes;
 
     if (!node->topology) {
-        reply_error(node, origin, METHOD_SIZES, ERR_NO_CLUSTER, reply_no_cluster);
+        reply_error(node, origin, METHOD_SIZES, ERR_NO_CLUSTER, reply_no_cluster(node));
         return;
     }
     if (request->list.prefix.size > BUCKET_SIZE_MAX ||

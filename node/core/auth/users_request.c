@@ -425,7 +425,7 @@ static int change(struct node *node, const struct access_entry *entry, const cha
 void users_request(struct node *node, const struct origin *origin, const struct request *request)
 {
     const struct access_entry *person = access_person(&node->auth->access, request->access.user);
-    const char *text = reply_no_cluster;
+    const char *text = reply_no_cluster(node);
     struct access_entry entry;
     int err = node->topology ? 0 : ERR_NO_CLUSTER;
 

@@ -35,7 +35,7 @@ static const char *options_fault(struct node *node, const struct request *reques
 
 int start_refusal(struct node *node, const struct request *request, const char **out_text)
 {
-    *out_text = reply_no_cluster;
+    *out_text = reply_no_cluster(node);
     if (!node->topology)
         return ERR_NO_CLUSTER;
     *out_text = "changes: this node is not a member of the cluster: use another node";

@@ -118,7 +118,16 @@ void reply_lease_ended(struct node *node, const struct origin *origin, enum meth
                            method_title(method), node->settings.self.name));
 }
 
-const char reply_no_cluster[] = "this node belongs to no cluster yet: run quorate cluster init";
+const char *reply_no_cluster(const struct node *node)
+{
+    const struct peer *peer;
+
+    for (size_t at = 0; !node->topology && (peer = table_next(&node->peers, &at));) {
+        if (peer->view.epoch || peer->linked_epoch)
+            return "this node has not received the cluster's topology yet: use another node";
+    }
+    return "this node belongs to no cluster yet: to form a new one, run quorate cluster init";
+}
 
 bool shard_refused(struct node *node, const struct origin *origin, const struct request *request)
 {
@@ -126,7 +135,7 @@ bool shard_refused(struct node *node, const struct origin *origin, const struct 
     uint32_t first, counted;
 
     if (!node->topology) {
-        reply_error(node, origin, request->method, ERR_NO_CLUSTER, reply_no_cluster);
+        reply_error(node, origin, request->method, ERR_NO_CLUSTER, reply_no_cluster(node));
         return true;
     }
     first = topology_first_shards(node->topology);

@@ -12,7 +12,7 @@ void reply_error(struct node *node, const struct origin *origin, enum method met
 // Refuses a write that is too late. A peer whose lease has ended gets ERR_STALE, and may resend.
 void reply_lease_ended(struct node *node, const struct origin *origin, enum method method);
 
-extern const char reply_no_cluster[]; // with ERR_NO_CLUSTER
+const char *reply_no_cluster(const struct node *node); // the text of ERR_NO_CLUSTER
 
 // True after a refusal: the shard that the request names is none, or the place in it.
 bool shard_refused(struct node *node, const struct origin *origin, const struct request *request);

@@ -22,7 +22,7 @@ struct stretch {
     uint8_t after[TREE_KEY_SIZE];
     bool has_after;
     bool is_over;
-    bool is_inside; // `after` lies within a key of which no record has been found yet
+    bool is_inside;     // `after` lies within a key of which no record has been found yet
     struct met *listed; // the keys within whose hash a page has ended, the latest first
 };
 
