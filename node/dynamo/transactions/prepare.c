@@ -47,10 +47,10 @@ static void verified(struct operation *op, struct write *write, enum lease_verdi
 
     action->table->table = write->table;
     transact_fail(op, transact, err);
-    if (verdict == LEASE_DELETED || verdict == LEASE_UNFIT) {
-        transact->must_restart |= action->table->is_cached;
+    if (verdict == LEASE_UNFIT)
+        transact_table_changed(op, action);
+    else if (verdict == LEASE_DELETED) // transact_tables_judge finds out whether it was recreated
         transact_cancel(action, FAULT_CONFLICT, "The table has changed");
-    }
     if (transact->err || action->fault)
         action_end(op, transact);
     else if (verdict == LEASE_SAME && write->is_judged)

@@ -233,6 +233,7 @@ static void table_checked(struct operation *op, void *what, struct known *known,
 
     transact_fail(op, transact, err);
     used->is_deleted = !err && (!known || known->table.id != used->table->id);
+    used->is_recreated = known && used->is_deleted;
     used->current = known && !used->is_deleted ? operation_keep(op, known) : NULL;
     if (--transact->open == 0)
         transact->then(op, transact);

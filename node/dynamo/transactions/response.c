@@ -4,6 +4,7 @@
 #include "base/json.h"
 #include "node/dynamo/operations/alter.h"
 #include "node/dynamo/operations/capacity.h"
+#include "node/dynamo/operations/deadline.h"
 #include "node/dynamo/operations/item.h"
 #include "node/dynamo/transactions/transact.h"
 
@@ -39,13 +40,22 @@ void transact_overdue(struct transact *transact)
                         "The transaction took too long and was aborted");
 }
 
+// A cached description may have been stale before the request arrived, so the request starts again.
+// A late one is cancelled instead, because it would have to wait for this attempt's cleanup.
+void transact_table_changed(const struct operation *op, struct transact_action *action)
+{
+    action->transact->must_restart |= action->table->is_cached && !deadline_is_near(op);
+    transact_cancel(action, FAULT_CONFLICT, "The table has changed");
+}
+
 void transact_tables_judge(struct operation *op, struct transact *transact)
 {
     for (uint32_t i = 0; i < transact->count; i++) {
         struct transact_action *action = &transact->actions[i];
 
-        transact->must_restart |= action->table->is_deleted && action->table->is_cached;
-        if (action->table->is_deleted)
+        if (action->table->is_recreated && action->table->is_cached)
+            transact_table_changed(op, action);
+        else if (action->table->is_deleted)
             scope_refuse(&op->scope, FAULT_NOT_FOUND, "Requested resource not found");
         else if (action->table->current && !action->write.premise.id && !action->keeps_item &&
                  !alter_same_upkeep(action->table->current, action->write.table))

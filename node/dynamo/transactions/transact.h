@@ -27,6 +27,7 @@ struct transact_table {
     bool is_cached;
     const struct table *current; // at the last transact_tables_check; NULL: unknown or deleted
     bool is_deleted;
+    bool is_recreated; // it is deleted, and a new table has its name
 };
 
 // One element of TransactItems.
@@ -116,6 +117,7 @@ void transact_leftovers_delete(struct operation *op, const struct transact_actio
 void transact_fail(struct operation *op, struct transact *transact, int err);
 void transact_cancel(struct transact_action *action, enum fault fault, const char *message);
 void transact_conflict(struct transact_action *action);
+void transact_table_changed(const struct operation *op, struct transact_action *action);
 void transact_overdue(struct transact *transact);
 
 // response.c: turns what transact_tables_check has found into failures.

@@ -271,6 +271,24 @@ static void a_table_is_replaced_while_a_node_is_down(void **state)
     }
 }
 
+// Between regions, the rounds of a cleanup and a second attempt could exceed the deadline.
+static void a_transaction_on_a_deleted_table_does_not_restart(void **state)
+{
+    struct call *deletion, *call;
+
+    (void)state;
+    cluster_begin(3, 1, ROUND_US);
+    succeed(leader, "CreateTable", TWO SCHEMA);
+    succeed(other, "TransactWriteItems", put_in_two);
+    succeed(other, "TransactWriteItems", put_in_two);
+    deletion = begin(leader, "DeleteTable", TWO "}");
+    pass(4 * ROUND_US);
+    call = begin(other, "TransactWriteItems", put_in_two);
+    assert_says(call, "ResourceNotFound");
+    assert_says(deletion, "DELETING");
+    assert_in_range(call->took_us / ROUND_US, 1, 16);
+}
+
 static void cached_descriptions_do_not_miss_a_new_index(void **state)
 {
     (void)state;
@@ -716,6 +734,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(writes_take_two_rounds_and_transactions_eight),
         TEST(a_table_is_replaced_while_a_node_is_down),
+        TEST(a_transaction_on_a_deleted_table_does_not_restart),
         TEST(cached_descriptions_do_not_miss_a_new_index),
         TEST(a_paused_leader_does_not_write_to_a_deleted_table),
         TEST(a_transaction_does_not_straddle_the_deletion_of_a_table),
