@@ -78,6 +78,8 @@ static struct varint varint_read_any(struct slice bytes)
 
     if (last && bytes.data[last]) // two to eight bytes, without padding
         return (struct varint){septets_join(word & (ends - 1)), last + 1};
+    if (!ends && bytes.size > 8 && (int8_t)bytes.data[8] > 0) // nine, as the ids of operations
+        return (struct varint){septets_join(word) | (uint64_t)bytes.data[8] << 56, 9};
 #pragma GCC unroll 10
     for (size_t i = 0; i < VARINT_SIZE_MAX; i++) {
         if (i == bytes.size)

@@ -127,15 +127,16 @@ struct writer {
     uint64_t bits;
     unsigned held;
     unsigned width;
-    unsigned last;         // the code that was learnt last
-    uint32_t slots[SLOTS]; // prefix code, byte and code; 0: free (no code that is learnt is 0)
+    unsigned last;   // the code that was learnt last
+    uint32_t *slots; // prefix code, byte and code; 0: free (no code that is learnt is 0)
+    uint32_t mask;   // the number of slots, minus 1
 };
 
 static void start_table(struct writer *writer)
 {
     writer->width = WIDTH_MIN;
     writer->last = CODE_END;
-    memset(writer->slots, 0, sizeof writer->slots);
+    memset(writer->slots, 0, (writer->mask + 1) * sizeof *writer->slots);
 }
 
 static void write_code(struct writer *writer, unsigned code)
@@ -152,10 +153,10 @@ static void write_code(struct writer *writer, unsigned code)
 // The slot of prefix and byte: theirs, or the free one that could be.
 static uint32_t *slot_of(struct writer *writer, uint32_t key)
 {
-    uint32_t at = key * 2654435761U >> 19; // Fibonacci hashing: the upper 13 bits
+    uint32_t at = key * 2654435761U >> 19 & writer->mask; // Fibonacci hashing
 
     while (writer->slots[at] && writer->slots[at] >> CODE_BITS != key)
-        at = (at + 1) % SLOTS;
+        at = (at + 1) & writer->mask;
     return &writer->slots[at];
 }
 
@@ -175,7 +176,10 @@ static bool count_code(struct writer *writer)
 
 void lzw_write(struct slice plain, struct buffer *out)
 {
-    struct writer writer = {.out = out};
+    enum { FEW_SLOTS = 512 }; // a short packet would spend most of its time clearing the table
+    uint32_t slots[SLOTS];
+    struct writer writer = {out, .slots = slots,
+                            .mask = plain.size <= FEW_SLOTS / 2 ? FEW_SLOTS - 1 : SLOTS - 1};
     unsigned prefix = plain.size ? plain.data[0] : 0;
 
     start_table(&writer);

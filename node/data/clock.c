@@ -71,8 +71,14 @@ static void runs_grow(struct clock *clock, uint32_t need)
 
 static inline void runs_reserve(struct clock *clock, uint32_t need)
 {
-    if (need > clock->capacity)
+    if (need <= clock->capacity)
+        return;
+    if (clock->count || !clock->arena || need > RUNS_MIN) {
         runs_grow(clock, need);
+    } else { // most clocks are small, and live for one step
+        clock->runs = arena_alloc(clock->arena, RUNS_MIN * sizeof *clock->runs);
+        clock->capacity = RUNS_MIN;
+    }
 }
 
 // True when the run ends before the dot.

@@ -128,7 +128,7 @@ struct slice group_tag(struct slice group)
     return close && close > open + 1 ? slice_of(open + 1, (size_t)(close - open - 1)) : group;
 }
 
-uint32_t group_slot(struct slice group)
+__attribute__((flatten)) uint32_t group_slot(struct slice group)
 {
     return crc16(group_tag(group)) & (SLOTS - 1);
 }

@@ -630,12 +630,13 @@ bool peer_message_key(struct slice frame, struct key *out)
     struct reader reader;
     struct head head;
 
-    if (read_head(frame, &head) || head.body_size != frame.size - head.size)
+    if (read_head(frame, &head) || head.body_size != frame.size - head.size || !head.body_size)
         return false;
     reader = reader_of(slice_of(frame.data + head.size, head.body_size));
-    message.kind = (enum message_kind)read_kind_and_time(&reader, &message);
+    message.kind = (enum message_kind)(*reader.at & ~HAS_TIME);
     if (message.kind != MESSAGE_APPLY && message.kind != MESSAGE_READ)
         return false;
+    (void)read_kind_and_time(&reader, &message);
     (void)reader_varint(&reader); // op
     (void)reader_u8(&reader);     // error
     role_decode(&reader, NULL, &message);

@@ -37,14 +37,17 @@ static uint64_t pause_us(int err)
     return err == ERR_AGAIN || err == ERR_STALE ? SOON_US : ROOM_US;
 }
 
+static uint64_t patience_us(const struct node *node, const struct answer *answer)
+{
+    return answer->busy ? pause_us(answer->err)
+                        : ROUND_SILENT_US + peer_distance_us(node, answer->node);
+}
+
 static bool is_due(const struct node *node, const struct answer *answer)
 {
-    uint64_t patience_us = answer->busy ? pause_us(answer->err)
-                                        : ROUND_SILENT_US + peer_distance_us(node, answer->node);
-
     return answer->state != ANSWER_OK && node_reachable(node, answer->node) &&
            !member_is_dead(node, answer->node) &&
-           (!answer->asked_us || node->now_us >= answer->asked_us + patience_us);
+           (!answer->asked_us || node->now_us >= answer->asked_us + patience_us(node, answer));
 }
 
 void round_ask(struct node *node, struct poll *poll, const struct message *message, uint32_t count)

@@ -17,11 +17,11 @@ enum {
 };
 
 struct views {
-    struct node_view items[META_VIEWS_MAX];
     size_t count;
     bool is_listed[MEMBERS_MAX]; // by member of the topology: gossip remembers it
     bool is_up[MEMBERS_MAX];
     uint8_t reach[MEMBERS_MAX];
+    struct node_view items[META_VIEWS_MAX]; // not cleared, because few are used
 };
 
 static void view_add(struct views *views, const struct swim_member *member, uint64_t now_ms)
@@ -145,9 +145,10 @@ void report_write(const struct ring *ring, uint64_t now_ms, struct buffer *out)
 {
     struct node_load load = {.node_id = ring->self};
     const struct topology *topology = ring->calls->load(ring->data, &load);
-    struct views *views = memory_new(sizeof *views);
+    struct views *views = memory_grow(NULL, sizeof *views);
     struct buffer forgotten = {0}, links = {0}, owners = {0};
 
+    memset(views, 0, offsetof(struct views, items));
     for (size_t i = 0; i < swim_count(ring->swim); i++) {
         const struct swim_member *member = swim_at(ring->swim, i);
         int index = topology ? topology_member(topology, member->node_id) : -1;

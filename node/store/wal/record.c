@@ -86,14 +86,20 @@ int group_read(struct slice bytes, const struct segment_header *segment, struct 
     return 0;
 }
 
+static uint8_t *slice_put(uint8_t *at, struct slice bytes)
+{
+    return bytes.size ? (uint8_t *)memcpy(at, bytes.data, bytes.size) + bytes.size : at;
+}
+
 static void key_encode(const struct key *key, struct buffer *out)
 {
-    buffer_add_u64(out, key->low);
-    buffer_add_u64(out, key->high);
-    buffer_add_u8(out, (uint8_t)key->bucket.size);
-    buffer_add_slice(out, key->bucket);
-    buffer_add_varint(out, key->key.size);
-    buffer_add_slice(out, key->key);
+    uint8_t *at = buffer_reserve(out, 17 + key->bucket.size + VARINT_SIZE_MAX + key->key.size);
+
+    bytes_put_u64(at, key->low);
+    bytes_put_u64(at + 8, key->high);
+    at[16] = (uint8_t)key->bucket.size;
+    at = bytes_put_varint(slice_put(at + 17, key->bucket), key->key.size);
+    buffer_end_at(out, slice_put(at, key->key));
 }
 
 static void body_encode(const struct log_record *record, struct buffer *out)
