@@ -200,6 +200,9 @@ enum stream_remote stream_remote(const struct stream *stream);
 // Sets is_stale for all input that has arrived so far, as a pause of the process does.
 void stream_mark_stale(struct stream *stream);
 
+// Marks the waiting input of all connections if the process has just been paused, and says so.
+bool hub_notice_pause(struct hub *hub);
+
 // The buffer to append to; what is in it leaves at the end of the turn.
 struct buffer *stream_output(struct stream *stream);
 

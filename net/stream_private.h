@@ -33,9 +33,6 @@ void stream_flush(struct stream *stream);
 void stream_decide(struct stream *stream, uint8_t first);
 void stream_take_sealed(struct stream *stream, struct slice bytes);
 void hub_shake_hands(struct hub *hub);
-
-// Marks the waiting input of all connections if the process has just been paused, and says so.
-bool hub_notice_pause(struct hub *hub);
 void stream_notice_backlog(struct stream *stream); // the same for one that was just accepted
 
 // These maintain struct stream_wait. A read of at most stream_read_limit has one arrival time.

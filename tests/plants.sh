@@ -132,6 +132,7 @@ rollback=0,empty=0,hide=0"
         echo "redis=4,redis-tags=1,$small,rot=0,rollback=0,empty=0,hide=0,clock=0,\
 fault-ms=500,fault-length-ms=500,isolate=50,halves=50,detect-ms=200,break-ms=200,seconds=10"
         ;;
+    redis-chain-*) echo "redis=1,redis-tags=1,$small,fault-ms=500,loss=30000,seconds=10" ;;
     redis-tags-first) echo "redis=1,redis-tags=1,$small,$healthy,seconds=3" ;;
     redis-commit-*) echo "redis=1,redis-tags=1,$small,fault-ms=3600000,loss=100000,seconds=20" ;;
     redis-tags-untrue) echo "redis=1,redis-tags=1,$small,fault-ms=300,fault-length-ms=300,loss=30000,seconds=20" ;;

@@ -186,13 +186,22 @@ static bool coordinates(struct node *node, const struct origin *origin,
 }
 
 // Once, however often the request is restarted. A listing of a whole bucket has no key.
+static void count_key(struct node *node, const struct key *key, bool writes)
+{
+    observe_key(node, key, writes);
+    observe_source(node, node->uncounted, key->bucket, (uint32_t[]){!writes, writes});
+}
+
 static void count(struct node *node, const struct request *request, const struct key *key)
 {
-    bool writes = request->method != METHOD_GET && request->method != METHOD_GROUP;
+    struct reader chain = chain_of(request);
+    struct key linked;
 
-    if (request->key.size && !request->lock.is_bare) {
-        observe_key(node, key, writes);
-        observe_source(node, node->uncounted, key->bucket, (uint32_t[]){!writes, writes});
+    if (!reader_left(&chain) && request->key.size && !request->lock.is_bare)
+        count_key(node, key, request->method != METHOD_GET && request->method != METHOD_GROUP);
+    for (struct chain_link link; reader_left(&chain) && chain_next(&chain, &link);) {
+        if (!link.is_counted && !key_locate(node, key->bucket, link.key, &linked))
+            count_key(node, &linked, link.writes);
     }
     node->uncounted = NULL;
 }

@@ -6,6 +6,11 @@
 
 enum { RETRY_UNIT = 8 }; // `need` and `retry` share the first byte
 enum { REPLACES = 1, REMOVES_OTHERS = 2 };
+enum {
+    LINK_WRITES = 1,
+    LINK_IS_COUNTED = 2,
+    LINK_MARK = 128
+}; // no other code begins with the mark
 
 static void sized_add(struct slice bytes, struct buffer *out)
 {
@@ -56,6 +61,32 @@ struct program program_of(const struct request *request)
 
     check(request_is_program(request) && program_decode(request->write.value, &program) == 0);
     return program;
+}
+
+void chain_add(const struct chain_link *link, struct buffer *code)
+{
+    buffer_add_u8(code, (uint8_t)(LINK_MARK | link->writes * LINK_WRITES |
+                                  link->is_counted * LINK_IS_COUNTED));
+    sized_add(link->key, code);
+    sized_add(link->program, code);
+}
+
+struct reader chain_of(const struct request *request)
+{
+    struct slice code = request_is_program(request) ? program_of(request).code : (struct slice){0};
+
+    return reader_of(slice_of(code.data, code.size && *code.data & LINK_MARK ? code.size : 0));
+}
+
+bool chain_next(struct reader *chain, struct chain_link *out)
+{
+    uint8_t flags = reader_u8(chain);
+
+    out->writes = flags & LINK_WRITES;
+    out->is_counted = flags & LINK_IS_COUNTED;
+    out->key = reader_slice(chain, reader_varint(chain));
+    out->program = reader_slice(chain, reader_varint(chain));
+    return !chain->failed;
 }
 
 void program_effect_encode(const struct program_effect *effect, struct buffer *out)

@@ -61,6 +61,22 @@ static inline bool request_is_program(const struct request *request)
 
 struct program program_of(const struct request *request);
 
+// ---- chains -------------------------------------------------------------------------------------
+
+// A chain is a program whose code is a list of programs, and whose groups include all of theirs.
+// The leader runs them in order, and stops before the first that it cannot finish. The chain's
+// output has a sized result for each that ran. Release 0.6 declines the unknown code.
+struct chain_link {
+    struct slice program;
+    struct slice key; // by which it would be routed alone
+    bool writes;
+    bool is_counted; // in an earlier chain, by quotas and statistics
+};
+
+void chain_add(const struct chain_link *link, struct buffer *code);
+struct reader chain_of(const struct request *request); // empty unless the request is a chain
+bool chain_next(struct reader *chain, struct chain_link *out);
+
 // ---- results ------------------------------------------------------------------------------------
 
 // What a program has done to one record. The client's node applies the same to its abandoned puts
@@ -141,6 +157,7 @@ struct execution {
     uint64_t steps; // of work that the last call of `serve` took
 
     enum execution_end end;
+    bool is_unfinished; // it commits only a first step, and must then be sent again
     struct buffer output;
     uint64_t elapsed_us; // of processor time; 0 without a clock
 };

@@ -47,6 +47,12 @@ const struct command *command_for(const struct resp_args *args);
 // Whether scripts can call it. Such a command needs nothing of its client's connection.
 bool command_is_scriptable(const struct command *command);
 
+// Whether it works on sorted sets.
+static inline bool command_is_sorted(const struct command *command)
+{
+    return command->first && command->name[0] == 'z';
+}
+
 // Which of its arguments are keys.
 struct key_positions {
     uint32_t first, end, step;

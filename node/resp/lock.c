@@ -305,7 +305,7 @@ void key_list_authorize(struct task *task, struct key_list *list)
 
 // ---- lock sets ----------------------------------------------------------------------------------
 
-static bool have_one_tag(const struct slice *keys, struct key_positions positions)
+bool keys_have_one_tag(const struct slice *keys, struct key_positions positions)
 {
     struct slice tag = group_tag(keys[positions.first]);
 
@@ -318,7 +318,7 @@ static bool have_one_tag(const struct slice *keys, struct key_positions position
 
 const char *lock_set_obstacle(const struct session *session, struct key_list list)
 {
-    if (!have_one_tag(list.keys, (struct key_positions){0, list.count, 1}))
+    if (!keys_have_one_tag(list.keys, (struct key_positions){0, list.count, 1}))
         return "its keys do not share a hash tag";
     if (list.count > LOCK_SET_KEYS_MAX)
         return "it has more than 16384 keys";
@@ -450,7 +450,7 @@ bool lock_set_start(struct task *task)
 
     if (command->last >= 0 || command->flags & COMMAND_AT_ONCE || task->set ||
         !task->session->all->calls->has_lock_sets ||
-        !have_one_tag(task->args, command_key_positions(command, &args)))
+        !keys_have_one_tag(task->args, command_key_positions(command, &args)))
         return false;
     list = key_list_of_task(task);
     key_list_authorize(task, &list);

@@ -61,6 +61,8 @@ struct lock_set {
     uint8_t key[]; // the first one, by which the set's requests are routed
 };
 
+bool keys_have_one_tag(const struct slice *keys, struct key_positions positions);
+
 // Returns why these keys, at least one, cannot form a lock set, or NULL.
 const char *lock_set_obstacle(const struct session *session, struct key_list list);
 

@@ -8,6 +8,7 @@
 #include "base/rng.h"
 #include "node/data/hash.h"
 #include "node/resp/ahead.h"
+#include "node/resp/connection.h"
 #include "node/resp/lock.h"
 #include "node/resp/locked/api.h"
 #include "node/resp/script/api.h"
@@ -20,8 +21,18 @@ enum {
     PLACES = 1 << (32 - TASK_PART_BITS), // one stays free for an error that ends the connection
     RING_MIN = 4,
     RING_KEEP = 32,
-    COMPARED_MAX = 64,       // commands in flight with which a new one is compared key by key
-    COMMAND_EXTRA = 16 << 20 // bytes that a command may have beside its greatest argument
+    COMPARED_MAX = 64,        // commands in flight with which a new one is compared key by key
+    HELD_MAX = 128,           // tasks that wait for pipeline_advance
+    HELD_SIZE_MAX = 64 << 10, // bytes of the command or block of each
+    COMMAND_EXTRA = 16 << 20  // bytes that a command may have beside its greatest argument
+};
+
+// What session_resume_block has set aside.
+struct outer_multi {
+    enum session_multi multi;
+    struct buffer queued;
+    uint32_t queued_count;
+    uint32_t tasks; // at the end of the ring
 };
 
 static struct task *task_at(const struct session *session, uint32_t place)
@@ -29,15 +40,15 @@ static struct task *task_at(const struct session *session, uint32_t place)
     return session->tasks[place & (session->capacity - 1)];
 }
 
-static struct task *task_nth(const struct session *session, uint32_t at)
+// Whether a task has yet to be answered, apart from those that follow a resumed block.
+static bool has_tasks(const struct session *session)
 {
-    return task_at(session, session->first + at);
+    return session->count > (session->outer ? session->outer->tasks : 0);
 }
 
 // ---- which commands may meet --------------------------------------------------------------------
 
-// Returns the hash of the key.
-static uint64_t filter_add(struct filter *filter, struct slice key)
+uint64_t filter_add(struct filter *filter, struct slice key)
 {
     uint64_t hash = hash_64(key);
 
@@ -90,10 +101,11 @@ static bool must_wait(const struct session *session, const struct command *comma
            (command->flags & ORDERED && filters_meet(&session->reads, filter));
 }
 
-static bool conflicts(const struct task *task, const struct command *command,
-                      const struct filter *filter)
+bool task_conflicts(const struct task *task, const struct command *command,
+                    const struct filter *filter)
 {
-    if (!((task->command->flags | command->flags) & ORDERED))
+    if (!((task->command->flags | command->flags) & ORDERED) ||
+        (task->filter.tag && filter->tag && task->filter.tag != filter->tag))
         return false;
     if (task->filter.only && filter->only && task->session->count <= COMPARED_MAX)
         return task->filter.only == filter->only;
@@ -118,7 +130,7 @@ static bool fits(struct session *session, const struct command *command,
         if (task->is_done)
             continue;
         note_filter(session, task->command, &task->filter);
-        has_conflict |= conflicts(task, command, filter);
+        has_conflict |= task_conflicts(task, command, filter);
     }
     return !has_conflict;
 }
@@ -154,7 +166,10 @@ static struct task *task_add(struct session *session)
     if (session->count == session->capacity)
         ring_resize(session, session->capacity ? session->capacity * 2 : RING_MIN);
     task = task_create(session);
-    task->place = (session->first + session->count) & (PLACES - 1);
+    if (session->outer) // a command of the resumed block precedes all other tasks
+        task->place = session->first = (session->first - 1) & (PLACES - 1);
+    else
+        task->place = (session->first + session->count) & (PLACES - 1);
     session->tasks[task->place & (session->capacity - 1)] = task;
     session->count++;
     return task;
@@ -163,7 +178,7 @@ static struct task *task_add(struct session *session)
 // What is answered leaves in the order of the commands.
 static void settle(struct session *session)
 {
-    while (session->count && task_nth(session, 0)->is_done) {
+    while (has_tasks(session) && task_nth(session, 0)->is_done) {
         struct task *task = task_nth(session, 0);
 
         if (session->block)
@@ -179,7 +194,7 @@ static void settle(struct session *session)
     }
     if (session->count == 0 && session->capacity > RING_KEEP)
         ring_resize(session, 0);
-    if (session->count == 0 && session->multi == MULTI_RUNS)
+    if (session->multi == MULTI_RUNS && !has_tasks(session))
         session->is_due = true;
 }
 
@@ -199,25 +214,58 @@ static struct task *task_begin(struct session *session, const struct command *co
     return task;
 }
 
-static void run(struct session *session, const struct command *command, const struct filter *filter)
+// For the command that has just been parsed.
+static struct task *task_parsed(struct session *session, const struct command *command,
+                                const struct filter *filter)
 {
     struct task *task = task_begin(session, command, filter);
 
     task->args = session->all->args.items;
     task->count = session->all->args.count;
-    session->is_walking = true; // a reply to another command may come from within
+    return task;
+}
+
+void task_start(struct task *task)
+{
+    const struct session *session = task->session;
+    const struct command *command = task->command;
+
     if (session->block)
         block_enter(task);
     if ((!session->watch || !watched_read_start(task)) &&
         (!(command->flags & (COMMAND_ADDS | COMMAND_DERIVES)) || !submit_command(task)) &&
-        (filter->only || !lock_set_start(task)))
+        (task->filter.only || !lock_set_start(task)))
         command->start(task);
     task_make(task);
     if (!task->is_done && (command->flags & COMMAND_KEEPS || task->made < task->parts))
         task_keep_args(task);
     else if (!task->kept)
         task->args = NULL; // they are about to go
+}
+
+// The replies to MULTI and its commands share a task, so that many blocks fit into the ring.
+static void queued_reply_merge(struct session *session)
+{
+    struct task *last = task_nth(session, session->count - 1);
+    struct task *before = task_nth(session, session->count - 2);
+
+    if (last->command != &command_queued || !before->is_done)
+        return;
+    buffer_add_slice(&before->answer, buffer_slice(&last->answer));
+    task_free(last);
+    session->count--;
+}
+
+static void run(struct task *task)
+{
+    struct session *session = task->session;
+
+    session->is_walking = true; // a reply to another command may come from within
+    task_start(task);
     session->is_walking = false;
+    if (session->multi == MULTI_QUEUES && session->count > 1 &&
+        session->queued.size <= HELD_SIZE_MAX)
+        queued_reply_merge(session);
     settle(session);
 }
 
@@ -398,6 +446,36 @@ static int wait_for_earlier(struct session *session)
     return ERR_AGAIN;
 }
 
+// Whether the command is a part of a pipeline, and may be held back to share a request.
+static bool may_hold(const struct session *session, const struct command *command, size_t size,
+                     const struct slice *rest)
+{
+    enum { PROGRAMS = COMMAND_ADDS | COMMAND_DERIVES | COMMAND_COUNTS_KEYS };
+    const struct sessions *all = session->all;
+
+    if (session->multi == MULTI_QUEUES
+            ? command->start != connection_exec
+            : !(command->flags & PROGRAMS) && !command_is_sorted(command))
+        return false;
+    return rest && (rest->size || session->count) && all->may_submit && !all->has_old_formats &&
+           !session->watch && size + session->queued.size <= HELD_SIZE_MAX &&
+           all->held < all->held_max;
+}
+
+static int hold(struct session *session, const struct command *command, const struct filter *filter)
+{
+    struct task *task;
+
+    if (session->held >= HELD_MAX)
+        return wait_for_earlier(session);
+    task = task_parsed(session, command, filter);
+    if (session->multi == MULTI_NONE)
+        pipeline_hold(task);
+    else if (!pipeline_hold_block(task))
+        run(task);
+    return 0;
+}
+
 // The arguments in `bytes` have been read. ERR_AGAIN: it must wait for an earlier one.
 // A GET may take further commands from `rest`, unless that is NULL.
 static int begin(struct session *session, struct slice bytes, struct slice *rest)
@@ -405,6 +483,7 @@ static int begin(struct session *session, struct slice bytes, struct slice *rest
     struct resp_args *args = &session->all->args;
     const struct command *command;
     struct filter filter;
+    bool waits;
 
     if (args->count == 0)
         return 0;
@@ -417,12 +496,18 @@ static int begin(struct session *session, struct slice bytes, struct slice *rest
         command = unless_stale(session, command);
     command = instead(session, command, bytes);
     filter = filter_of(command, args);
-    if (!fits(session, command, &filter))
+    // Only another block may overtake a block.
+    waits = session->multi == MULTI_NONE && (session->blocks ? command->start != connection_multi
+                                                             : !fits(session, command, &filter));
+    if (may_hold(session, command, bytes.size, rest) &&
+        (session->multi == MULTI_QUEUES || pipeline_takes(session, command, waits)))
+        return hold(session, command, &filter);
+    if (waits)
         return wait_for_earlier(session);
     if (rest && is_batched(session, command))
         batch_run(session, command, &filter, rest);
     else
-        run(session, command, &filter);
+        run(task_parsed(session, command, &filter));
     return 0;
 }
 
@@ -444,9 +529,9 @@ static void run_queued(struct session *session)
 
     if (session->is_block_due && session->count == 0) {
         session->is_block_due = false;
-        run(session, &command_block, &(struct filter){0});
+        run(task_parsed(session, &command_block, &(struct filter){0}));
     }
-    while (session->multi == MULTI_RUNS && session->count == 0) {
+    while (session->multi == MULTI_RUNS && !has_tasks(session)) {
         struct slice rest = slice_of(session->queued.data + session->queued_at,
                                      session->queued.size - session->queued_at);
 
@@ -480,16 +565,24 @@ void session_abandon(struct session *session)
 
 bool session_may_end(const struct session *session)
 {
-    const struct task *task = session->count == 1 ? task_nth(session, 0) : NULL;
+    if (!has_tasks(session))
+        return session_is_idle(session);
+    for (uint32_t i = 0; i < session->count; i++) {
+        const struct task *task = task_nth(session, i);
 
-    return session_is_idle(session) || (task && task->command == &command_block &&
-                                        submit_is_pending(task) && !session->lock_notes.size);
+        if (!task->is_done && !(task->pipelined && session->blocks) &&
+            !(task->command == &command_block && submit_is_pending(task)))
+            return false;
+    }
+    return !session->lock_notes.size;
 }
 
 void session_done(struct session *session)
 {
     for (uint32_t i = 0; i < session->count; i++)
         task_free(task_nth(session, i));
+    if (session->outer)
+        session_end_multi(session);
     session_end_multi(session);
     session->all->clients--;
     free(session->tasks);
@@ -508,6 +601,29 @@ void session_end_multi(struct session *session)
     session->multi = MULTI_NONE;
     watched_key_forget(session);
     block_free(session);
+    if (!session->outer)
+        return;
+    session->multi = session->outer->multi;
+    session->queued = session->outer->queued;
+    session->queued_count = session->outer->queued_count;
+    session->is_block_due = session->multi == MULTI_RUNS;
+    session->is_due = true;
+    free(session->outer);
+    session->outer = NULL;
+}
+
+void session_resume_block(struct session *session, struct slice queued, uint32_t count)
+{
+    check(!session->outer && !session->watch &&
+          session->is_block_due == (session->multi == MULTI_RUNS));
+    session->outer = memory_new(sizeof *session->outer);
+    *session->outer = (struct outer_multi){session->multi, session->queued, session->queued_count,
+                                           session->count - 1};
+    session->queued = (struct buffer){0};
+    queue(session, queued);
+    session->queued_count = count;
+    session->multi = MULTI_RUNS;
+    session->is_block_due = false;
 }
 
 bool session_may_take(const struct session *session)
@@ -550,7 +666,21 @@ static bool output_is_full(const struct session *session)
     return all->output_pause && all->calls->output(session->client)->size > all->output_pause;
 }
 
-size_t session_take(struct session *session, struct slice bytes)
+static void held_start(struct session *session)
+{
+    if (!session->held)
+        return;
+    if (!session->is_abandoned && output_is_full(session)) {
+        session->is_paused = true;
+        return;
+    }
+    session->is_walking = true;
+    pipeline_advance(session);
+    session->is_walking = false;
+    settle(session);
+}
+
+static size_t take_some(struct session *session, struct slice bytes)
 {
     size_t taken = 0, size = 1;
 
@@ -565,6 +695,20 @@ size_t session_take(struct session *session, struct slice bytes)
             session->ahead -= 1;
         run_queued(session);
     }
+    return taken;
+}
+
+// A held task can end at once, and so admit the command that was waiting for it.
+size_t session_take(struct session *session, struct slice bytes)
+{
+    size_t taken = 0;
+    bool has_stopped;
+
+    do {
+        taken += take_some(session, slice_of(bytes.data + taken, bytes.size - taken));
+        has_stopped = !session_may_take(session);
+        held_start(session);
+    } while (has_stopped && session_may_take(session));
     return session->is_over ? bytes.size : taken;
 }
 
@@ -578,7 +722,7 @@ void session_run(struct session *session, const struct slice *args, uint32_t cou
     }
     memcpy(own->items, args, count * sizeof *args);
     own->count = count;
-    run(session, command_for(own), &(struct filter){0});
+    run(task_parsed(session, command_for(own), &(struct filter){0}));
 }
 
 void session_reply(struct session *session, uint32_t id, const struct reply *reply)
@@ -588,7 +732,10 @@ void session_reply(struct session *session, uint32_t id, const struct reply *rep
     if (id == TASK_ID_NONE)
         return;
     task = task_at(session, id >> TASK_PART_BITS);
-    task_take(task, id & ((1u << TASK_PART_BITS) - 1), reply);
+    if (task->pipelined)
+        pipeline_reply(task, reply);
+    else
+        task_take(task, id & ((1u << TASK_PART_BITS) - 1), reply);
     if (task_is_due(task))
         session->is_due = true;
     if (!session->is_walking)
@@ -600,12 +747,15 @@ void session_work(struct session *session)
     session->is_due = false;
     session->script_us = 0;
     session->is_walking = true;
-    for (uint32_t i = 0; i < session->count; i++)
-        task_make(task_nth(session, i));
+    for (uint32_t i = 0; i < session->count; i++) {
+        if (!task_nth(session, i)->pipelined)
+            task_make(task_nth(session, i));
+    }
     if (session->lock_notes.size)
         locks_send(session);
     session->is_walking = false;
     settle(session);
+    held_start(session);
     run_queued(session);
 }
 

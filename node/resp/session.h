@@ -6,9 +6,9 @@
 //                                  └──────────────── in order ◀─────────────── the answer
 //
 // Commands run at the same time, unless they may touch the same key and one of them writes: then
-// the later one stays where it is until the earlier one is answered. What EXEC begins runs one
-// command after the other, or as a block (script/api.h). No socket, no clock: the driver hands in
-// bytes and replies.
+// the later one stays where it is until the earlier one is answered. Programs can instead share one
+// request (script/pipeline.c). What EXEC begins runs one command after the other, or as a block
+// (script/api.h). No socket, no clock: the driver hands in bytes and replies.
 #ifndef NODE_RESP_SESSION_H
 #define NODE_RESP_SESSION_H
 
@@ -96,6 +96,7 @@ struct sessions {
     uint64_t expiry_ms;   // the cluster time that decides expiry; 0: unknown
     bool has_ranks;       // an overlay answers, so requests can count a span and skip within it
     uint64_t started_ms;
+    uint64_t woke_ms; // changes whenever the process resumes after a long pause
     uint32_t clients;
     bool requires_isolation; // refuses what `unisolated` would count
     bool requires_atomicity; // likewise for `nonatomic`
@@ -135,7 +136,11 @@ void sessions_learn(struct sessions *all, const struct topology *topology, uint6
 struct filter {
     uint64_t words[SESSION_FILTER_WORDS];
     uint64_t only; // the hash of a command's only key; 0: it has none or several
+    uint64_t tag;  // the hash of the tag that all its keys have; 0: unknown
 };
+
+// Returns the hash of the key.
+uint64_t filter_add(struct filter *filter, struct slice key);
 
 // Where a command reads and writes, and how.
 struct scope {
@@ -160,6 +165,9 @@ struct session {
     uint32_t acks_min;   // the fewest replicas that have acknowledged a write; 0: there was none
     struct filter reads; // of all under way, and perhaps of earlier ones
     struct filter writes;
+    uint32_t held;             // tasks that pipeline_advance has yet to start
+    uint32_t blocks;           // that are held or in a chain
+    struct outer_multi *outer; // see session_resume_block; otherwise NULL
     struct watched_key *watch; // NULL: no WATCH is in force
     enum session_multi multi;
     struct buffer queued; // commands behind MULTI, as they came
@@ -187,8 +195,8 @@ void session_init(struct session *session, struct sessions *all, void *client);
 // the driver goes on with session_reply and session_work until session_may_end.
 void session_abandon(struct session *session);
 
-// Whether the session is idle, or waits only for a block that the leader runs in full or not at
-// all. The driver then cancels that request, so that the block ends unless it has begun.
+// Whether the session is idle, or waits only for blocks that the leader runs in full or not at
+// all. The driver then cancels those requests, so that each block ends unless it has begun.
 bool session_may_end(const struct session *session);
 
 // The driver has dropped what was asked for.
@@ -208,6 +216,10 @@ void session_reply(struct session *session, uint32_t id, const struct reply *rep
 
 // For EXEC and DISCARD: nothing is queued or watched any more.
 void session_end_multi(struct session *session);
+
+// Makes the first task's block the running one. The later tasks, and a MULTI that the client has
+// begun since, wait for its session_end_multi.
+void session_resume_block(struct session *session, struct slice queued, uint32_t count);
 
 // Makes the requests that are due. Not from within `ask`.
 void session_work(struct session *session);

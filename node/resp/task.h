@@ -37,11 +37,12 @@ struct round {
 struct task {
     struct session *session;
     const struct command *command;
-    struct task *parent; // of a lane (lanes.h); otherwise NULL
-    struct lanes *lanes; // that run in place of a round
-    uint32_t part_base;  // of a lane: added to the parts of its requests
-    uint32_t place;      // in the ring
-    struct slice *args;  // the command's name first; later rounds see them with COMMAND_KEEPS only
+    struct task *parent;         // of a lane (lanes.h); otherwise NULL
+    struct lanes *lanes;         // that run in place of a round
+    struct pipelined *pipelined; // while it is held or in a chain (script/pipeline.c)
+    uint32_t part_base;          // of a lane: added to the parts of its requests
+    uint32_t place;              // in the ring
+    struct slice *args; // the command's name first; later rounds see them with COMMAND_KEEPS only
     uint32_t count;
     void *kept; // where they are then
     size_t kept_size;
@@ -106,6 +107,19 @@ void task_ask(struct task *task, const struct round *round, uint32_t parts);
 struct task *task_create(struct session *session);
 void task_free(struct task *task);
 void tasks_done(struct sessions *all); // the spare ones
+
+// The session's tasks, from the oldest.
+static inline struct task *task_nth(const struct session *session, uint32_t at)
+{
+    return session->tasks[(session->first + at) & (session->capacity - 1)];
+}
+
+// Whether a later command with these keys must wait for the task.
+bool task_conflicts(const struct task *task, const struct command *command,
+                    const struct filter *filter);
+
+// Starts its command, and makes the first requests.
+void task_start(struct task *task);
 
 // Makes all requests of its round that there is room for, and of the next ones.
 void task_make(struct task *task);

@@ -19,8 +19,8 @@
 struct resp_out task_out(struct task *task)
 {
     struct session *session = task->session;
-    bool is_next =
-        task->place == session->first && !task->parent && !session->is_abandoned && !session->block;
+    bool is_next = task->place == session->first && !task->parent && !session->is_abandoned &&
+                   !session->block && !session->outer;
 
     return (struct resp_out){is_next ? session->all->calls->output(session->client) : &task->answer,
                              session->is_3};
@@ -35,6 +35,7 @@ void task_done(struct task *task)
     if (task->owns_set)
         task_unlock_set(task);
     task->session->is_blocked = false;
+    task->session->is_due |= task->session->held > 0;
 }
 
 void say_raw(struct task *task, struct slice answer)

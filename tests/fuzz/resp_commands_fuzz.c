@@ -76,13 +76,14 @@ static void add_command(struct redis_client *client)
 
 static void step(struct sim *sim)
 {
+    enum { PIPELINE_MAX = 12 };
     struct redis_client *client = &bench.clients[rng_below(&bench.rng, CLIENTS)];
     uint32_t node = (uint32_t)rng_below(&bench.rng, NODES);
     uint64_t draw = rng_below(&bench.rng, 40);
 
     while (client->count)
         check(sim_step(sim, sim_now_us(sim) + PATIENCE_US));
-    for (uint64_t i = rng_below(&bench.rng, REDIS_PIPELINE_MAX); i < REDIS_PIPELINE_MAX; i++)
+    for (uint64_t i = rng_below(&bench.rng, PIPELINE_MAX); i < PIPELINE_MAX; i++)
         add_command(client);
     redis_client_send(client, PATIENCE_US);
     sim_run(sim, sim_now_us(sim) + rng_below(&bench.rng, 3000));

@@ -29,6 +29,7 @@
 #include "node/core/runtime/send.h"
 #include "node/core/types/api.h"
 #include "node/data/hash.h"
+#include "node/data/program.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -230,6 +231,18 @@ static void sizing_join(struct node *node, const struct origin *origin, const st
                            &read);
 }
 
+static uint32_t requests_in(const struct request *request)
+{
+    struct reader chain = chain_of(request);
+    uint32_t count = 0;
+
+    if (!reader_left(&chain))
+        return !request->is_follow_up && !(request->lock.is_bare && request->lock.releases);
+    for (struct chain_link link; chain_next(&chain, &link);)
+        count += !link.is_counted;
+    return count;
+}
+
 bool quota_holds_back(struct node *node, const struct origin *origin, const struct request *request,
                       const struct key *key)
 {
@@ -238,7 +251,7 @@ bool quota_holds_back(struct node *node, const struct origin *origin, const stru
     const struct quota *quota = bucket_quota(node, bucket);
     bool stores = prepares || request->method == METHOD_ADD ||
                   (request->method == METHOD_PUT && !put_renews(request));
-    bool counts = !request->is_follow_up && !(request->lock.is_bare && request->lock.releases);
+    uint32_t counts = requests_in(request);
     bool may_replace = request->method == METHOD_PUT && !prepares && !request->write.is_update &&
                        (request->write.has_token || replaces_all(request));
     bool meets_full;
@@ -254,12 +267,18 @@ bool quota_holds_back(struct node *node, const struct origin *origin, const stru
         refuse(node, origin, request->method, ERR_DISK_FULL, quota);
         return true;
     }
+    // The programs of a refused chain come again one by one, and are counted then.
+    if (quota->max_rate && counts > 1 &&
+        meter->spent + meter->ceded_per_s + counts > (double)quota->max_rate) {
+        reply_error(node, origin, request->method, ERR_UNAVAILABLE, "the chain exceeds the quota");
+        return true;
+    }
     meter->own.requests += counts;
     if (quota->max_rate && counts && !request->is_admitted && !has_token(meter, quota->max_rate)) {
         refuse(node, origin, request->method, ERR_OVERLOADED, quota);
         return true;
     }
-    meter->spent += counts && quota->max_rate;
+    meter->spent += quota->max_rate ? counts : 0;
     if (meets_full)
         sizing_join(node, origin, request, key);
     return meets_full;

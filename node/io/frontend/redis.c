@@ -322,17 +322,22 @@ static void on_probe_timer(uv_timer_t *timer)
         uv_timer_stop(timer);
 }
 
+// The size of the replies that precede the first block's own.
+static size_t queued_size(const struct session *session)
+{
+    return strlen("+OK\r\n") + pipeline_queued_count(session) * strlen("+QUEUED\r\n");
+}
+
 // A client that has sent a whole block at once gets all its replies in one write.
 static void block_follow(struct redis_conn *conn)
 {
     uv_timer_t *timer = &conn->redis->probe_timer;
-    size_t queued_size = strlen("+OK\r\n") + conn->session.queued_count * strlen("+QUEUED\r\n");
 
-    if (conn->session.multi != MULTI_RUNS) {
+    if (conn->session.multi != MULTI_RUNS && !conn->session.blocks) {
         conn->block_since_ms = 0;
     } else if (!conn->block_since_ms) {
         conn->block_since_ms = loop_now_us() / 1000;
-        if (stream_unsent(&conn->base.stream) == queued_size && conn->session.count)
+        if (conn->session.count && stream_unsent(&conn->base.stream) == queued_size(&conn->session))
             stream_defer(&conn->base.stream);
         if (!uv_is_active((uv_handle_t *)timer))
             uv_timer_start(timer, on_probe_timer, PROBE_AFTER_MS, PROBE_EVERY_MS);
@@ -372,6 +377,9 @@ static void time_update(struct redis_conn *conn)
     const struct node *node = conn->redis->port.loop->turn.node;
     struct sessions *all = &conn->redis->sessions;
 
+    if (conn->session.held)
+        (void)hub_notice_pause(conn->base.stream.hub);
+    all->woke_ms = conn->base.stream.hub->woke_ms;
     all->now_ms = loop_wall_ms();
     all->ahead_ms = clocks_error_ms(node, loop_now_us(), all->now_ms);
     all->expiry_ms = node_expiry_ms(node);

@@ -31,6 +31,24 @@ bool watched_block_accepts(const struct session *session, const struct command *
                            const struct resp_args *args);
 extern const struct command command_unwatchable;
 
+// ---- pipelines ----------------------------------------------------------------------------------
+
+// Whether the command that has just been parsed should be held, to share a request with others.
+bool pipeline_takes(const struct session *session, const struct command *command, bool must_wait);
+void pipeline_hold(struct task *task);
+
+// Holds the task of an EXEC and gives it the queued commands, if they can be a part of a chain.
+bool pipeline_hold_block(struct task *task);
+
+// The number of commands in the oldest block of a session that has tasks.
+uint32_t pipeline_queued_count(const struct session *session);
+
+// Starts the held tasks whose turn has come.
+void pipeline_advance(struct session *session);
+
+// Takes the reply to the chain that begins with this task.
+void pipeline_reply(struct task *head, const struct reply *reply);
+
 // ---- programs -----------------------------------------------------------------------------------
 
 struct execution;

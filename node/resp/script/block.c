@@ -171,6 +171,37 @@ static void scripts_fetch(struct task *task)
     shared_fetch(task, distinct.keys, distinct.count, program_submit);
 }
 
+// Scripts may have to be fetched, and some commands need the connection. Such blocks run alone.
+struct prepared block_prepare(struct task *task)
+{
+    enum { CODE_SIZE_MAX = 256 << 10 };
+    const struct block_survey survey = block_survey(task);
+    bool fits = survey.fits_program && key_list_fits_program(task->session, survey.list);
+    struct prepared prepared = {0};
+    struct resp_args args = {0};
+    struct buffer code = {0};
+
+    for (size_t at = 0; fits && block_next(task->session, &at, &args);) {
+        const struct command *command = command_for(&args);
+
+        script_resolve(task->session, command, &args);
+        code_add_command(args.items, args.count, &code);
+        fits = is_for_leader(command, &args) && code.size <= CODE_SIZE_MAX &&
+               (command->start != script_evalsha || command_for(&args) != command);
+    }
+    if (fits)
+        prepared = submit_prepare(
+            task,
+            &(struct submission){.kind = CODE_BLOCK,
+                                 .commands = buffer_slice(&code),
+                                 .need = survey.is_like_script ? NEED_ALWAYS : NEED_WITH_MAJORITY,
+                                 .writes = survey.writes,
+                                 .list = survey.list});
+    resp_args_done(&args);
+    buffer_done(&code);
+    return prepared;
+}
+
 // A block that is watched or like a script needs a majority at every level.
 static void start(struct task *task)
 {

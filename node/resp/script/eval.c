@@ -111,6 +111,28 @@ void script_evalsha(struct task *task)
         shared_fetch(task, task->args + 1, 1, start_cached);
 }
 
+struct prepared script_prepare(struct task *task)
+{
+    const struct slice name = task->args[0], given = task->args[1];
+    const struct submission submission = {.kind = CODE_SCRIPT,
+                                          .need = NEED_ALWAYS,
+                                          .writes = task->command->flags & COMMAND_WRITES,
+                                          .list = key_list_of_task(task)};
+    struct prepared prepared = {0};
+    struct script script;
+
+    task->args[0] = slice_of_text(submission.writes ? "eval" : "eval_ro");
+    task->args[1] = task->command->start == script_evalsha ? text_of(task, 1) : given;
+    if (bridge_script(task->command, &(struct resp_args){.items = task->args, .count = task->count},
+                      &script) &&
+        script.text.data && script.text.size <= SCRIPT_SIZE_MAX &&
+        submission.list.count <= SCRIPT_KEYS_MAX)
+        prepared = submit_prepare(task, &submission);
+    task->args[0] = name;
+    task->args[1] = given;
+    return prepared;
+}
+
 // ---- SCRIPT -------------------------------------------------------------------------------------
 
 static void load_compiled(struct task *task, struct key_list list, struct reader error)

@@ -325,6 +325,7 @@ static void result_write(struct executor *self, enum execution_end end)
         execution->end = EXECUTION_ABORTS;
     else
         execution->end = EXECUTION_DECLINED;
+    execution->is_unfinished = verdict == VERDICT_CONTINUES;
     buffer_add_u8(&execution->output, (uint8_t)verdict);
     buffer_add_u8(&execution->output, (uint8_t)self->denied_method);
     code_add_sized(self->denied_key, &execution->output);

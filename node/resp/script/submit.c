@@ -87,17 +87,29 @@ static struct slice program_make(struct task *task)
 }
 
 // The leader checks the permissions of each command, and whether it stores a value.
-static void request_make(struct task *task, uint32_t part, struct request *out)
+void submit_request(struct task *task, const struct prepared *prepared, struct request *out)
 {
-    const struct submitted *self = task->state;
-    bool writes = self->submission.writes;
+    bool writes = prepared->writes;
 
-    (void)part;
-    task_request(task, writes ? METHOD_PUT : METHOD_GET, *self->permitted.keys, out);
-    out->write.value = self->program;
+    task_request(task, writes ? METHOD_PUT : METHOD_GET, *prepared->list.keys, out);
+    out->write.value = prepared->program;
     out->write.is_program = out->is_authorized = true;
     out->write.condition = writes ? CONDITION_ANY : CONDITION_NONE;
     out->latest = !writes;
+}
+
+static struct prepared prepared_of(const struct submitted *self)
+{
+    return (struct prepared){self->program, self->permitted, self->submission.need,
+                             self->submission.writes};
+}
+
+static void request_make(struct task *task, uint32_t part, struct request *out)
+{
+    const struct prepared prepared = prepared_of(task->state);
+
+    (void)part;
+    submit_request(task, &prepared, out);
     if (((struct submitted *)task->state)->retry & RETRY_IN_PARTS)
         out->timeout_ms = IN_PARTS_TIMEOUT_MS;
     task->has_stored = true;
@@ -361,7 +373,7 @@ static struct key_list permitted_keys(struct task *task, struct key_list list)
     return list;
 }
 
-void submit(struct task *task, const struct submission *submission)
+struct prepared submit_prepare(struct task *task, const struct submission *submission)
 {
     const struct sessions *all = task->session->all;
     struct key_list list = {0};
@@ -370,22 +382,35 @@ void submit(struct task *task, const struct submission *submission)
     check(submission->list.count);
     if (all->may_submit || !submission->declined || submission->need == NEED_CONDITIONAL)
         list = permitted_keys(task, submission->list);
-    if (!list.count) {
-        if (submission->declined)
-            submission->declined(task, submission->list);
-        else // this answers with the reason
-            check(!task_authorize(task, *submission->list.keys,
-                                  submission->writes ? ACCESS_WRITE : ACCESS_READ, 0));
-        return;
-    }
+    if (!list.count)
+        return (struct prepared){0};
     task->state = self = arena_alloc(&task->arena, sizeof *self);
     *self = (struct submitted){*submission, .permitted = list, .since_ms = all->now_ms,
                                .quota_refusal = submission->writes ? quota_refusal(task) : NULL};
     self->program = program_make(task);
-    if (self->program.size && self->program.size <= PROGRAM_SIZE_MAX)
+    return prepared_of(self);
+}
+
+void submit(struct task *task, const struct submission *submission)
+{
+    const struct prepared prepared = submit_prepare(task, submission);
+
+    if (prepared.program.size && prepared.program.size <= PROGRAM_SIZE_MAX)
         task_ask(task, &program_round, 1);
-    else
+    else if (prepared.list.count)
         decline(task, PROGRAM_TOO_LARGE);
+    else if (submission->declined)
+        submission->declined(task, submission->list);
+    else // this answers with the reason
+        check(!task_authorize(task, *submission->list.keys,
+                              submission->writes ? ACCESS_WRITE : ACCESS_READ, 0));
+}
+
+void submit_deliver(struct task *task, const struct reply *reply)
+{
+    task_ask(task, &program_round, 1);
+    task_made_in_batch(task);
+    task_take(task, 0, reply);
 }
 
 bool submit_is_pending(const struct task *task)
@@ -396,33 +421,41 @@ bool submit_is_pending(const struct task *task)
 // ---- single commands ----------------------------------------------------------------------------
 
 // For SET and the EXPIRE family, whose options follow the second argument.
-static bool has_condition(const struct task *task)
+static bool has_condition(const struct command *command, const struct resp_args *args)
 {
     static const char *const words[] = {"nx", "xx", "gt", "lt", "get", "keepttl"};
 
-    if (task->command->start == text_set && task->count == 5 && expiry_option(task->args[3]) >= 0)
+    if (command->start == text_set && args->count == 5 && expiry_option(args->items[3]) >= 0)
         return false; // the usual case
-    for (uint32_t at = 3; at < task->count; at++) {
+    for (uint32_t at = 3; at < args->count; at++) {
         for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
-            if (word_is(task->args[at], words[i]))
+            if (word_is(args->items[at], words[i]))
                 return true;
         }
     }
     return false;
 }
 
-static bool is_plain(const struct task *task)
+bool submit_is_wanted(const struct session *session, uint8_t database,
+                      const struct command *command, const struct resp_args *args)
 {
-    const struct session *session = task->session;
     const struct session_calls *calls = session->all->calls;
     double score;
 
-    if (task->command->flags & COMMAND_IF_OPTIONS)
-        return task->count == 3 || !has_condition(task);
-    if (task->command->flags & COMMAND_ADDS)
-        return !calls->may_be_strict ||
-               !calls->may_be_strict(session->client, database_bucket(task->scope.database));
-    return task->command->start == sorted_zadd && score_parse(task->args[2], &score); // no options
+    if (command->flags & COMMAND_IF_OPTIONS)
+        return args->count > 3 && has_condition(command, args);
+    if (command->flags & COMMAND_ADDS)
+        return calls->may_be_strict &&
+               calls->may_be_strict(session->client, database_bucket(database));
+    if (command->start == sorted_zadd)
+        return !score_parse(args->items[2], &score); // it has options
+    return command->flags & COMMAND_DERIVES;
+}
+
+static bool is_plain(const struct task *task)
+{
+    return !submit_is_wanted(task->session, task->scope.database, task->command,
+                             &(struct resp_args){.items = task->args, .count = task->count});
 }
 
 static enum program_need need_of(const struct command *command)
@@ -478,6 +511,17 @@ bool submit_command(struct task *task)
                                 .list = list,
                                 .declined = may_run_in_steps(task) ? command_declined : NULL});
     return true;
+}
+
+struct prepared command_prepare(struct task *task)
+{
+    const struct submission submission = {.kind = CODE_COMMAND,
+                                          .need = is_plain(task) ? NEED_WITH_MAJORITY
+                                                                 : need_of(task->command),
+                                          .writes = task->command->flags & COMMAND_WRITES,
+                                          .list = key_list_of_task(task)};
+
+    return submit_prepare(task, &submission);
 }
 
 struct suspended_read {

@@ -43,4 +43,28 @@ void submission_encode(const struct task *task, const struct submission *submiss
 void submission_answer(struct task *task, const struct submission *submission,
                        struct reader output);
 
+// ---- for chains (pipeline.c) --------------------------------------------------------------------
+
+struct prepared {
+    struct slice program; // empty: the task must start alone
+    struct key_list list;
+    enum program_need need;
+    bool writes;
+};
+
+// These encode the program of a task that has not started. The task can still start as usual.
+struct prepared submit_prepare(struct task *task, const struct submission *submission);
+struct prepared command_prepare(struct task *task);
+struct prepared script_prepare(struct task *task); // eval.c
+struct prepared block_prepare(struct task *task);  // block.c
+
+void submit_request(struct task *task, const struct prepared *prepared, struct request *out);
+
+// Ends a prepared task with its result or an error.
+void submit_deliver(struct task *task, const struct reply *reply);
+
+// Whether a command that writes would run as a program, even alone.
+bool submit_is_wanted(const struct session *session, uint8_t database,
+                      const struct command *command, const struct resp_args *args);
+
 #endif

@@ -7,7 +7,7 @@
 #include "sim/faults/redis/port.h"
 #include "sim/faults/redis/reply.h"
 
-enum { REDIS_PIPELINE_MAX = 12 };
+enum { REDIS_PIPELINE_MAX = 33 };
 
 struct redis_client {
     // Set by the owner.

@@ -35,6 +35,7 @@ struct redis_run {
     struct redis_optimists *optimists;
     struct redis_renewers *renewers;
     struct redis_committers *committers;
+    struct redis_pipeliner *pipeliner;
     struct redis_tagged *tagged;
     uint64_t beat;
     uint32_t turns; // taken in that beat

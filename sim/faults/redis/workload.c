@@ -7,6 +7,7 @@
 #include "sim/faults/redis/committers.h"
 #include "sim/faults/redis/keys.h"
 #include "sim/faults/redis/optimists.h"
+#include "sim/faults/redis/pipeliner.h"
 #include "sim/faults/redis/players.h"
 #include "sim/faults/redis/rankers.h"
 #include "sim/faults/redis/renames.h"
@@ -72,6 +73,7 @@ static void start_clients(void *data, uint64_t has_waited)
     redis_optimists_start(run->optimists);
     redis_renewers_start(run->renewers);
     redis_committers_start(run->committers);
+    redis_pipeliner_start(run->pipeliner);
 }
 
 static void setup_answer(void *data, uint64_t node, const struct reply *reply)
@@ -208,6 +210,7 @@ static void *create(struct frontend *frontend)
     run->optimists = redis_optimists_new(run);
     run->renewers = redis_renewers_new(run);
     run->committers = redis_committers_new(run);
+    run->pipeliner = redis_pipeliner_new(run);
     return run;
 }
 
@@ -222,6 +225,7 @@ static void destroy(void *data)
     redis_optimists_free(run->optimists);
     redis_renewers_free(run->renewers);
     redis_committers_free(run->committers);
+    redis_pipeliner_free(run->pipeliner);
     redis_ports_done(&run->ports);
     for (uint32_t i = 0; i < REDIS_KEYS_MAX; i++)
         buffer_done(&run->targets[i].key.ops);

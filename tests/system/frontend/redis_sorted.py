@@ -25,7 +25,7 @@ UNORDERED = ["sinter", "sdiff", "sunion", "keys"]
 
 class Connection:
     def __init__(self, port, protocol):
-        self.file = socket.create_connection(("127.0.0.1", int(port)), 60).makefile("rwb")
+        self.file = socket.create_connection(("127.0.0.1", int(port)), 60).makefile("rwb", 1 << 16)
         self.run([["hello", protocol]])
 
     def read(self):
@@ -180,4 +180,5 @@ def main(seed, count, theirs, *ours):
                          f"Redis:   {wanted!r:.900}\nquorate: {got!r:.900}")
 
 
-main(*sys.argv[1:])
+if __name__ == "__main__":
+    main(*sys.argv[1:])
