@@ -13,6 +13,21 @@ uint64_t acceptor_promised(const struct node *node, uint32_t shard);
 // 0, or ERR_PRECONDITION: a newer term than this was promised.
 int acceptor_refusal(const struct node *node, uint32_t shard, struct term term);
 
+// ---- clock_check.c ------------------------------------------------------------------------------
+
+// A leader wants its clock of the key's shard compared with that of one of these owners.
+struct clock_check {
+    uint64_t id;
+    const struct key *key;
+    uint32_t ranks;
+};
+
+bool clock_check_is_due(const struct node *node);
+bool clock_check_take(struct node *node, struct clock_check *out); // false: there are no more
+
+// `equal_owner` had the same clock when it was asked, or is 0.
+void clock_check_end(struct node *node, uint64_t id, uint64_t equal_owner);
+
 // ---- leader.c -----------------------------------------------------------------------------------
 
 // As the leader; an owner that serves.

@@ -30,6 +30,7 @@ struct batch {
     struct waiter open;      // in the term's queue; see batch_is_barred
     bool has_lost_task;      // since it made its proposal
     bool bars_others;
+    bool checks_clock; // in place of a diff (clock_check.h)
     bool runs_programs;
     bool is_termless;  // it has one program with RETRY_WITHOUT_TERM, and is in no line
     bool is_recovered; // it applies a proposal of an earlier term, and has no tasks

@@ -17,6 +17,7 @@
 #include "node/core/conditional/leader.h"
 
 #include "node/core/conditional/api.h"
+#include "node/core/conditional/clock_check.h"
 #include "node/core/conditional/complete.h"
 #include "node/core/conditional/divided.h"
 #include "node/core/conditional/evaluate.h"
@@ -243,7 +244,8 @@ static void read_begin(struct node *node, struct batch *batch, enum batch_state 
     batch->state = state;
     round_begin(node, &batch->poll);
     op_look_at(node, &batch->poll.op, node->now_us + node->get_hedge.delay_us);
-    read_ask(node, batch, batch->poll.quorum.needed);
+    clock_check_begin(node, batch);
+    read_ask(node, batch, batch->poll.quorum.needed - batch->checks_clock);
     if (!batch->dot.counter && !batch->runs_programs && batch_only_reads(batch))
         line_leave(node, batch); // later writes are concurrent with these
 }
@@ -538,7 +540,7 @@ static void batch_settle(struct node *node, struct op *op)
         term_fail(node, batch_term(node, batch));
     else if (verdict == QUORUM_IMPOSSIBLE)
         batch_lacks_majority(node, batch);
-    else if (batch->state < BATCH_ACCEPTS && round_lacks(&batch->poll))
+    else if (batch->state < BATCH_ACCEPTS && !batch->checks_clock && round_lacks(&batch->poll))
         read_ask(node, batch, UINT32_MAX);
 }
 

@@ -486,6 +486,7 @@ void terms_done(struct node *node)
     buffer_done(&node->conditional->elections);
     buffer_done(&node->conditional->turns);
     buffer_done(&node->conditional->corrupt);
+    buffer_done(&node->conditional->clock_checks);
     buffer_done(&node->conditional->provisional);
     table_done(&node->conditional->terms);
     table_done(&node->conditional->lines);

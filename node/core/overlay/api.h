@@ -22,6 +22,9 @@ struct slice diff_question(struct node *node, uint32_t shard, struct slice group
 int diff_answer(struct node *node, const struct key *key, struct slice question, bool is_own,
                 struct slice *out);
 
+// An answer that reports nothing, not even its clock. It is in the node's scratch buffer.
+struct slice diff_empty(struct node *node);
+
 struct diff {
     struct clock clock;  // of the shard
     bool is_same;        // as the clock in the question

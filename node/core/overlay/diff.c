@@ -70,6 +70,16 @@ struct slice diff_question(struct node *node, uint32_t shard, struct slice group
     return arena_copy(&node->arena, buffer_slice(&node->scratch));
 }
 
+struct slice diff_empty(struct node *node)
+{
+    static const uint8_t flags[3];
+
+    node->scratch.size = 0;
+    clock_encode(&(struct clock){0}, &node->scratch);
+    buffer_add(&node->scratch, flags, sizeof flags);
+    return buffer_slice(&node->scratch);
+}
+
 bool diff_group_next(struct reader *groups, struct arena *arena, struct diff_group *out)
 {
     uint64_t count;

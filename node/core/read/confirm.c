@@ -7,9 +7,11 @@
 //     the same: our copy answers                    ◀── CONFIRMED {the same, or what it has}
 //     anything else: get.c, which begins with what the other owner said
 //
-// The same message compares shard clocks for the writes that read first (behind.c).
+// The same message compares shard clocks for the writes that read first (behind.c), and for
+// leaders (conditional/clock_check.h).
 #include "node/core/read/confirm.h"
 
+#include "node/core/conditional/api.h"
 #include "node/core/quorum/answer.h"
 #include "node/core/read/ask.h"
 #include "node/core/read/at_hand.h"
@@ -48,7 +50,7 @@ struct asked {
     uint32_t timeout_ms;
     bool strict;
     bool is_done;
-    bool is_clock_only; // of confirm_clock, which sets no origin and no properties
+    bool is_clock_only; // it has no properties, and origin.id is that of a clock_check or 0
     uint32_t version_count, token_size;
     size_t size; // of the answer, padded for the next struct
 };
@@ -276,36 +278,60 @@ static bool clock_counts(const struct node *node, uint32_t shard)
     return !takeover_refusal(node, shard) && wait_durable(node, node->topology_position);
 }
 
-bool confirm_clock(struct node *node, const struct request *request, const struct key *key,
-                   uint32_t ranks, clock_confirmed *confirmed)
+// Returns NULL if none of the owners in `ranks` can be asked.
+static struct asked *comparison_add(struct node *node, struct confirm_run *run,
+                                    const struct key *key, uint32_t timeout_ms)
 {
     enum { TIME_SHARE = 2 }; // with TIME_PART a quarter, because a read and the write may follow
-    int majority = __builtin_popcount(ranks & ((1U << replicas_count(node)) - 1)) / 2 + 1;
-    struct confirming *confirming;
     struct asked *get;
 
-    if (majority != 2 || !clock_counts(node, key->shard))
-        return false;
-    confirming = confirming_for(node, &(struct confirm_run){.ranks = ranks}, key->shard);
-    if (!confirming)
-        return false;
-    check(!confirming->clock_confirmed || confirming->clock_confirmed == confirmed);
-    confirming->clock_confirmed = confirmed;
-    get = answer_hold(&confirming->op.bytes, &(struct object){0}, (struct slice){0});
+    run->last = clock_counts(node, key->shard) ? confirming_for(node, run, key->shard) : NULL;
+    if (!run->last)
+        return NULL;
+    get = answer_hold(&run->last->op.bytes, &(struct object){0}, (struct slice){0});
     get->is_clock_only = true;
-    get->r = ranks == RANKS_ALL ? LEVEL_QUORUM : LEVEL_LOCAL;
-    get->timeout_ms = request->timeout_ms / TIME_SHARE + 1;
-    question_add(node, confirming, get, key,
+    get->origin.id = 0;
+    get->r = run->ranks == RANKS_ALL ? LEVEL_QUORUM : LEVEL_LOCAL;
+    get->timeout_ms = timeout_ms / TIME_SHARE + 1;
+    question_add(node, run->last, get, key,
                  &(struct confirm){.generation = owners_generation(node, key->shard),
                                    .versions = CONFIRM_CLOCK_ONLY,
                                    .context = clock_sum(store_clock(node->store, key->shard)),
                                    .bucket = key->bucket,
                                    .key = key->key});
+    return get;
+}
+
+bool confirm_clock(struct node *node, const struct request *request, const struct key *key,
+                   uint32_t ranks, clock_confirmed *confirmed)
+{
+    int majority = __builtin_popcount(ranks & ((1U << replicas_count(node)) - 1)) / 2 + 1;
+    struct confirm_run run = {.ranks = ranks};
+
+    if (majority != 2 || !comparison_add(node, &run, key, request->timeout_ms))
+        return false;
+    check(!run.last->clock_confirmed || run.last->clock_confirmed == confirmed);
+    run.last->clock_confirmed = confirmed;
     return true;
+}
+
+// These clocks are read last, so that they include every write that precedes the question.
+static void leaders_add(struct node *node)
+{
+    for (struct clock_check wanted; clock_check_take(node, &wanted);) {
+        struct asked *get = comparison_add(node, &(struct confirm_run){.ranks = wanted.ranks},
+                                           wanted.key, TIMEOUT_MS_DEFAULT);
+
+        if (get)
+            get->origin.id = wanted.id;
+        else
+            clock_check_end(node, wanted.id, 0);
+    }
 }
 
 void confirms_ask(struct node *node)
 {
+    leaders_add(node);
     for (size_t at = 0; at < node->reads->gathered.size; at += sizeof(uint64_t)) {
         struct message message = {.kind = MESSAGE_CONFIRM};
         struct confirming *confirming;
@@ -376,7 +402,8 @@ static struct confirmed clocks_compare(const struct node *node, const struct con
     if (owners_generation(node, shard) != confirm->generation || !clock_counts(node, shard) ||
         before >= ANSWER_BYTES)
         return (struct confirmed){.state = CONFIRMED_NOT};
-    if (clock_sum(clock) == confirm->context)
+    // A full disk never answers SAME, so that a leader asks for the diff that reports it.
+    if (clock_sum(clock) == confirm->context && store_refusal(node->store) != ERR_DISK_FULL)
         return (struct confirmed){.state = CONFIRMED_SAME};
     clock_encode(clock, objects);
     return (struct confirmed){CONFIRMED_SEEN,
@@ -516,7 +543,11 @@ static void clock_finish(struct node *node, const struct confirming *confirming,
                    (confirmed->state == CONFIRMED_SEEN && !clock_decode(&reader, &more)));
 
     get->is_done = true;
-    confirming->clock_confirmed(node, key, get->r == LEVEL_LOCAL, counts ? &more : NULL);
+    if (get->origin.id)
+        clock_check_end(node, get->origin.id,
+                        counts && confirmed->state == CONFIRMED_SAME ? confirming->owner : 0);
+    else
+        confirming->clock_confirmed(node, key, get->r == LEVEL_LOCAL, counts ? &more : NULL);
 }
 
 // All that are left; where the owner is late as many as hedges are paid for. False: some are left.
@@ -596,5 +627,5 @@ static const struct op_form confirm_form = {
 
 bool node_has_gathered(const struct node *node)
 {
-    return node->reads->gathered.size;
+    return node->reads->gathered.size || clock_check_is_due(node);
 }

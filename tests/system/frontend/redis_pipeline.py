@@ -75,7 +75,8 @@ def order_is_kept(redis, node):
 
 
 def large_programs_keep_their_place(redis, node):
-    fill = [["zadd", "big", *[i // 2 for i in range(at, at + 2000)]] for at in range(0, 34000, 2000)]
+    fill = [["zadd", "big", *[i // 2 for i in range(at, at + 2000)]]
+            for at in range(0, 34000, 2000)]
     trim = "return redis.call('zremrangebyscore', KEYS[1], 0, 'inf')"
     add = [["zincrby", "big", 1, "a"]] * 3
     for large in [["eval", trim, 1, "big"]], block(["del", "big"], ["zcard", "big"]):
