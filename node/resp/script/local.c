@@ -59,7 +59,7 @@ static enum serving serve(struct execution *execution, const struct request *req
     struct arena *arena = &self->task->arena;
     struct slice rest;
 
-    (void)out;
+    *out = (struct reply){.method = request->method};
     self->used = (struct key_list){arena_alloc(arena, sizeof *self->used.keys), 1};
     if (group_decode(arena_copy(arena, request->key), self->used.keys, &rest))
         self->used.count = 0;
