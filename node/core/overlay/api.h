@@ -49,7 +49,7 @@ void overlay_free(struct overlay *overlay);
 void overlay_enlarge(struct overlay *overlay);
 
 // Begins a program on these groups. New values get `ttl_ms` unless they have another expiry.
-void overlay_begin(struct overlay *overlay, struct slice groups, uint64_t ttl_ms, bool is_strict);
+void overlay_begin(struct overlay *overlay, struct slice groups, uint64_t ttl_ms);
 
 // What has happened since overlay_begin.
 struct overlay_run {

@@ -45,12 +45,12 @@ static uint32_t clocks_decode(struct node *node, const struct poll *poll, struct
     return differ ? count : 0;
 }
 
-static bool reply_may_lack(struct node *node, const struct poll *poll, const struct reply *reply,
-                           const struct clock *dots)
+static enum lingering reply_lingering(struct node *node, const struct poll *poll,
+                                      const struct reply *reply, const struct clock *dots)
 {
     struct table found = {0};
     struct key key;
-    bool may_lack;
+    enum lingering lingering;
 
     for (uint32_t i = 0; i < reply->scan.item_count; i++) {
         struct scan_item *item = &reply->scan.items[i];
@@ -58,9 +58,9 @@ static bool reply_may_lack(struct node *node, const struct poll *poll, const str
         check(key_locate(node, item->bucket, item->key, &key) == 0);
         table_set(&found, key.low ^ key.high, item);
     }
-    may_lack = erased_may_linger(node, &poll->key, dots, &found, poll->properties.strict);
+    lingering = erased_lingering(node, &poll->key, dots, &found);
     table_done(&found);
-    return may_lack;
+    return lingering;
 }
 
 // `saved` has the dots of the first round. Later ones are of concurrent writes, and waiting for
@@ -71,13 +71,15 @@ bool removal_awaits_majority(struct node *node, struct get *get, const struct re
     struct reader saved = reader_of(buffer_slice(&get->saved));
     struct clock answers[REPLICAS_MAX], first = clock_in(&node->arena), dots;
     uint32_t count = clocks_decode(node, poll, answers);
+    enum lingering lingering;
 
     if (count <= replicas_count(node) / 2 || poll->quorum.remote)
         return false;
     dots = minority_dots(node, poll->key.shard, answers, count);
     if (get->saved.size && clock_decode(&saved, &first) == 0)
         clock_intersect(&dots, &first);
-    if (!dots.count || !reply_may_lack(node, poll, reply, &dots))
+    lingering = dots.count ? reply_lingering(node, poll, reply, &dots) : LINGERS_NOT;
+    if (lingering == LINGERS_NOT)
         return false;
     if (!get->saved.size) {
         clock_encode(&dots, &get->saved);
@@ -85,10 +87,10 @@ bool removal_awaits_majority(struct node *node, struct get *get, const struct re
     }
     if (read_pause(node, get))
         return true;
-    if (!poll->properties.strict)
+    if (!poll->properties.strict || lingering == LINGERS_PERHAPS)
         return false;
     reply_error(node, &poll->op.origin, METHOD_GROUP, ERR_UNAVAILABLE,
-                "earlier writes to the key's shard have not reached a majority of its replicas: "
+                "an earlier delete in this key has not reached a majority of its replicas: "
                 "nothing was done; try again when the replicas have caught up");
     poll_end(node, poll);
     return true;

@@ -12,14 +12,15 @@ struct own_copy;
 // ---- erased.c -----------------------------------------------------------------------------------
 
 // The dots in the owners' answers that a majority is not known to have. They are in the arena.
+// The result is empty if anti-entropy cannot spread them soon, because no removal can wait so long.
 struct clock minority_dots(struct node *node, uint32_t shard, const struct clock *answers,
                            uint32_t count);
 
-// Whether one of those dots may have erased a record of the key's group, or of its shard if the key
-// has no name. The records in `found`, by `low ^ high`, do not count. Thousands of dots are not
-// looked up, and count only in a strict database.
-bool erased_may_linger(struct node *node, const struct key *key, const struct clock *dots,
-                       const struct table *found, bool is_strict);
+// Whether one of those dots has erased a record of the key's group that is not in `found`, a table
+// by `low ^ high`. That is uncertain if this replica lacks a dot, or if the key names only a shard.
+enum lingering { LINGERS_NOT, LINGERS_PERHAPS, LINGERS };
+enum lingering erased_lingering(struct node *node, const struct key *key, const struct clock *dots,
+                                const struct table *found);
 
 // ---- kind.c -------------------------------------------------------------------------------------
 

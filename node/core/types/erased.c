@@ -40,6 +40,20 @@ static void folded_subtract(struct node *node, struct clock *dots)
     clock_subtract(dots, &fold);
 }
 
+// Whether this replica, or one that has answered, can catch up only by a full shard transfer.
+static bool needs_transfer(struct node *node, uint32_t shard, const struct clock *answers,
+                           uint32_t count)
+{
+    struct store_shard replica;
+    bool needs;
+
+    store_shard(node->store, shard, &replica);
+    needs = replica.filling;
+    for (uint32_t i = 0; i < count; i++)
+        needs |= !clock_covers(&answers[i], store_floor(node->store, shard));
+    return needs;
+}
+
 struct clock minority_dots(struct node *node, uint32_t shard, const struct clock *answers,
                            uint32_t count)
 {
@@ -58,28 +72,38 @@ struct clock minority_dots(struct node *node, uint32_t shard, const struct clock
             offers[offered++] = own->others[i]->offer.clock;
     }
     majority_subtract(node, &dots, offers, offered);
+    if (dots.count &&
+        (clock_size(&dots) > LOOKUPS_MAX || needs_transfer(node, shard, answers, count)))
+        return clock_in(&node->arena);
     return dots;
 }
 
-bool erased_may_linger(struct node *node, const struct key *key, const struct clock *dots,
-                       const struct table *found, bool is_strict)
+static bool is_erased(struct node *node, const struct key *key)
 {
-    if (clock_size(dots) > LOOKUPS_MAX)
-        return is_strict;
+    struct store_view stored;
+
+    return !store_read(node->store, key, &node->arena, &stored) && !stored.object.count;
+}
+
+enum lingering erased_lingering(struct node *node, const struct key *key, const struct clock *dots,
+                                const struct table *found)
+{
+    enum lingering result = LINGERS_NOT;
+
     for (uint32_t i = 0; i < dots->count; i++) {
         const struct run *run = &dots->runs[i];
 
         for (struct dot dot = {run->actor, run->first}; dot.counter <= run->last; dot.counter++) {
             const uint8_t *tree_key = store_dot_key(node->store, key->shard, dot);
-            struct key written;
+            struct key written = tree_key ? key_locate_tree(node, tree_key) : (struct key){0};
 
-            if (!tree_key)
-                return true;
-            written = key_of_tree(tree_key, 1);
-            if ((!key->key.size || written.low == key->low) &&
-                !table_find(found, written.low ^ written.high))
-                return true;
+            if (tree_key && table_find(found, written.low ^ written.high))
+                continue;
+            if (!tree_key || !key->key.size)
+                result = LINGERS_PERHAPS;
+            else if (written.low == key->low && is_erased(node, &written))
+                return LINGERS;
         }
     }
-    return false;
+    return result;
 }
