@@ -277,7 +277,7 @@ static void get_repeat(struct node *node, const struct poll *poll, int err,
     request_init(&request, METHOD_GET);
     request.r = poll->levels[0];
     request.pr = poll->levels[1];
-    request.strict = true;
+    request.strict = !((const struct get *)poll)->was_sloppy;
     request.timeout_ms =
         (uint32_t)((op_left_us(node, &poll->op) + poll->op.deadline.item.key - poll->begun_us) /
                    1000);
@@ -294,13 +294,16 @@ static void get_repeat(struct node *node, const struct poll *poll, int err,
     get_start(node, &origin, &request, &key, &options);
 }
 
-// The repair gets half of the time that is left, and the repeated get the rest.
+// The repair gets half of the time that is left, and the repeated get the rest. Fallback nodes may
+// have counted towards R, so the repair needs no more owners than have answered.
 void page_recheck(struct node *node, const struct poll *doubted)
 {
     uint32_t timeout_ms = 1 + (uint32_t)(op_left_us(node, &doubted->op) / 2000);
+    uint32_t owners = quorum_owner_count(&doubted->quorum), needed = doubted->quorum.needed;
     struct get *get = get_new(node, &type_kind, &doubted->op.origin, &doubted->key, timeout_ms);
 
     memcpy(get->poll.levels, doubted->levels, sizeof doubted->levels);
     get->poll.properties = doubted->properties;
-    type_gather(node, get, doubted->quorum.needed, get_repeat);
+    get->was_sloppy = doubted->sloppy;
+    type_gather(node, get, owners < needed ? owners : needed, get_repeat);
 }

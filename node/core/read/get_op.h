@@ -70,6 +70,7 @@ struct get {
     get_followed *follow;
     struct buffer saved;
     bool is_removal; // the client will delete the records that it finds
+    bool was_sloppy; // the get that this one has taken over
 };
 
 #endif
