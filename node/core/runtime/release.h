@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The gate for features that older releases lack: they stay off until every member has them.
+// The gates for what older releases lack. The sender of a new message checks its receiver with
+// peer_has, and node->release is the oldest release that any member runs.
 // A connected peer runs this release or the previous one (FEATURES_REQUIRED). Older data is
 // finalized for 0.6 as soon as a majority is up (topology/finalize.c).
 #ifndef NODE_CORE_RUNTIME_RELEASE_H
@@ -7,19 +8,10 @@
 
 #include "node/core/runtime/machine.h"
 
-// Whether every member that is not declared dead runs this release or a later one. The answer
-// survives restarts, replaced disks and members that are down. It becomes false again when this
-// node connects to a member that was downgraded. Nodes find out at different moments, so a sender
-// of a new message still checks its receiver with peer_has.
-static inline bool cluster_runs(const struct node *node, enum release release)
-{
-    return node->release >= release;
-}
-
 // Whether no member can return to a release before this one, which is RELEASE_0_4 or later. This
-// implies cluster_runs, and never becomes false again. It is the gate for writing anything that the
-// previous release cannot read back. Nodes find out at different moments, so a node accepts such
-// data from its peers even while its own answer is false.
+// never becomes false again. It is the gate for writing anything that the previous release cannot
+// read back. Nodes find out at different moments, so a node accepts such data from its peers even
+// while its own answer is false.
 static inline bool cluster_finalized(const struct node *node, enum release release)
 {
     return node->topology && node->topology->finalized >= (uint32_t)release;

@@ -31,6 +31,7 @@ static void record_encode(const struct sim *sim, const struct sim_plan *plan, st
 {
     size_t slots = (size_t)plan->shards * plan->replicas;
     struct topology topology = {.epoch = 1,
+                                .finalized = FINALIZED_RELEASE,
                                 .cluster = rng_mix(sim->settings.seed ^ 0xc1057e4) | 1,
                                 .seed = plan->seed,
                                 .shards = plan->shards,

@@ -364,14 +364,6 @@ static bool may_have_missed(const struct sight *sight, const struct redis_op *in
            is_concurrent(sight, increment, op);
 }
 
-// EXPIRE keeps the timestamp of a string, so it cannot win over a later put. But a counter that was
-// created by increments has the timestamp of the last one, and a script's expiry takes a new one.
-static bool keeps_stamp(const struct sight *sight, const struct redis_op *op)
-{
-    return op->action.verb == VERB_EXPIRE && !op->is_script && !op->is_queued &&
-           sight->key->role != ROLE_MIXED && !(sight->by->action.numeric >> sight->element & 1);
-}
-
 // A later rewrite that has missed a write wins by its timestamp.
 static bool may_overtake(const struct sight *sight, const struct redis_op *op,
                          const struct redis_op *write)
@@ -413,7 +405,7 @@ static bool may_erase(const struct sight *sight, const struct redis_op *op,
     if (op->action.verb == VERB_REMOVE)
         return op->ended >= write->began && op != sight->by;
     skews = stamps_may_be_inverted(sight);
-    if (!mark || ((op->ended < write->began || keeps_stamp(sight, op)) && !skews))
+    if (!mark || (op->ended < write->began && !skews))
         return false;
     if (op->action.verb == VERB_PUT || op->action.verb == VERB_OVERLAY ||
         may_overtake(sight, op, write))

@@ -51,7 +51,8 @@ static uint32_t count(struct world *world, struct request request, uint32_t item
         reply = query(world, 1, &request);
         assert_int_equal(reply.err, 0);
         assert_true(!items || reply.reply->keys.count <= items);
-        assert_int_equal(reply.reply->keys.epoch, 1);
+        assert_int_equal(reply.reply->keys.epoch,
+                         node_topology(world_node(world, 1)->turn.node)->epoch);
         assert_int_equal(reply.reply->keys.lacking_count, 0);
         for (uint32_t i = 0; i < reply.reply->keys.count; i++)
             assert_int_equal(reply.reply->keys.items[i].dot_count, 1);
