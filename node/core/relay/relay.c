@@ -16,6 +16,7 @@
 #include "node/core/relay/transition.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
+#include "node/core/runtime/park.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/runtime/send.h"
@@ -279,6 +280,7 @@ struct forward *forward_new(struct node *node, const struct origin *origin,
     struct forward *forward = (struct forward *)op;
 
     forward->request = op_copy_request(node, op, request);
+    requests_of_lock_add(node, request, &forward->by_lock, op);
     forward->poll.key = *key;
     forward->poll.key.bucket = forward->request.bucket;
     forward->poll.key.key = forward->request.key;

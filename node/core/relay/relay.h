@@ -4,12 +4,14 @@
 #define NODE_CORE_RELAY_RELAY_H
 
 #include "node/core/quorum/poll.h"
+#include "node/core/runtime/queue.h"
 #include "node/core/runtime/machine.h"
 #include "node/core/shard/silence.h"
 
 struct forward {
     struct poll poll;
     struct request request;
+    struct waiter by_lock; // see requests_of_lock
     int refusal;           // why this owner does not coordinate itself; 0: it is none
     bool was_sent;         // to at least one owner
     bool is_cut;           // the coordinator of a write has become unreachable

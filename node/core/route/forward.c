@@ -527,6 +527,12 @@ static void forward_timed_out(struct node *node, struct op *op)
     forward_abandon(node, (struct forward *)op, ERR_TIMEOUT);
 }
 
+static void forward_ended(struct node *node, struct op *op)
+{
+    (void)node;
+    queue_remove(&((struct forward *)op)->by_lock);
+}
+
 bool forward_message(struct node *node, uint64_t from, const struct message *message)
 {
     if (message->kind == MESSAGE_CANCEL)
@@ -554,5 +560,6 @@ const struct op_form forward_form = {
     .peer_gone = forward_peer_gone,
     .look = forward_look,
     .timed_out = forward_timed_out,
+    .ended = forward_ended,
     .renewed = forward_renewed,
 };

@@ -329,17 +329,16 @@ bool succession_keep_order(struct node *node, const struct origin *origin,
                            const struct request *request, uint32_t shard)
 {
     uint64_t leader;
-    struct op *op;
 
     if (!(origin->was_refused || transition_find(node, shard)) || origin->kind != ORIGIN_CLIENT ||
         !request->lock.id || request->lock.is_bare || !transition_concerns(node, request, shard))
         return false;
     // After one refusal, the requests that are still unanswered may have been refused too.
     leader = origin->was_refused ? 0 : leader_among(node, shard, RANKS_ALL);
-    for (size_t at = 0; (op = table_next(&node->ops, &at));) {
-        const struct request *other = request_astray(op, leader);
+    for (const struct waiter *at = requests_of_lock(node, request->lock.id)->first; at; at = at->next) {
+        const struct request *other = request_astray(at->op, leader);
 
-        if (other && other->lock.id == request->lock.id && !other->lock.releases) {
+        if (other && other->lock.id == request->lock.id) {
             park_for(node, origin, request, TICK_US);
             return true;
         }

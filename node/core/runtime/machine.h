@@ -267,6 +267,8 @@ struct node {
     struct heap timers; // deadlines and hedges
     uint64_t next_op;
     uint32_t client_ops;          // in flight with an origin
+    struct wait_queue by_lock[1024]; // see requests_of_lock in park.h
+
     struct wait_queue room_queue; // writes parked for room, the oldest first (park.c)
     uint32_t room_count;
     uint64_t room_missed_us; // when the store last refused a write whose turn it was

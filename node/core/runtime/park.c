@@ -39,6 +39,7 @@ static void parked_ended(struct node *node, struct op *op)
 
     node->room_count -= turn->queue == &node->room_queue;
     queue_remove(turn);
+    queue_remove(&((struct parked *)op)->by_lock);
     if (!was_first || !next)
         return;
     if (node->room_missed_us == node->now_us)
@@ -56,6 +57,7 @@ static struct parked *parked_new(struct node *node, const struct origin *origin,
     struct parked *parked = (struct parked *)op;
 
     parked->request = op_copy_request(node, op, request);
+    requests_of_lock_add(node, request, &parked->by_lock, op);
     return parked;
 }
 

@@ -10,7 +10,22 @@ struct parked {
     struct op op;
     struct request request;
     struct waiter turn;
+    struct waiter by_lock;
 };
+
+// The parked and forwarded requests of this node's clients that use a lock and do not release it.
+// Lock ids are consecutive, so few share a queue.
+static inline struct wait_queue *requests_of_lock(struct node *node, uint64_t id)
+{
+    return &node->by_lock[id % (sizeof node->by_lock / sizeof *node->by_lock)];
+}
+
+// Enters an operation there if its request is one of those.
+static inline void requests_of_lock_add(struct node *node, const struct request *request, struct waiter *entry, struct op *op)
+{
+    if (request->lock.id && !request->lock.releases && op->origin.kind == ORIGIN_CLIENT)
+        queue_append(requests_of_lock(node, request->lock.id), entry, op);
+}
 
 // Begins anew when the operation has ended. 0: there is none, and the request is refused.
 void park_request(struct node *node, const struct origin *origin, const struct request *request,
