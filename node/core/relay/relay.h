@@ -4,8 +4,8 @@
 #define NODE_CORE_RELAY_RELAY_H
 
 #include "node/core/quorum/poll.h"
-#include "node/core/runtime/queue.h"
 #include "node/core/runtime/machine.h"
+#include "node/core/runtime/queue.h"
 #include "node/core/shard/silence.h"
 
 struct forward {

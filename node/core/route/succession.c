@@ -335,7 +335,8 @@ bool succession_keep_order(struct node *node, const struct origin *origin,
         return false;
     // After one refusal, the requests that are still unanswered may have been refused too.
     leader = origin->was_refused ? 0 : leader_among(node, shard, RANKS_ALL);
-    for (const struct waiter *at = requests_of_lock(node, request->lock.id)->first; at; at = at->next) {
+    for (const struct waiter *at = requests_of_lock(node, request->lock.id)->first; at;
+         at = at->next) {
         const struct request *other = request_astray(at->op, leader);
 
         if (other && other->lock.id == request->lock.id) {

@@ -266,7 +266,7 @@ struct node {
     struct table ops;   // op id -> struct op
     struct heap timers; // deadlines and hedges
     uint64_t next_op;
-    uint32_t client_ops;          // in flight with an origin
+    uint32_t client_ops;             // in flight with an origin
     struct wait_queue by_lock[1024]; // see requests_of_lock in park.h
 
     struct wait_queue room_queue; // writes parked for room, the oldest first (park.c)

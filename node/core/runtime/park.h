@@ -21,7 +21,8 @@ static inline struct wait_queue *requests_of_lock(struct node *node, uint64_t id
 }
 
 // Enters an operation there if its request is one of those.
-static inline void requests_of_lock_add(struct node *node, const struct request *request, struct waiter *entry, struct op *op)
+static inline void requests_of_lock_add(struct node *node, const struct request *request,
+                                        struct waiter *entry, struct op *op)
 {
     if (request->lock.id && !request->lock.releases && op->origin.kind == ORIGIN_CLIENT)
         queue_append(requests_of_lock(node, request->lock.id), entry, op);

@@ -5,6 +5,7 @@
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/shard/first.h"
+#include "node/data/program.h"
 #include "sim/cluster/world/host.h"
 #include "sim/cluster/world/net.h"
 
@@ -99,6 +100,7 @@ struct exposed_request redis_exposure_begin(const struct frontend *frontend, uin
         exposed.is_ignored = true;
     }
     exposed.is_program = request_write(request)->is_program;
+    exposed.awaits_repair = exposed.is_program && program_of(request).need <= NEED_CONDITIONAL;
     exposure_note(frontend, &exposed, 0);
     return exposed;
 }

@@ -12,7 +12,8 @@ struct exposed_request {
     uint64_t began_us;
     uint32_t node;
     bool is_program;
-    bool is_ignored; // it concerns no keys
+    bool awaits_repair; // a corrupt or lagging leader must not cost that program its atomicity
+    bool is_ignored;    // it concerns no keys
 };
 
 struct exposed_request redis_exposure_begin(const struct frontend *frontend, uint32_t node,

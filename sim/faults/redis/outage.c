@@ -87,12 +87,15 @@ static void step_run(struct outage *run)
     while (client->count)
         (void)sim_step(sim, UINT64_MAX);
     buffer_add_u8(&run->reply, 0);
-    if (redis_text_begins(buffer_slice(&run->reply), equals + 1) && !client->link->lacked_leader)
+    if (redis_text_begins(buffer_slice(&run->reply), equals + 1) && !client->link->lacked_leader &&
+        !client->link->met_lag)
         return;
     verdict_add(run->verdict, VERDICT_REDIS, "%s of n%" PRIu32 "%s: at %" PRIu64 " us, %s %s %s",
                 absence_names[run->absence], run->node + 1, run->is_strict ? " (strict)" : "",
                 sim_now_us(sim), step,
-                client->link && client->link->lacked_leader ? "is not atomic, and gets" : "gets",
+                client->link && (client->link->lacked_leader || client->link->met_lag)
+                    ? "is declined, and gets"
+                    : "gets",
                 (const char *)run->reply.data);
 }
 

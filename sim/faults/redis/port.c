@@ -40,7 +40,10 @@ static void answer(void *data, uint64_t id, const struct reply *reply)
     if (requests[id >> 32].is_program && !reply->err) {
         if (program_result_of(reply, &result) && result.acks)
             probe_hit(sim_of(link), PROBE_PROGRAM_COMMITTED);
-        if (result.outcome >= PROGRAM_CORRUPT)
+        link->met_lag |= result.outcome == PROGRAM_LAGGING;
+        if (result.outcome == PROGRAM_CORRUPT || result.outcome == PROGRAM_LAGGING
+                ? !requests[id >> 32].awaits_repair
+                : result.outcome > PROGRAM_CORRUPT)
             leader_lack(link, &requests[id >> 32]);
     }
     if (reply->err == ERR_OVERLOADED)

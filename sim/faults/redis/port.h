@@ -30,6 +30,7 @@ struct redis_link {
     size_t received;      // bytes of it that have arrived
     bool ran_unisolated;  // for some command of this connection
     bool lacked_leader;   // a program was declined
+    bool met_lag;         // a leader had missed too much to run a program
     bool is_pausing;      // the session waits for an overloaded node
     bool is_ended;        // the client has learned that the connection is closed or was refused
     // The node's end.

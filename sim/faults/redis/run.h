@@ -31,6 +31,7 @@ struct redis_run {
     // The clients.
     struct redis_player *players;
     struct redis_renames *renames;
+    struct redis_liveness *liveness;
     struct redis_rankers *rankers;
     struct redis_optimists *optimists;
     struct redis_renewers *renewers;

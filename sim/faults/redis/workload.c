@@ -6,6 +6,7 @@
 #include "sim/cluster/world/host.h"
 #include "sim/faults/redis/committers.h"
 #include "sim/faults/redis/keys.h"
+#include "sim/faults/redis/liveness.h"
 #include "sim/faults/redis/optimists.h"
 #include "sim/faults/redis/pipeliner.h"
 #include "sim/faults/redis/players.h"
@@ -74,6 +75,7 @@ static void start_clients(void *data, uint64_t has_waited)
     redis_renewers_start(run->renewers);
     redis_committers_start(run->committers);
     redis_pipeliner_start(run->pipeliner);
+    redis_liveness_start(run->liveness);
 }
 
 static void setup_answer(void *data, uint64_t node, const struct reply *reply)
@@ -211,6 +213,7 @@ static void *create(struct frontend *frontend)
     run->renewers = redis_renewers_new(run);
     run->committers = redis_committers_new(run);
     run->pipeliner = redis_pipeliner_new(run);
+    run->liveness = redis_liveness_new(run);
     return run;
 }
 
@@ -226,6 +229,7 @@ static void destroy(void *data)
     redis_renewers_free(run->renewers);
     redis_committers_free(run->committers);
     redis_pipeliner_free(run->pipeliner);
+    redis_liveness_free(run->liveness);
     redis_ports_done(&run->ports);
     for (uint32_t i = 0; i < REDIS_KEYS_MAX; i++)
         buffer_done(&run->targets[i].key.ops);
