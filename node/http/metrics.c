@@ -247,7 +247,7 @@ void metrics_write_redis(uint32_t clients, uint64_t commands, uint64_t unisolate
              "Redis blocks that ran without isolation");
     buffer_add_format(out, "quorate_redis_unisolated_total %" PRIu64 "\n", unisolated);
     add_head(out, "quorate_redis_nonatomic_total", "counter",
-             "Redis requests that ran under locks instead of as one commit");
+             "Redis requests that could not run as one atomic commit");
     buffer_add_format(out, "quorate_redis_nonatomic_total %" PRIu64 "\n", nonatomic);
     add_head(out, "quorate_redis_refused_total", "counter",
              "Redis commands refused as unsupported or disabled");

@@ -77,7 +77,7 @@ void lock_set_release(struct session *session, const struct lock_set *set);
 // settings forbid that, and the task has answered.
 bool task_forgo_isolation(struct task *task, const char *why);
 
-// The same for a request that is about to run under locks, because it cannot be one commit.
+// The same for a request that runs under locks, in parts or without a term.
 bool task_forgo_atomicity(struct task *task, const char *why);
 
 // ---- for task.c and the session -----------------------------------------------------------------

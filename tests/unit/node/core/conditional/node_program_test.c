@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Programs in a cluster of three nodes and one shard, whose replicas differ.
+#include "node/core/runtime/machine.h"
 #include "node/data/typed.h"
 #include "node/resp/script/code.h"
 #include "node/store/engine.h"
+#include "node/store/memory/state.h"
 #include "node/store/tree/tree_memory.h"
 #include "tests/lib/world.h"
 
@@ -13,6 +15,13 @@
 #include <cmocka.h>
 
 enum { NODES = 3, SETTLE_US = 10000000 };
+
+// Adds a range of numbers to the set k, and returns its size.
+#define ADD(first, last)                                                                           \
+    "eval \"for i=" #first "," #last " do redis.call('sadd','k',i) end "                           \
+    "return redis.call('scard','k')\" 1 k"
+
+static unsigned retry; // of the programs that are submitted
 
 static struct request request_of(enum method method)
 {
@@ -36,7 +45,8 @@ static uint64_t submit(struct world *world, uint32_t node, const char *command)
 
     assert_int_equal(key_make(topology->seed, 1, request.bucket, request.key, &key), 0);
     bytes_put_u64(group, key.low);
-    program_encode(&(struct program){.groups = slice_of(group, sizeof group)}, &bytes);
+    program_encode(&(struct program){.groups = slice_of(group, sizeof group), .retry = retry},
+                   &bytes);
     buffer_add(&bytes, (uint8_t[]){CODE_COMMAND, 0, 0, 0}, 4);
     buffer_add_format(&bytes, "%s\r\n", command);
     request.write = (struct write_params){
@@ -58,6 +68,16 @@ static bool expect(struct world *world, uint32_t node, const char *command, cons
                         strlen(answer));
     world_run(world, 500000); // the proposal is settled, so no later term applies it again
     return result.acks;
+}
+
+static enum program_outcome outcome_of(struct world *world, const char *command)
+{
+    struct world_reply reply = world_wait(world, submit(world, 0, command));
+    struct program_result result;
+
+    assert_int_equal(reply.err, 0);
+    (void)program_result_of(reply.reply, &result);
+    return result.outcome;
 }
 
 // There is no anti-entropy.
@@ -207,6 +227,12 @@ static void a_fragmented_clock_does_not_limit_a_program(void **state)
             store_apply(world_node(world, node)->turn.store, &key, &delta, &arena, &position), 0);
     expect(world, 0, "sadd k 7 8", ":2\r\n");
     expect(world, 0, (const char *)command.data, ":2\r\n");
+    assert_int_equal(outcome_of(world, ADD(1, 4300)), PROGRAM_TOO_LARGE);
+    retry = RETRY_IN_PARTS;
+    expect(world, 0, ADD(1, 4300), ":4300\r\n");
+    expect(world, 0, "del k", ":1\r\n");
+    retry = 0;
+    expect(world, 0, "scard k", ":0\r\n");
     buffer_done(&command);
     arena_done(&arena);
     world_free(world);
@@ -339,6 +365,25 @@ static void a_program_skips_many_records_in_several_attempts(void **state)
     world_free(world);
 }
 
+// The store remembers no range of them, as when live members lie in between.
+static void a_program_deletes_the_expired_members_in_its_way(void **state)
+{
+    struct world *world = begin();
+    int attempts = 0;
+
+    (void)state;
+    isolate(world, 2, SETTLE_US);
+    expect(world, 0, ADD(1, 9000), ":9000\r\n");
+    expect(world, 0, "pexpire k 100", ":1\r\n");
+    world_node(world, 0)->turn.store->settings.rank_members = UINT32_MAX;
+    world_node(world, 0)->turn.node->settings.loaded_records_max = 3000;
+    while (outcome_of(world, "smembers k") == PROGRAM_UNFINISHED)
+        assert_in_range(++attempts, 1, 10);
+    assert_in_range(attempts, 2, 10);
+    expect(world, 0, "smembers k", "*0\r\n");
+    world_free(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -348,6 +393,7 @@ int main(void)
         cmocka_unit_test(a_program_starts_the_rebuild_of_a_corrupt_record),
         cmocka_unit_test(a_fragmented_clock_does_not_limit_a_program),
         cmocka_unit_test(only_committed_sums_have_odd_timestamps),
+        cmocka_unit_test(a_program_deletes_the_expired_members_in_its_way),
         cmocka_unit_test(reads_skip_deleted_counters),
         cmocka_unit_test(a_program_skips_many_records_in_several_attempts),
     };

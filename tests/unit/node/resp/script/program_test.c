@@ -228,6 +228,21 @@ static void a_block_beyond_the_commit_limit_runs_once(void **state)
     buffer_done(&commands);
 }
 
+static void an_oversized_script_is_counted_or_refused(void **state)
+{
+    static const char script[] =
+        "eval redis.call('del',KEYS[1])for\ti=1,17000\tdo\tredis.call('sadd',KEYS[1],i)end;"
+        "redis.call('expireat',KEYS[1],4e9)return(redis.call('incr',KEYS[2])) 2 {t}s {t}n";
+
+    expect(*state, "hincrby {t}s f 1|incr {t}n", ":1\r\n");
+    fronts_session(*state)->all->requires_atomicity = true;
+    expect(*state, script, "too large for one commit: nothing was written\r\n");
+    fronts_session(*state)->all->requires_atomicity = false;
+    expect(*state, script, ":2\r\n");
+    expect(*state, "scard {t}s|expiretime {t}s|get {t}n", ":17000\r\n:4000000000\r\n$1\r\n2\r\n");
+    expect_nonatomic(*state, '1');
+}
+
 // Virtual time limits only a script's steps. Each loop exceeds that limit if one of its calls
 // takes a step for every earlier round.
 static void a_call_costs_no_more_after_many_others(void **state)
@@ -307,6 +322,7 @@ int main(void)
                                         end),
         cmocka_unit_test_setup_teardown(refused_scripts_leave_a_block_atomic, begin, end),
         cmocka_unit_test_setup_teardown(a_block_states_the_limit_on_names, begin, end),
+        cmocka_unit_test_setup_teardown(an_oversized_script_is_counted_or_refused, begin, end),
         cmocka_unit_test_setup_teardown(watch_sees_commits, begin, end),
         cmocka_unit_test_setup_teardown(a_block_beyond_the_commit_limit_runs_once, begin, end),
         cmocka_unit_test_setup_teardown(a_call_costs_no_more_after_many_others, begin, end),
