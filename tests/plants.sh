@@ -58,7 +58,7 @@ knobs() {
     local healthy=fault-ms=3600000,loss=0,corrupt=0,reorder=0,tail-us=0
     local moving=moves-ms=1000,bury=0,fold-ms=0,old=0,seconds=8,fighters=0,counting=0
     printf mix=0,page-keys=0,step-bytes=0,
-    [[ $1 == regions-* ]] || printf regions=0,
+    [[ $1 == regions-* || $1 == redis-regional-* ]] || printf regions=0,
     [[ $1 == feed-* ]] || printf watchers=0,
     [[ $1 == hosts-* ]] && printf hosts=3, || printf hosts=0,
     case $1 in
@@ -133,6 +133,7 @@ rollback=0,empty=0,hide=0"
 fault-ms=500,fault-length-ms=500,isolate=50,halves=50,detect-ms=200,break-ms=200,seconds=10"
         ;;
     redis-chain-*) echo "redis=1,redis-tags=1,$small,fault-ms=500,loss=30000,seconds=10" ;;
+    redis-regional-refused) echo "redis=1,regions=2,$healthy,seconds=1" ;;
     redis-tags-first) echo "redis=1,redis-tags=1,$small,$healthy,seconds=3" ;;
     redis-commit-*) echo "redis=1,redis-tags=1,$small,fault-ms=3600000,loss=100000,seconds=20" ;;
     redis-tags-untrue) echo "redis=1,redis-tags=1,$small,fault-ms=300,fault-length-ms=300,loss=30000,seconds=20" ;;

@@ -143,6 +143,7 @@ struct execution {
     uint64_t seed;
     size_t value_max;
     bool may_run_long;
+    bool is_oversized; // it has RETRY_IN_PARTS
 
     // Answers a request at once. The reply is valid until the run ends.
     enum serving (*serve)(struct execution *execution, const struct request *request,
@@ -167,7 +168,8 @@ enum {
     RUN_SHORT_STEPS = 50000,
     RUN_SHORT_US = 2000,
     RUN_LONG_STEPS = 5000000,
-    RUN_LONG_US = 100000
+    RUN_LONG_US = 100000,
+    RUN_OVERSIZED_US = 400000 // of a script that has already filled a commit within RUN_LONG_US
 };
 
 #endif

@@ -71,14 +71,13 @@ void program_adapt_to_0_6(struct node *node, struct request *request, uint32_t s
 {
     const struct program_levels levels = program_levels(node, request, properties);
     struct program program = program_of(request);
-    bool are_all_up = true;
 
     if (!levels.is_regional && !program.retry)
         return;
-    for (uint32_t rank = 0; rank < replicas_count(node); rank++)
-        are_all_up &= leader_among(node, shard, 1u << rank) != 0;
     if (levels.is_regional) {
-        program.r = are_all_up || levels.needs_each || levels.owners ? LEVEL_ALL : LEVEL_QUORUM;
+        program.r = owners_can_all_lead(node, shard) || levels.needs_each || levels.owners
+                        ? LEVEL_ALL
+                        : LEVEL_QUORUM;
         request->w = LEVEL_QUORUM; // it applies the highest level to both rounds
         program.pr = request->pw = 0;
     }

@@ -233,6 +233,16 @@ void forward_start(struct node *node, const struct origin *origin, const struct 
         forward_nobody(node, forward);
 }
 
+// An owner that is down or still starting is probably the one that is being upgraded.
+static bool awaits_upgrade(const struct node *node, const struct origin *origin,
+                           const struct request *request, uint32_t shard)
+{
+    enum { WAIT_US = 5000000, LEFT_MS = 1000 };
+
+    return !owners_can_all_lead(node, shard) && node->now_us - origin->since_us < WAIT_US &&
+           request->timeout_ms > LEFT_MS;
+}
+
 bool forward_declined(struct node *node, const struct origin *origin, const struct request *request,
                       const struct key *key)
 {
@@ -254,7 +264,9 @@ bool forward_declined(struct node *node, const struct origin *origin, const stru
     chosen = leader_among(node, key->shard, ranks);
     if (ranks >> owner_rank(node, key->shard, leader) & 1 || (!chosen && retry & RETRY_ELSEWHERE))
         return false;
-    if (!chosen) {
+    if (!chosen && awaits_upgrade(node, origin, request, key->shard)) {
+        park_for(node, origin, request, FORWARD_LOOK_US);
+    } else if (!chosen) {
         reply_error(node, origin, request->method, ERR_OVERLOADED,
                     "it needs an owner of its keys that runs release 0.7, and none is ready: "
                     "nothing was written; continue the upgrade");

@@ -220,7 +220,9 @@ static const struct command *command_next(struct executor *self, struct reader *
 // Only Lua has a time limit, so that a slow machine does not make a block decline.
 static struct budget *timed_budget(struct executor *self)
 {
-    self->budget.us_max = self->execution->may_run_long ? RUN_LONG_US : RUN_SHORT_US;
+    uint64_t long_us = self->execution->is_oversized ? RUN_OVERSIZED_US : RUN_LONG_US;
+
+    self->budget.us_max = self->execution->may_run_long ? long_us : RUN_SHORT_US;
     return &self->budget;
 }
 
