@@ -9,6 +9,10 @@ void script_eval(struct task *task);    // EVAL and EVAL_RO
 void script_evalsha(struct task *task); // EVALSHA and EVALSHA_RO
 void script_command(struct task *task); // SCRIPT
 
+// The memory of the prepared Lua states, which are kept until the process ends.
+enum { SCRIPTS_STATE_BYTES_MAX = 5 << 20 };
+size_t scripts_state_bytes(void);
+
 // Frees the node's script cache.
 void scripts_done(struct sessions *all);
 

@@ -199,7 +199,7 @@ static void json_push(lua_State *lua, const char *name)
     if (lua_isnil(lua, -1)) {
         lua_pop(lua, 1);
         lua_pushcfunction(lua, luaopen_cjson);
-        sandbox->is_trusted = true;
+        sandbox->has_finalizers = sandbox->is_trusted = true;
         status = lua_pcall(lua, 0, 1, 0);
         sandbox->is_trusted = false;
         if (status)

@@ -4,12 +4,17 @@
 //
 // Preparing a state costs far more than running a short script. A state is therefore prepared in
 // one block of memory, and a copy of that block is kept. A later run restores the block from the
-// copy, so it has the same state and budget as if it had prepared the state itself.
+// copy, so it has the same state and budget as if it had prepared the state itself. It allocates
+// from the rest of the block. If that suffices, there is nothing to free, and the state is not
+// closed.
 #include "node/resp/script/sandbox.h"
 
 #include "base/buffer.h"
 #include "base/check.h"
+#include "node/resp/script/api.h"
+#include "node/resp/script/cache.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 enum {
@@ -34,6 +39,10 @@ struct image {
     bool is_open; // it takes new allocations, and has had room for all so far
     _Alignas(max_align_t) uint8_t heap[IMAGE_BYTES];
 };
+
+static_assert(IMAGES_MAX * (sizeof(struct image) + IMAGE_BYTES + SCRIPT_SIZE_MAX) <=
+                  SCRIPTS_STATE_BYTES_MAX,
+              "the node's memory budget covers the images");
 
 static _Thread_local struct image *images[IMAGES_MAX]; // the most recently used first
 
@@ -204,7 +213,7 @@ static bool state_prepare(struct sandbox *sandbox, lua_CFunction prepare)
     image->stride = budget->stride;
     if (is_prepared && image->is_open && !sandbox->is_stopped)
         buffer_add(&image->copy, image->heap, image->used);
-    image->is_open = sandbox->is_trusted = false;
+    sandbox->is_trusted = false;
     budget->stride = stride;
     return is_prepared;
 }
@@ -214,6 +223,8 @@ static void state_restore(struct sandbox *sandbox)
     struct image *image = sandbox->image;
 
     memcpy(image->heap, image->copy.data, image->copy.size);
+    image->used = image->copy.size;
+    image->is_open = true;
     sandbox->lua = image->lua;
     sandbox->memory = image->memory;
     sandbox->node_size = image->node_size;
@@ -243,8 +254,18 @@ bool sandbox_run(struct sandbox *sandbox, struct slice name, lua_CFunction prepa
     (void)lua_sethook(lua, NULL, 0, 0);
     sandbox->lua = NULL;
     sandbox->is_trusted = true; // finalizers must run
-    lua_close(lua);
+    if (!sandbox->image->is_open || sandbox->has_finalizers)
+        lua_close(lua);
     return is_ok;
+}
+
+size_t scripts_state_bytes(void)
+{
+    size_t bytes = 0;
+
+    for (size_t i = 0; i < IMAGES_MAX && images[i]; i++)
+        bytes += sizeof *images[i] + images[i]->name.capacity + images[i]->copy.capacity;
+    return bytes;
 }
 
 // The parser of Lua 5.1 does not protect the chunk's name from the garbage collector.

@@ -18,13 +18,14 @@ struct sandbox {
     lua_State *lua;
     struct image *image;
     size_t memory;
-    size_t reserved;  // the part of `memory` that is outside the state
-    size_t node_size; // of one key and value in the hash part of a table
-    bool is_stopped;  // no pcall can catch the error
-    bool is_trusted;  // allocations do not fail
+    size_t reserved;     // the part of `memory` that is outside the state
+    size_t node_size;    // of one key and value in the hash part of a table
+    bool is_stopped;     // no pcall can catch the error
+    bool is_trusted;     // allocations do not fail
+    bool has_finalizers; // which free memory outside the state
 };
 
-// Calls `prepare` and `body` in protected mode, in a new state without libraries, and closes that
+// Calls `prepare` and `body` in protected mode, in a new state without libraries, and discards that
 // state. Returns false if one has raised an error or the sandbox was stopped. Runs cannot nest.
 //
 // A later run with the same name may get a copy of the prepared state instead. `prepare` must
