@@ -7,8 +7,9 @@
 enum {
     LOOK_MS = 1000,
     IDLE_LOOKS = 10,
-    IDLE_BYTES = 64, // between two looks; an idle node still tests its disk with tiny writes
-    KEY_BYTES = 128, // of the data file for a record, besides its value
+    IDLE_BYTES = 64,  // between two looks; an idle node still tests its disk with tiny writes
+    BUSY_SHARE = 128, // of a memtable; a busy store logs more between two looks
+    KEY_BYTES = 128,  // of the data file for a record, besides its value
 
     PERIOD_RETRIES = 15, // the length of a period, in units of settings.retry_ms
     STEADY_SHARE = 4096, // of the data; a smaller change in a period is ignored (6% per hour)
@@ -27,13 +28,16 @@ static uint64_t data_weight(const struct store *store)
     return weight;
 }
 
-// Deletes take little space in the memtable, so they could stay there indefinitely.
+// Deletes take little space in the memtable, so they could stay there indefinitely. A busy store
+// gets its next checkpoint soon anyway, and would use the freed pages again.
 static void deletes_look(struct store *store, struct reclaim *reclaim, uint64_t weight)
 {
     if (weight > reclaim->weight)
         reclaim->weight = weight;
     if (reclaim->weight - weight < reclaim->weight / 4 ||
         store->tree_bytes < store->settings.reclaim_bytes || weight == reclaim->weight)
+        return;
+    if (log_end(&store->log) - reclaim->position > store->settings.memtable_bytes / BUSY_SHARE)
         return;
     reclaim->weight = weight;
     store->checkpoint.requested = true;

@@ -213,6 +213,13 @@ bool store_suspects_strays(const struct store *store)
     return key_set_count(&store->broken) || !(sums->ahead ? sums->was_exact : sums->is_exact);
 }
 
+// The filter would slow the reads of existing keys, so it is used only while searches miss.
+bool absence_is_known(const struct store *store, const uint8_t tree_key[TREE_KEY_SIZE])
+{
+    return store->reads->has_missed && store->sums && !store_suspects_strays(store) &&
+           sums_exclude(store->sums, tree_key);
+}
+
 int absence_look(struct store *store, struct key_range *range)
 {
     struct sum_range block;

@@ -14,6 +14,9 @@ int absence_check(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE]);
 // block must be right as well. ERR_DAMAGED, ERR_IO.
 int presence_check(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE]);
 
+// True if the tree need not be searched for a key that is in no memtable.
+bool absence_is_known(const struct store *store, const uint8_t tree_key[TREE_KEY_SIZE]);
+
 // Notes that a key has just been given a record, or has been left without one. In a broken block,
 // absence_check then accepts that the key is missing, even after its memtable is gone. Otherwise
 // each lookup would make a deleted key corrupt again, and its block might never be repaired.

@@ -61,9 +61,10 @@ static int tree_find(struct store *store, const uint8_t *tree_key, struct lookup
     int err;
 
     *out = (struct lookup){0};
-    if (replica_of(store, tree_key)->tree_void)
+    if (replica_of(store, tree_key)->tree_void || absence_is_known(store, tree_key))
         return 0;
     err = store->tree->calls->get(store->tree, TREE_OBJECTS, key, &record);
+    store->reads->has_missed = err == ERR_NOT_FOUND;
     if (!err)
         err = record_open(TREE_OBJECTS, key, record, &out->body);
     else if (err == ERR_NOT_FOUND)

@@ -50,6 +50,7 @@ struct read_state {
     struct lookup last;
     uint8_t last_key[TREE_KEY_SIZE];
     bool last_valid; // until something is written, and to the end of the turn
+    bool has_missed; // the last search of the tree has found nothing
 
     // The last block that was verified in this turn. Only presence_check relies on it.
     struct key_range proven;

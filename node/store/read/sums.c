@@ -87,6 +87,14 @@ void sums_find(const struct sums *sums, const uint8_t tree_key[TREE_KEY_SIZE],
     block_read(sums, tree_key, false, out);
 }
 
+bool sums_exclude(const struct sums *sums, const uint8_t tree_key[TREE_KEY_SIZE])
+{
+    const struct sum_piece *piece = &sums->pieces[sums_piece_of(sums, tree_key)];
+
+    return piece->known &&
+           !block_may_have(chunk_find(piece_find(piece, tree_key), tree_key), SUM_NOW, tree_key);
+}
+
 // ---------------------------------------------------------------- cutting
 
 void sums_cut(struct sums *sums, const struct sum_block *blocks, uint32_t count)

@@ -58,6 +58,10 @@ struct sum_range {
 void sums_find(const struct sums *sums, const uint8_t tree_key[TREE_KEY_SIZE],
                struct sum_range *out);
 
+// Whether the filter of the key's block is known and lacks the key. Unlike `may_have`, it does not
+// rely on a sum of 0, which a block with keys can have by chance.
+bool sums_exclude(const struct sums *sums, const uint8_t tree_key[TREE_KEY_SIZE]);
+
 // Replaces the block that begins with the first of these; they end where it ends. Each has its sum
 // in sums[0]. Not while a checkpoint is under way.
 void sums_cut(struct sums *sums, const struct sum_block *blocks, uint32_t count);

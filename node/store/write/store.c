@@ -6,6 +6,7 @@
 #include "base/expect.h"
 #include "node/data/counter.h"
 #include "node/store/feed/feed_log.h"
+#include "node/store/read/absence.h"
 #include "node/store/read/dictionaries.h"
 #include "node/store/read/lookup.h"
 #include "node/store/read/recount.h"
@@ -48,8 +49,11 @@ void store_expect(const struct store *store, const struct key *keys, size_t coun
         expect_bytes(store->replicas[keys[i].shard].clock.runs, EXPECT_RUNS * sizeof(struct run));
         dot_log_expect(&store->dot_log, keys[i].shard);
     }
-    if (!store_cache(store)->is_partial) // the search would wait for missing pages
-        store->tree->calls->expect(store->tree, tree_keys, left);
+    if (store_cache(store)->is_partial) // the search would wait for missing pages
+        return;
+    while (left && absence_is_known(store, tree_keys[left - 1]))
+        left -= 1;
+    store->tree->calls->expect(store->tree, tree_keys, left);
 }
 
 // ---------------------------------------------------------------- applying

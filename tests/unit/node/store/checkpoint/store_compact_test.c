@@ -176,6 +176,29 @@ static void begin_reclaiming(struct kit *kit)
     kit->store->settings.retry_ms = kit->settings.retry_ms = store_settings_default().retry_ms;
 }
 
+static void test_deletes_force_no_checkpoint_under_load(void **state)
+{
+    uint64_t checkpoints;
+    struct kit kit;
+
+    (void)state;
+    begin_reclaiming(&kit);
+    kit.store->settings.memtable_bytes = 2 << 20;
+    put_range(&kit, 0, 300);
+    assert_int_equal(kit_checkpoint(&kit), 0);
+    (void)starts_within(&kit, 1);
+    checkpoints = kit.store->checkpoints;
+    delete_range(&kit, 200, 300);
+    for (int second = 0; second < 3; second++) {
+        put_range(&kit, 0, 50);
+        (void)starts_within(&kit, 1);
+    }
+    assert_int_equal(kit.store->checkpoints, checkpoints);
+    (void)starts_within(&kit, 6);
+    assert_int_equal(kit.store->checkpoints, checkpoints + 1);
+    kit_done(&kit);
+}
+
 static void test_it_starts_when_half_is_deleted(void **state)
 {
     struct kit kit;
@@ -366,6 +389,7 @@ int main(void)
         cmocka_unit_test(test_a_full_disk_ends_the_wait),
         cmocka_unit_test(test_the_store_is_closed_meanwhile),
         cmocka_unit_test(test_closing_stops_it),
+        cmocka_unit_test(test_deletes_force_no_checkpoint_under_load),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -428,6 +428,39 @@ static void a_large_block_is_read_once_after_a_restart(void **state)
     kit_done(&kit);
 }
 
+static uint32_t searches;
+
+static int get_counted(struct tree *tree, enum tree_table table, struct slice key,
+                       struct slice *out)
+{
+    searches += table == TREE_OBJECTS;
+    return plain->get(tree, table, key, out);
+}
+
+static void the_filter_spares_searches_for_new_keys(void **state)
+{
+    struct tree_calls counted;
+    struct kit kit;
+    char name[16];
+
+    (void)state;
+    kit_begin_counted(&kit);
+    counted = *kit.tree->calls;
+    counted.get = get_counted;
+    kit.tree->calls = &counted;
+    for (int i = KEYS; i < 2 * KEYS; i++) {
+        kit_key_number(i, name);
+        assert_string_equal(kit_get(&kit, name), "");
+    }
+    assert_in_range(searches, 1, KEYS / 10);
+    for (int i = 0; i < KEYS; i++) {
+        kit_key_number(i, name);
+        assert_string_equal(kit_get(&kit, "missing"), "");
+        assert_string_equal(kit_get(&kit, name), name);
+    }
+    kit_done(&kit);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -443,6 +476,7 @@ int main(void)
         cmocka_unit_test(the_scrub_keeps_its_period_during_a_checkpoint),
         cmocka_unit_test(a_block_that_has_just_grown_is_read_once),
         cmocka_unit_test(a_large_block_is_read_once_after_a_restart),
+        cmocka_unit_test(the_filter_spares_searches_for_new_keys),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
