@@ -8,6 +8,8 @@
 #   churn   SET EX at full speed beside that reader, for STEPS (10) of STEP (60) seconds
 #   mass    an idle node removes MASS (500000) keys that expire at once
 #   sparse  an idle node removes SPARSE (10000) keys among PERMANENT (5000000)
+#   steady  only on request: CPU time of SET EX at steady state, to that of release 0.6, whose programs
+#           are in the folder PREVIOUS. Both get up to RATE (12000) writes a second for DURATION (120).
 # TTL (20) is in seconds. With RESTART=1, the idle node restarts before its keys expire.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
@@ -20,7 +22,8 @@ session=(set session:__rand_int__ "$(head -c 150 /dev/urandom | base64 -w0)")
 
 port() { sed -n "s/^$1=.*://p" "$cluster_dir/n${2:-1}.ports"; }
 quorate() { "$bench_bin/quorate" -e "127.0.0.1:$(port client)" "$@"; }
-keys() { curl -sS "127.0.0.1:$(port http "$1")/metrics" | awk '$1 == "quorate_keys" { print $2 }'; }
+metric() { curl -sS "127.0.0.1:$(port http "$1")/metrics" | awk -v name="quorate_$2" '$1 == name { print $2 }'; }
+keys() { metric "$1" keys; }
 commands() { redis-cli -p "$(port redis)" info stats | awk -F '[:\r]' '/^total_commands/ { print $2 }'; }
 now_ms() { date +%s%3N; }
 most() { sort -n | tail -n 1; }
@@ -134,6 +137,25 @@ churn() {
 
 peak() { printf '%s\n' "$@" | most; }
 
+steady() {
+    local names=(previous current) folders=("${PREVIOUS:-}" "$bench_bin") clusters=() figures i
+    [ -x "${folders[0]}/quorate-node" ] || bench_fail 'set PREVIOUS to the folder with the programs of release 0.6'
+    for i in 0 1; do
+        bench_bin=${folders[i]} cluster_start "${names[i]}" 3 "${settings[@]}"
+        clusters+=("$(port redis) ${cluster_pids[*]}")
+    done
+    read -ra figures < <(python3 tests/bench/expiry.py "${RATE:-12000}" "$ttl" "${DURATION:-120}" "${clusters[@]}") ||
+        bench_fail 'the writer has failed'
+    printf '\n| Release | Writes/s | CPU ns per write | Stored | Checkpoints of n1 |\n|---|---:|---:|---:|---:|\n'
+    for i in 0 1; do
+        cluster_dir=$bench_dir/${names[i]}
+        echo "| ${names[i]} | ${figures[0]} | ${figures[i + 1]} | $(keys 1) | $(metric 1 checkpoints_total) |"
+    done
+    echo
+    bench_kill "${bench_pids[@]}"
+    bound 'SET EX at steady state to 0.6' "${figures[2]} / ${figures[1]}" '<= 0.9'
+}
+
 # load PREFIX COUNT [MEMBERS]
 load() {
     seq -f "{\"key\":\"$1%.0f\",\"value\":\"v\"${3:-}}" "$2" >"$bench_dir/keys.json"
@@ -167,6 +189,7 @@ for part in ${PARTS:-costs churn mass sparse}; do
     case $part in
     costs) costs ;;
     churn) churn ;;
+    steady) steady ;;
     mass) removal "${MASS:-500000}" 0 20 ;;
     sparse) removal "${SPARSE:-10000}" "${PERMANENT:-5000000}" 60 ;;
     *) bench_fail "there is no part $part" ;;

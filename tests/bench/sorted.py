@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The client of sorted.sh: LARGE POPS, then "PORT,... PID..." for the cluster of each set."""
+"""The client of sorted.sh: LARGE POPS, then "PORT,... PID..." for the cluster of each set.
+
+With "scripts" in place of POPS, the clusters run the previous and the current release.
+"""
 import mmap
 import os
 import random
@@ -26,6 +29,8 @@ RANKS = {"`ZREVRANK` in the middle": "zrevrank z m{1:08}",
          "Ten from the middle rank": "zrevrange z {1} {2}",
          "`ZREVRANK` in a script": "eval return(redis.call(unpack(ARGV))) 1 z zrevrank z m{1:08}"}
 PLAYERS, PLAYS = 16, 200
+SCRIPT = ("local sum = 0 for i = 2, #ARGV do sum = sum + redis.call(ARGV[1], KEYS[1], ARGV[i]) end "
+          "return sum")
 
 
 def connect(port):
@@ -99,6 +104,18 @@ class Cluster:
             words = command.format(random.randrange(self.first, self.size - 10), middle, middle + 9)
             assert self.call(words) == (10 if "range" in command else 0)
         return (self.cpu_ms() - before) / CALLS
+
+    def script_cost(self, command: str) -> float:
+        """Microseconds for each call within a script. A member's rank equals its score."""
+        before, scripts = self.cpu_ms(), 20
+        for _ in range(scripts):
+            members = random.sample(range(self.size), BATCH)
+            names = " ".join(f"m{member:08}" for member in members)
+            self.file.write(f'eval "{SCRIPT}" 1 z {command} {names}\r\n'.encode())
+            self.file.flush()
+            line = self.file.readline()
+            assert line == b":%d\r\n" % sum(members), line
+        return (self.cpu_ms() - before) * 1000 / (scripts * BATCH)
 
     def pop(self, count):
         before = self.cpu_ms()
@@ -185,8 +202,24 @@ def compare(small, large, suffix, commands):
         print(f"| {title}{suffix} | {first[title]} | {steady} |", flush=True)
 
 
+def scripts_compare(size: int, descriptions: list[str]) -> float:
+    """Prints the medians of alternating rounds, and returns the current release's ratio."""
+    print("\n| Release | `ZSCORE`, us | `ZRANK`, us | Ratio |\n|---|" + "---:|" * 3)
+    for name, description in zip(("previous", "current"), descriptions):
+        cluster = Cluster(description, size)
+        cluster.file = connect(first_owner(cluster.file))
+        cluster.call(f"zrank z m{size // 2:08}")
+        rounds = [(cluster.script_cost("zscore"), cluster.script_cost("zrank"))
+                  for _ in range(2 * ROUNDS)]
+        score, rank = map(statistics.median, zip(*rounds[ROUNDS:]))
+        print(f"| {name} | {score:.1f} | {rank:.1f} | {rank / score:.2f} |", flush=True)
+    return rank / score
+
+
 def main():
     random.seed(1)
+    if sys.argv[2] == "scripts":
+        sys.exit(scripts_compare(int(sys.argv[1]), sys.argv[3:]) > 2)
     size, pops = map(int, sys.argv[1:3])
     small, large = Cluster(sys.argv[3], 1000), Cluster(sys.argv[4], size)
     columns = f"1,000 members, ms | {size:,} members, ms | Ratio | KiB read"
