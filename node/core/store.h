@@ -282,8 +282,9 @@ struct store_rank {
 };
 
 struct store_ranked {
-    uint64_t count;    // at most the limit
-    struct slice next; // the position of the span's next member; empty if there is none
+    uint64_t count;      // at most the limit
+    struct slice next;   // the position of the span's next member; empty if there is none
+    bool is_from_memory; // the members were not read
 };
 
 // Counts the members of a span in its direction. The first calls for a large set read it in parts,

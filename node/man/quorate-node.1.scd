@@ -383,12 +383,12 @@ The default limits follow the memory of the machine, the container or *ulimit -d
 With less than 512 MiB, lower *value-max*. Their sum excludes the page cache, socket
 buffers and about 4 bytes per key. Its parts, with their defaults on 512 MiB, are:
 
-- The store: *memory* (64M).
+- The store, with its caches of ranks and expiring keys: *memory* (64M).
 - Requests in flight: *memory-max* (64M).
 - Client buffers: *buffers-max*, plus 25 to 100% for small requests or one large one (170M).
 - Messages to peers: one to four times *link-queue-max* (42M).
 - Incomplete messages from peers: 1/16 of RAM, up to 256M, which one message may exceed (32M).
-- The program and temporary copies: about 32M and 12 times *value-max* (128M).
+- The program, its Lua states and temporary copies: about 37M and 12 times *value-max* (133M).
 
 The metric quorate_memory_used_bytes divides the anonymous memory by purpose. Buffers count in full,
 so its total can be higher. store_spare is kept for the next memtables. _other_ includes LMDB's changed

@@ -40,6 +40,7 @@ struct store_settings store_settings_default(void)
         .step_bytes = 2 << 20,
         .dot_log_bytes = 64 << 20,
         .tally_bytes = 4 << 20,
+        .expiry_bytes = 4 << 20,
         .rank_members = 32,
         .map_bytes = 1 << 30,
         .ballast_bytes = 64 << 20,

@@ -3,7 +3,7 @@
 
 The clusters get the same writes in alternating batches, so they store the same keys and meet the
 same noise. After two TTLs it measures for SECONDS, and prints the rate and each cluster's CPU
-nanoseconds per write.
+nanoseconds per successful write.
 """
 import base64
 import os
@@ -11,10 +11,12 @@ import random
 import socket
 import sys
 import time
+from collections import Counter
 from pathlib import Path
 
 CLIENTS, DEPTH = 32, 8
 DEPTH_MAX = 32  # while the writer catches up
+OK = b"+OK\r\n"
 VALUE = base64.b64encode(os.urandom(150))
 
 
@@ -23,7 +25,7 @@ class Cluster:
         port, *self.pids = description.split()
         address = "127.0.0.1", int(port)
         self.files = [socket.create_connection(address).makefile("rwb") for _ in range(CLIENTS)]
-        self.written = 0
+        self.replies = Counter()
 
     def cpu_ns(self):
         rows = [Path(f"/proc/{pid}/stat").read_text().split() for pid in self.pids]
@@ -33,7 +35,7 @@ class Cluster:
         for file, pipeline in zip(self.files, pipelines):
             file.write(pipeline)
             file.flush()
-        self.written += sum(file.readline() == b"+OK\r\n" for file in self.files * depth)
+        self.replies.update(file.readline() for file in self.files * depth)
 
 
 def command_format(ttl):
@@ -45,7 +47,7 @@ def load(clusters, rate, ttl, seconds):
     """Returns the number of writes that each cluster was sent."""
     began, sent, command = time.monotonic(), 0, command_format(ttl)
     for cluster in clusters:
-        cluster.written = 0
+        cluster.replies.clear()
     while time.monotonic() < began + seconds:
         behind = int((time.monotonic() - began) * rate) - sent
         depth = min(max(DEPTH, behind // CLIENTS), DEPTH_MAX)
@@ -64,10 +66,13 @@ def main():
     load(clusters, rate, ttl, 2 * ttl)
     before = [cluster.cpu_ns() for cluster in clusters]
     sent = load(clusters, rate, ttl, seconds)
-    if any(cluster.written < 0.99 * sent for cluster in clusters):
-        sys.exit(f"only {[cluster.written for cluster in clusters]} of {sent} writes succeeded")
+    for cluster in clusters:
+        if cluster.replies[OK] < sent:
+            print(f"Replies to {sent} writes:", cluster.replies.most_common(3), file=sys.stderr)
+        if cluster.replies[OK] < 0.95 * sent:
+            sys.exit("too many writes have failed: lower RATE")
     print(sent // seconds,
-          *(round((each.cpu_ns() - ns) / each.written) for each, ns in zip(clusters, before)))
+          *(round((each.cpu_ns() - ns) / each.replies[OK]) for each, ns in zip(clusters, before)))
 
 
 main()

@@ -242,7 +242,8 @@ static bool local_rank(struct overlay *overlay, struct group *group, struct key_
     if (!is_countable(overlay, group) ||
         !count_check(overlay, group, store_rank(node->store, &ask, &node->arena, out)))
         return false;
-    overlay->run.steps += ITEM_STEPS * (out->count < RANK_ITEMS ? out->count : RANK_ITEMS);
+    if (!out->is_from_memory)
+        overlay->run.steps += ITEM_STEPS * (out->count < RANK_ITEMS ? out->count : RANK_ITEMS);
     return true;
 }
 
@@ -251,8 +252,12 @@ static uint64_t span_count(struct overlay *overlay, struct group *group, enum or
 {
     struct store_ranked local;
     bool is_ranked = local_rank(overlay, group, span, UINT64_MAX, &local);
-    struct index_count loaded = index_span(overlay, group, order, &span);
+    struct index_count loaded;
 
+    if (is_ranked && !group->rescored &&
+        *group_present(group, GROUP_SORTED) == group->local[kind_index(GROUP_SORTED)])
+        return local.count; // every loaded member is as in the local replica
+    loaded = index_span(overlay, group, order, &span);
     return (is_ranked ? local.count - loaded.local : 0) + loaded.present;
 }
 

@@ -2,6 +2,7 @@
 #include "node/io/config/memory_shares.h"
 
 #include "node/io/config/log_text.h"
+#include "node/resp/script/api.h"
 
 #include <inttypes.h>
 
@@ -46,7 +47,7 @@ void settings_share_memory(struct settings *settings, uint64_t machine_bytes)
 {
     enum { KEY_BYTES = 336 }; // of a memtable for a key, where values are small
     struct store_settings *store = &settings->store;
-    uint64_t besides; // buffers, sums of blocks, the program
+    uint64_t besides; // buffers, sums of blocks, the program, caches
 
     if (settings->processes.count > 1) {
         settings->memory /= settings->processes.count;
@@ -56,20 +57,22 @@ void settings_share_memory(struct settings *settings, uint64_t machine_bytes)
     traffic_share(settings);
     if (!settings->memory)
         settings->memory = within(machine_bytes / 8, 64 * MIB, GIB);
-    besides = within(settings->memory / 2, 0, 32 * MIB);
+    store->tally_bytes = store->expiry_bytes = within(settings->memory / 64, MIB, GIB);
+    besides = within(settings->memory / 2, 0, 32 * MIB) +
+              within(store->tally_bytes + store->expiry_bytes, 0, settings->memory / 4);
     if (!store->memtable_bytes)
         store->memtable_bytes = within((settings->memory - besides) / 7, 64 * KIB, 2 * GIB);
     if (!store->dot_log_bytes)
         store->dot_log_bytes = within(settings->memory / 8, 64 * KIB, 64 * GIB);
-    store->tally_bytes = within(settings->memory / 64, MIB, GIB);
     if (store->memtable_keys < store->memtable_bytes / KEY_BYTES)
         store->memtable_keys = (uint32_t)(store->memtable_bytes / KEY_BYTES);
 }
 
-// For the program, and for the copies that one step, log write and checkpoint make of a large key.
+// For the program and its Lua states, and for the copies that one step, log write and
+// checkpoint make of a large key.
 static uint64_t reserve_bytes(const struct settings *settings)
 {
-    return 32 * MIB + 12 * settings->value_max;
+    return 32 * MIB + SCRIPTS_STATE_BYTES_MAX + 12 * settings->value_max;
 }
 
 uint64_t memory_shares_inbound(const struct settings *settings)

@@ -13,6 +13,8 @@
 #include "node/io/config/memory_shares.h"
 #include "node/io/config/settings.h"
 #include "node/io/loop/board.h"
+#include "node/resp/script/api.h"
+#include "node/store/write/sweep.h"
 
 #include <sys/statvfs.h>
 
@@ -67,7 +69,7 @@ static void kv_open(struct web_conn *conn, const struct http_request *http)
 
 // ---- is it well? --------------------------------------------------------------------------------
 
-static void say_ok(struct web_conn *conn)
+static void answer_ok(struct web_conn *conn)
 {
     web_respond(conn,
                 &(struct http_response){.status = HTTP_STATUS_OK, .body = slice_of_text("ok\n")});
@@ -81,7 +83,7 @@ static void health_open(struct web_conn *conn, const struct http_request *http)
         web_refuse(conn, HTTP_STATUS_SERVICE_UNAVAILABLE, err_code(ERR_SHUTDOWN),
                    "this node is shutting down");
     else
-        say_ok(conn);
+        answer_ok(conn);
 }
 
 // A node outside the topology forwards requests, unless access is on or it waits for --replace.
@@ -130,7 +132,7 @@ static void ready_finish(struct web_conn *conn, const struct reply *reply)
         web_refuse(conn, HTTP_STATUS_SERVICE_UNAVAILABLE, err_code(ERR_UNAVAILABLE),
                    "the disk of this node is stalled");
     else
-        say_ok(conn);
+        answer_ok(conn);
 }
 
 static void ready_open(struct web_conn *conn, const struct http_request *http)
@@ -262,6 +264,8 @@ static void metrics_memory(const struct loop *loop, const struct status *status,
     struct memory_use uses[] = {{"other", memory_anonymous()},
                                 {"store", status->memory_bytes},
                                 {"store_spare", store.spare},
+                                {"store_caches", store_caches(loop->turn.store).bytes},
+                                {"lua", scripts_state_bytes()},
                                 {"dot_log", store.dot_log},
                                 {"wal", store.wal},
                                 {"requests", turn_memory(&loop->turn)},

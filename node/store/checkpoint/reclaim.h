@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Decides when to return disk space:
 //
-//     a quarter of the data is deleted           ─▶ a checkpoint, which frees its pages, once load is low
+//     a quarter of the data is deleted           ─▶ a checkpoint at low load, to free its pages
 //     the pages in use fall to half their peak   ─▶ a compaction
 //     a settled file is an eighth above its need ─▶ a compaction, which packs the leaves
 //     the log is long and writing has stopped    ─▶ a checkpoint, which releases its segments

@@ -16,7 +16,8 @@ struct store_settings {
     uint64_t step_bytes;     // that one transaction of a large checkpoint writes
     uint64_t dot_log_bytes;  // budget of the dot log, all shards; beyond it the oldest dots go
     uint64_t tally_bytes;    // budget of the counts of large groups (write/tallies.h)
-    uint32_t rank_members;   // that a rank reads while that budget suffices; or a gap omits
+    uint64_t expiry_bytes;   // budget of the queues of expiring keys (memory/timetable.h)
+    uint32_t rank_members;   // that a rank reads if it cannot use memory alone; or a gap omits
     uint64_t map_bytes;      // LMDB: size of the map at first
     uint64_t ballast_bytes;  // reserve for a full disk: both memtables fit into it
     uint32_t retry_ms;       // how often a full disk is tried again

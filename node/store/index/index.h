@@ -80,6 +80,11 @@ void index_stale(struct store *store, struct slice name);
 // Deleted names have slowed a page down.
 void index_purge(struct store *store);
 
+struct store_range;
+
+// Whether the group or shard of an ordered read may have a corrupt or hidden record.
+bool index_range_is_damaged(const struct store *store, const struct store_range *ask);
+
 // An ordered read has used the index.
 void index_relied_on(struct store *store);
 

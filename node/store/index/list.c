@@ -133,7 +133,7 @@ static struct index_span range_span(const struct store_range *ask, struct arena 
 }
 
 // The name of a corrupt or hidden record may never have reached the index.
-static bool range_is_damaged(const struct store *store, const struct store_range *ask)
+bool index_range_is_damaged(const struct store *store, const struct store_range *ask)
 {
     struct key_range keys = shard_range(ask->shard, store->shards);
     uint8_t tree_key[TREE_KEY_SIZE];
@@ -236,7 +236,7 @@ int store_range(struct store *store, const struct store_range *ask, struct arena
         !store_cache(store)->is_partial)
         records_expect(store, &span, ask, arena);
     err = index_merge_begin(&merge, store, &span, arena);
-    if (!err && range_is_damaged(store, ask))
+    if (!err && index_range_is_damaged(store, ask))
         return ERR_DAMAGED;
     index_relied_on(store);
     for (; !err && merge.name.size; err = index_merge_next(&merge)) {

@@ -35,9 +35,12 @@ void timetable_done(struct timetable *timetable)
 
 void timetable_reset(struct timetable *timetable, uint32_t shards, uint8_t bits)
 {
-    for (int kind = 0; kind < EXPIRY_KINDS; kind++) {
+    for (enum expiry_kind kind = 0; kind < EXPIRY_KINDS; kind++) {
         free(timetable->cells[kind]);
         timetable->cells[kind] = NULL;
+        timetable->earliest_ms[kind] = timetable_earliest_ms(timetable, kind);
+        timetable->latest_ms[kind] = 0;
+        expiry_queue_done(&timetable->queues[kind]);
     }
     timetable->bits = bits;
     timetable->prefix_bits = (uint8_t)(__builtin_ctz(shards) + bits);
@@ -53,10 +56,14 @@ void timetable_add(struct timetable *timetable, const uint8_t tree_key[TREE_KEY_
         timetable->cells[kind] = memory_new(cell_count(timetable) * sizeof(uint64_t));
     bound_lower(&timetable->cells[kind][cell_of(timetable, tree_key)], deadline_ms);
     bound_lower(&timetable->earliest_ms[kind], deadline_ms);
+    if (deadline_ms > timetable->latest_ms[kind])
+        timetable->latest_ms[kind] = deadline_ms;
 }
 
-static enum expiry_kind kind_of(const struct key *key)
+static enum expiry_kind kind_of(const struct key *key, const struct version *version)
 {
+    if (version_is_reset(version))
+        return EXPIRY_RESET;
     if (!bucket_class_of(key->bucket)->is_lockable)
         return EXPIRY_PLAIN;
     return record_is_member(key->bucket, key->key) || record_is_lifetime(key->bucket, key->key)
@@ -64,26 +71,92 @@ static enum expiry_kind kind_of(const struct key *key)
                : EXPIRY_RENEWABLE;
 }
 
-bool timetable_add_object(struct timetable *timetable, const struct key *key,
-                          const struct object *object)
+// The other kinds are deleted by a leader, in batches of adjacent records.
+static bool is_queued(enum expiry_kind kind)
 {
-    enum expiry_kind kind;
-    uint8_t tree_key[TREE_KEY_SIZE];
+    return kind == EXPIRY_PLAIN || kind == EXPIRY_RENEWABLE;
+}
+
+static uint64_t deadline_at(const struct object *object, uint32_t i)
+{
+    return version_deadline(object, &object->versions[i]) & ~EXPIRES_LIFETIME;
+}
+
+static bool has_deadline(const struct object *object, uint32_t i, uint64_t deadline_ms)
+{
+    return !version_is_reset(&object->versions[i]) && deadline_at(object, i) == deadline_ms;
+}
+
+// A write that keeps a deadline, such as INCR, needs no second entry. The sweep has cleared the old
+// deadlines when it changes a record, but it always lowers the number of versions.
+static bool is_repeated(const struct object *old, const struct object *object, uint32_t i,
+                        uint64_t deadline_ms)
+{
+    return (i && has_deadline(object, i - 1, deadline_ms)) ||
+           (old && old->count == object->count && has_deadline(old, i, deadline_ms));
+}
+
+bool timetable_add_object(struct timetable *timetable, const struct key *key,
+                          const struct object *old, const struct object *object,
+                          struct expiry_budget *budget)
+{
     bool may_expire = false;
 
-    if (!object->count)
-        return false;
-    kind = kind_of(key);
+    for (uint32_t i = 0; i < object->count; i++) {
+        struct expiry_entry entry = {.deadline_ms = deadline_at(object, i)};
+        enum expiry_kind kind = kind_of(key, &object->versions[i]);
+
+        may_expire |= entry.deadline_ms || !is_queued(kind);
+        if (!entry.deadline_ms ||
+            (is_queued(kind) && is_repeated(old, object, i, entry.deadline_ms)))
+            continue;
+        key_tree(key, entry.tree_key);
+        if (!is_queued(kind) || !expiry_queue_push(&timetable->queues[kind], entry, budget))
+            timetable_add(timetable, entry.tree_key, kind, entry.deadline_ms);
+    }
+    return may_expire;
+}
+
+// If queued keys were added too, a cell would stay in use long after an overflow has ended.
+void timetable_keep_object(struct timetable *timetable, const struct key *key,
+                           const struct object *object, uint64_t due_ms)
+{
+    uint8_t tree_key[TREE_KEY_SIZE];
+
     key_tree(key, tree_key);
     for (uint32_t i = 0; i < object->count; i++) {
-        uint64_t deadline_ms = version_deadline(object, &object->versions[i]);
+        enum expiry_kind kind = kind_of(key, &object->versions[i]);
+        uint64_t deadline_ms = deadline_at(object, i);
 
-        timetable_add(timetable, tree_key,
-                      version_is_reset(&object->versions[i]) ? EXPIRY_RESET : kind,
-                      deadline_ms & ~EXPIRES_LIFETIME);
-        may_expire |= deadline_ms != 0;
+        if (!is_queued(kind) || deadline_ms <= due_ms || deadline_ms <= timetable->latest_ms[kind])
+            timetable_add(timetable, tree_key, kind, deadline_ms);
     }
-    return may_expire || kind == EXPIRY_REAPED;
+}
+
+uint64_t timetable_queue_bytes(const struct timetable *timetable)
+{
+    return (timetable->queues[EXPIRY_PLAIN].capacity +
+            timetable->queues[EXPIRY_RENEWABLE].capacity) *
+           sizeof(struct expiry_entry);
+}
+
+uint64_t timetable_earliest_ms(const struct timetable *timetable, enum expiry_kind kind)
+{
+    uint64_t earliest_ms = timetable->earliest_ms[kind];
+
+    bound_lower(&earliest_ms, expiry_queue_first_ms(&timetable->queues[kind]));
+    return earliest_ms;
+}
+
+enum expiry_kind timetable_due_queue(const struct timetable *timetable,
+                                     const uint64_t due_ms[EXPIRY_KINDS])
+{
+    enum expiry_kind kind = 0;
+
+    while (kind < EXPIRY_KINDS &&
+           deadline_outlasts(expiry_queue_first_ms(&timetable->queues[kind]), due_ms[kind]))
+        kind += 1;
+    return kind;
 }
 
 bool timetable_is_due(const struct timetable *timetable, const uint64_t due_ms[EXPIRY_KINDS])

@@ -174,8 +174,8 @@ void change_put(struct store *store, const struct change *change, const struct o
     if (counted)
         replica_account(counted, &change->key, &change->old, next);
     if (replica->expiring)
-        store->writes->sweep.status.writes +=
-            timetable_add_object(&replica->timetable, &change->key, next);
+        store->writes->sweep.status.writes += timetable_add_object(
+            &replica->timetable, &change->key, &change->old, next, &store->writes->queue_budget);
     if (store->resized)
         store->resized(store->resized_data, &change->key, change->tree_key,
                        stored_bytes(&change->key, next) - stored_bytes(&change->key, &change->old));

@@ -2,15 +2,19 @@
 // A rank is the sum of the earlier ranges (rank_tree.h), plus the members that the index shows at
 // the beginning of its own range. If those fill a page, the range is split after that page. So only
 // reads split ranges, and a write never reads the index.
+//
+// An exact tree answers alone. A sample of its answers is compared with the index.
 #include "base/check.h"
 #include "base/err.h"
 #include "node/data/sorted/score.h"
+#include "node/store/index/index.h"
 #include "node/store/memory/state.h"
 #include "node/store/read/lookup.h"
 #include "node/store/write/tallies.h"
 #include "node/store/write/write_state.h"
 
 enum { SPLIT_MEMBERS_MAX = 1024 }; // that one call reads in order to split ranges
+enum { VERIFY_EVERY = 512 };       // lookups in exact trees
 
 struct ranking {
     struct store *store;
@@ -22,6 +26,7 @@ struct ranking {
     struct rank_tree *tree;
     uint32_t page_size;
     uint32_t split_members;
+    bool is_exact;
 };
 
 struct counted_page {
@@ -29,18 +34,30 @@ struct counted_page {
     struct slice cursor; // empty if the page has reached the limit or the end of the span
 };
 
+static struct store_range range_of(const struct ranking *self, struct key_span span)
+{
+    const struct key *key = self->ask->key;
+
+    return (struct store_range){.seed = self->ask->seed,
+                                .shard = key->shard,
+                                .bucket = key->bucket,
+                                .group = key->key,
+                                .span = span,
+                                .items_max = self->page_size,
+                                .bytes_max = SIZE_MAX,
+                                .by_score = self->order == RANK_BY_SCORE};
+}
+
+static struct key_span span_of(const struct ranking *self, struct rank_range range)
+{
+    return (struct key_span){range.from.size ? range.from : self->all.from,
+                             range.to.size ? range.to : self->all.to, false};
+}
+
 static int page_count(const struct ranking *self, struct key_span span, uint64_t limit,
                       struct counted_page *out)
 {
-    const struct key *key = self->ask->key;
-    const struct store_range range = {.seed = self->ask->seed,
-                                      .shard = key->shard,
-                                      .bucket = key->bucket,
-                                      .group = key->key,
-                                      .span = span,
-                                      .items_max = self->page_size,
-                                      .bytes_max = SIZE_MAX,
-                                      .by_score = self->order == RANK_BY_SCORE};
+    const struct store_range range = range_of(self, span);
     struct slice group, position = {0};
     struct store_page page;
     int err = store_range(self->store, &range, self->arena, &page);
@@ -49,7 +66,7 @@ static int page_count(const struct ranking *self, struct key_span span, uint64_t
         return err;
     *out = (struct counted_page){0};
     for (const struct store_item *item = page.items; item < page.items + page.count; item++) {
-        struct slice name = alias_resolve(self->arena, key->bucket, item->key);
+        struct slice name = alias_resolve(self->arena, range.bucket, item->key);
         struct object live =
             lifetime_surviving(self->arena, &self->lifetime, &item->object, self->ask->wall_ms);
 
@@ -72,9 +89,7 @@ static int page_count(const struct ranking *self, struct key_span span, uint64_t
 static int range_count(struct ranking *self, struct rank_range range, uint64_t limit,
                        struct counted_page *out)
 {
-    const struct key_span span = {range.from.size ? range.from : self->all.from,
-                                  range.to.size ? range.to : self->all.to, false};
-    int err = page_count(self, span, limit, out);
+    int err = page_count(self, span_of(self, range), limit, out);
 
     if (err || out->ranked.count > range.count)
         return err ? err : ERR_STALE;
@@ -83,6 +98,20 @@ static int range_count(struct ranking *self, struct rank_range range, uint64_t l
     rank_tree_split(self->tree, out->cursor, out->ranked.count);
     self->split_members += self->page_size;
     return self->split_members < SPLIT_MEMBERS_MAX ? 0 : ERR_AGAIN;
+}
+
+// Whether a range of an exact tree may be used. Errors are those of range_count.
+static int exact_verify(const struct ranking *self, struct rank_range range)
+{
+    const struct store_range ask = range_of(self, span_of(self, range));
+    struct counted_page page;
+    int err;
+
+    check(range.count == (range.from.size > 0));
+    if (++self->store->writes->tallies.lookups % VERIFY_EVERY)
+        return index_range_is_damaged(self->store, &ask) ? ERR_DAMAGED : 0;
+    err = page_count(self, ask.span, UINT64_MAX, &page);
+    return err || page.ranked.count == range.count ? err : ERR_STALE;
 }
 
 // The number of members before a bound.
@@ -95,6 +124,11 @@ static int bound_rank(struct ranking *self, struct slice bound, uint64_t *out)
     if (bound.size == 1) { // one end of the order
         *out = slice_equal(bound, self->all.to) ? rank_tree_total(self->tree) : 0;
         return 0;
+    }
+    if (self->is_exact) {
+        range = rank_tree_find(self->tree, bound);
+        *out = range.before + (slice_equal(range.from, bound) ? 0 : range.count);
+        return exact_verify(self, range);
     }
     do {
         range = rank_tree_find(self->tree, bound);
@@ -110,6 +144,12 @@ static int member_select(struct ranking *self, uint64_t rank, struct slice *out)
     struct counted_page page = {0};
     int err;
 
+    if (self->is_exact) {
+        struct rank_range range = rank_tree_select(self->tree, rank);
+
+        *out = arena_copy(self->arena, range.from);
+        return exact_verify(self, range);
+    }
     do {
         struct rank_range range = rank_tree_select(self->tree, rank);
 
@@ -148,7 +188,9 @@ static int counts_use(struct ranking *self, struct store_ranked *out)
     self->lifetime = followed->lifetime;
     self->tree = &followed->ranks[self->order];
     self->page_size = followed->range_members;
+    self->is_exact = followed->is_exact;
     err = span_rank(self, out);
+    out->is_from_memory = self->is_exact;
     if (err && err != ERR_AGAIN)
         tallies_drop(&self->store->writes->tallies, followed);
     else

@@ -19,6 +19,7 @@ void write_state_init(struct store *store)
 {
     store->writes = memory_new(sizeof *store->writes);
     tallies_init(&store->writes->tallies);
+    store->writes->queue_budget.free_bytes = store->settings.expiry_bytes;
 }
 
 void write_state_done(struct store *store)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A round passes through the shards, and examines the runs of keys that their timetables
+// A round passes through the shards, and examines the keys that their timetables
 // (memory/timetable.h) show as due. It surveys a whole shard if the timetable is missing or has too
 // few cells, and now and then to find records that corruption had hidden.
 #include "node/store/write/sweep.h"
@@ -76,7 +76,8 @@ bool store_has_expired(const struct store *store, uint32_t shard, enum expiry_ki
 {
     const struct replica *replica = &store->replicas[shard];
 
-    return replica->expiring && !deadline_outlasts(replica->timetable.earliest_ms[kind], wall_ms);
+    return replica->expiring &&
+           !deadline_outlasts(timetable_earliest_ms(&replica->timetable, kind), wall_ms);
 }
 
 void store_limit_sweep(struct store *store, uint32_t shard, enum expiry_kind kind,
@@ -250,8 +251,11 @@ static int item_sweep(struct store *store, struct step *step, const struct store
             return err;
         dropped = expire_apply(store, item->tree_key, record.wall_ms, position);
     }
-    if (!dropped)
-        (void)timetable_add_object(&replica->timetable, &key, &item->object);
+    if (!dropped && store->writes->sweep.is_survey)
+        (void)timetable_add_object(&replica->timetable, &key, NULL, &item->object,
+                                   &store->writes->queue_budget);
+    else if (!dropped)
+        timetable_keep_object(&replica->timetable, &key, &item->object, record.wall_ms);
     step->dropped += dropped;
     return 0;
 }
@@ -337,6 +341,57 @@ static bool run_continue(struct store *store, struct step *step)
     return true;
 }
 
+// ---- queues -------------------------------------------------------------------------------------
+
+// Examines the shard's next due entry. Returns false if there is none. From the first uncached key
+// on, the entries move to the cells instead, whose runs are read from the disk in parallel.
+static bool queue_advance(struct store *store, struct step *step)
+{
+    struct sweep_round *sweep = &store->writes->sweep;
+    struct replica *replica = &store->replicas[sweep->shard];
+    uint64_t due_ms[EXPIRY_KINDS];
+    struct expiry_entry entry;
+    enum expiry_kind kind;
+    struct walk_item walk;
+    size_t bytes;
+
+    due_times(replica, step->wall_ms, due_ms);
+    kind = timetable_due_queue(&replica->timetable, due_ms);
+    if (kind == EXPIRY_KINDS)
+        return false;
+    entry = expiry_queue_pop(&replica->timetable.queues[kind]);
+    step->items -= 1;
+    sweep->is_uncached = sweep->is_uncached || fetch_object(store, entry.tree_key, &bytes);
+    if (!sweep->is_uncached) {
+        memcpy(walk.tree_key, entry.tree_key, TREE_KEY_SIZE);
+        walk.damaged = object_find(store, entry.tree_key, &walk.found) != 0;
+        if (record_sweep(store, step, &walk) == 0) {
+            sweep->status.examined += 1;
+            return true;
+        }
+        sweep->status.state = SWEEP_WAITING;
+    }
+    revisit(store, entry.tree_key, kind, entry.deadline_ms);
+    return true;
+}
+
+static uint64_t queues_bytes(const struct store *store)
+{
+    uint64_t bytes = 0;
+
+    for (uint32_t shard = 0; shard < store->shards; shard++)
+        bytes += timetable_queue_bytes(&store->replicas[shard].timetable);
+    return bytes;
+}
+
+struct store_caches store_caches(const struct store *store)
+{
+    const struct write_state *state = store->writes;
+
+    return (struct store_caches){queues_bytes(store) + state->tallies.bytes,
+                                 state->queue_budget.overflows, state->tallies.coarsenings};
+}
+
 // ---- rounds -------------------------------------------------------------------------------------
 
 static uint64_t survey_period_ms(const struct sweep_round *sweep)
@@ -360,6 +415,7 @@ static uint8_t cell_bits(const struct store *store, const struct replica *replic
 
 static void timetable_restart(struct store *store, struct replica *replica, uint64_t wall_ms)
 {
+    store->writes->queue_budget.free_bytes += timetable_queue_bytes(&replica->timetable);
     timetable_reset(&replica->timetable, store->shards, cell_bits(store, replica));
     replica->timetable.survey_ms = wall_ms + survey_period_ms(&store->writes->sweep);
 }
@@ -397,8 +453,10 @@ static bool shard_enter(struct store *store, struct step *step)
     survey_advance(sweep, &replica->timetable.survey_ms, step->wall_ms);
     sweep->is_survey = survey_is_due(sweep, replica->timetable.survey_ms, step->wall_ms) ||
                        (is_due && cell_bits(store, replica) > replica->timetable.bits);
-    if (!sweep->is_survey && !is_due)
-        return false;
+    sweep->uses_cells = sweep->is_survey || is_due;
+    sweep->is_uncached = false;
+    if (!sweep->uses_cells)
+        return timetable_due_queue(&replica->timetable, due_ms) != EXPIRY_KINDS;
     sweep->run = sweep->left = shard_range(sweep->shard, store->shards);
     range_clear(sweep->is_survey ? &sweep->left : &sweep->run);
     if (sweep->is_survey)
@@ -410,11 +468,13 @@ static bool shard_enter(struct store *store, struct step *step)
 static void shard_leave(struct store *store)
 {
     struct sweep_round *sweep = &store->writes->sweep;
-    const uint64_t *earliest_ms = store->replicas[sweep->shard++].timetable.earliest_ms;
+    const struct timetable *timetable = &store->replicas[sweep->shard++].timetable;
 
-    for (int kind = 0; kind < EXPIRY_KINDS; kind++) {
-        if (!deadline_outlasts(earliest_ms[kind], sweep->swept_ms[kind]))
-            sweep->swept_ms[kind] = earliest_ms[kind];
+    for (enum expiry_kind kind = 0; kind < EXPIRY_KINDS; kind++) {
+        uint64_t earliest_ms = timetable_earliest_ms(timetable, kind);
+
+        if (!deadline_outlasts(earliest_ms, sweep->swept_ms[kind]))
+            sweep->swept_ms[kind] = earliest_ms;
     }
 }
 
@@ -441,6 +501,7 @@ static void round_begin(struct store *store, struct step *step)
         sweep->swept_ms[kind] = step->wall_ms;
     for (uint32_t shard = 0; shard < store->shards; shard++)
         sweep->keys += store->replicas[shard].keys;
+    store->writes->queue_budget.free_bytes = store->settings.expiry_bytes - queues_bytes(store);
     round_seek(store, step);
 }
 
@@ -449,15 +510,19 @@ static void round_advance(struct store *store, struct step *step)
     struct sweep_round *sweep = &store->writes->sweep;
     struct timetable *timetable = &store->replicas[sweep->shard].timetable;
 
-    if (!range_is_empty(&sweep->run)) {
+    if (!sweep->uses_cells) {
+        if (queue_advance(store, step))
+            return;
+        shard_leave(store);
+        round_seek(store, step);
+    } else if (!range_is_empty(&sweep->run)) {
         if (!run_continue(store, step))
             sweep->status.state = SWEEP_WAITING;
     } else if (run_find(store, step, &sweep->left, &sweep->run)) {
         timetable_clear(timetable, &sweep->run);
     } else {
         timetable_refresh(timetable);
-        shard_leave(store);
-        round_seek(store, step);
+        sweep->uses_cells = sweep->is_survey = false;
     }
 }
 

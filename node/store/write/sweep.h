@@ -9,4 +9,12 @@
 uint32_t expire_apply(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE], uint64_t wall_ms,
                       uint64_t position);
 
+// The memory of the expiry queues and of the counts of large groups, and how often it was full.
+struct store_caches {
+    uint64_t bytes;
+    uint64_t overflows, coarsenings;
+};
+
+struct store_caches store_caches(const struct store *store);
+
 #endif

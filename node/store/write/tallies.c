@@ -7,8 +7,9 @@
 // has expired is judged by one moment for all, so that each one leaves as it came; when the first
 // of those that count expires the group is counted anew.
 //
-// Tree keys are hashes, so the first members of a sorted set are a uniform sample. They become the
-// bounds of its ranges, and the same pass counts the other members into those ranges.
+// While the budget allows, every member of a sorted set begins a range. Tree keys are hashes, so
+// the first members are a uniform sample. If the sample shows that the set is too large, only they
+// become bounds, and the same pass counts the other members into their ranges.
 #include "node/store/write/tallies.h"
 
 #include "base/check.h"
@@ -24,11 +25,13 @@
 
 enum {
     PAGE = 1024,
-    PAGE_BYTES = 1 << 20, // of values: each is read to check its sum
-    SMALL = 64,           // records that are counted at each request
-    IN_USE_MS = 10000,    // after a request; other entries are evicted first
-    ENTRY_OVERHEAD = 64,  // of the allocator and the hash table
-    LARGE_SHARE = 64      // ranges that take this part of the budget are merged instead of evicted
+    PAGE_BYTES = 1 << 20,       // of values: each is read to check its sum
+    SMALL = 64,                 // records that are counted at each request
+    IN_USE_MS = 10000,          // after a request; other entries are evicted first
+    UNUSED_MS = 600000,         // after this time, an entry is evicted even to keep another exact
+    EXACT_BYTES_MAX = 32 << 20, // of one entry, because it is freed in one step
+    ENTRY_OVERHEAD = 64,        // of the allocator and the hash table
+    LARGE_SHARE = 64 // ranges that take this part of the budget are merged instead of evicted
 };
 
 // ---- entries ------------------------------------------------------------------------------------
@@ -77,6 +80,8 @@ void tallies_drop(struct tallies *tallies, struct followed *followed)
 {
     check(table_remove(&tallies->by_half, followed->half) == followed);
     TAILQ_REMOVE(&tallies->by_use, followed, link);
+    if (followed->is_exact)
+        TAILQ_REMOVE(&tallies->exact, followed, exact_link);
     tallies->bytes -= followed->bytes;
     for (int order = 0; order < RANK_ORDERS; order++)
         rank_tree_done(&followed->ranks[order]);
@@ -100,6 +105,7 @@ void tallies_init(struct tallies *tallies)
 {
     *tallies = (struct tallies){0};
     TAILQ_INIT(&tallies->by_use);
+    TAILQ_INIT(&tallies->exact);
 }
 
 void tallies_done(struct tallies *tallies)
@@ -130,16 +136,39 @@ static void account(struct tallies *tallies, struct followed *followed)
     followed->bytes = bytes;
 }
 
-// Halves the memory of an entry's ranges, which doubles the members that its ranks read.
+// The sample of a set consists of the members whose hashes are below this.
+static uint64_t sample_end(const struct followed *followed)
+{
+    return UINT64_MAX / 2 / followed->range_members;
+}
+
+// Leaves an exact entry about as many ranges as its sample has members. Any other entry loses half
+// of its ranges, which doubles the members that its ranks read.
 static void coarsen(struct tallies *tallies, struct followed *followed)
 {
-    for (int order = 0; order < RANK_ORDERS; order++) {
-        if (followed->ranks[order].root)
-            rank_tree_halve(&followed->ranks[order]);
-    }
-    followed->range_members *= followed->range_members < PAGE ? 2 : 1;
-    followed->is_sampling = false;
+    uint64_t reached = followed->whole ? UINT64_MAX : key_of_tree(followed->reached, 1).high;
+    uint64_t factor = followed->is_exact ? 1 + reached / (sample_end(followed) + 1) : 2;
+
+    for (int order = 0; order < RANK_ORDERS; order++)
+        rank_tree_coarsen(&followed->ranks[order], factor);
+    if (followed->is_exact)
+        TAILQ_REMOVE(&tallies->exact, followed, exact_link);
+    else if (followed->range_members < PAGE)
+        followed->range_members *= 2;
+    followed->is_sampling &= followed->is_exact;
+    followed->is_exact = false;
+    tallies->coarsenings += 1;
     account(tallies, followed);
+}
+
+static void sampling_end(struct store *store, struct followed *followed)
+{
+    uint64_t expected = ranks_bytes(followed) * 2 * followed->range_members;
+
+    followed->is_sampling = false;
+    if (followed->is_exact &&
+        (expected > store->settings.tally_bytes || expected > EXACT_BYTES_MAX))
+        coarsen(&store->writes->tallies, followed);
 }
 
 // Returns false if nothing can be freed. A count in progress is kept, because it might never end.
@@ -147,10 +176,15 @@ static bool shrink(struct store *store)
 {
     struct tallies *tallies = &store->writes->tallies;
     struct followed *largest = TAILQ_FIRST(&tallies->by_use), *oldest = NULL;
+    struct followed *exact = TAILQ_FIRST(&tallies->exact);
     size_t before = tallies->bytes;
 
-    if (largest->asked_ms + IN_USE_MS <= store->now_ms) {
+    if (largest->asked_ms + (exact ? UNUSED_MS : IN_USE_MS) <= store->now_ms) {
         tallies_drop(tallies, largest);
+        return true;
+    }
+    if (exact) {
+        coarsen(tallies, exact);
         return true;
     }
     for (struct followed *at = largest; at; at = TAILQ_NEXT(at, link)) {
@@ -159,7 +193,7 @@ static bool shrink(struct store *store)
     }
     if (!oldest || ranks_bytes(largest) > store->settings.tally_bytes / LARGE_SHARE)
         coarsen(tallies, largest);
-    if (oldest && tallies->bytes == before)
+    if (oldest && tallies->bytes >= before)
         tallies_drop(tallies, oldest);
     return tallies->bytes < before;
 }
@@ -175,6 +209,8 @@ static bool budget_restore(struct store *store)
 
 void tallies_trim(struct store *store, struct followed *grown)
 {
+    if (grown->is_exact && ranks_bytes(grown) > EXACT_BYTES_MAX)
+        coarsen(&store->writes->tallies, grown);
     account(&store->writes->tallies, grown);
     (void)budget_restore(store);
 }
@@ -199,6 +235,11 @@ static void rank_note(struct followed *followed, struct rank_tree *tree, struct 
 {
     struct rank_range range;
 
+    if (followed->is_exact) {
+        if (!rank_tree_set(tree, position, one > 0))
+            followed->until_ms = 0; // a corrupt data file has hidden or revealed the record
+        return;
+    }
     if (one > 0 && !followed->is_sampling) {
         rank_tree_add(tree, position, 1);
         return;
@@ -316,6 +357,7 @@ static int begin(struct store *store, const struct store_rank *ask, unsigned ord
     *followed = (struct followed){.half = half_of(ask->key),
                                   .range_members = store->settings.rank_members,
                                   .is_sampling = true,
+                                  .is_exact = orders != 0,
                                   .judged_ms = ask->wall_ms,
                                   .until_ms = UINT64_MAX,
                                   .bucket_size = bucket.size,
@@ -325,10 +367,12 @@ static int begin(struct store *store, const struct store_rank *ask, unsigned ord
     lifetime_keep(followed, lifetime);
     for (int order = 0; order < RANK_ORDERS; order++) {
         if (orders >> order & 1)
-            rank_tree_init(&followed->ranks[order], store->settings.salt);
+            rank_tree_init(&followed->ranks[order]);
     }
     table_set(&tallies->by_half, followed->half, followed);
     TAILQ_INSERT_TAIL(&tallies->by_use, followed, link);
+    if (followed->is_exact)
+        TAILQ_INSERT_TAIL(&tallies->exact, followed, exact_link);
     *out = followed;
     return 0;
 }
@@ -356,7 +400,8 @@ static int go_on(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE],
 
         key.bucket = item->bucket;
         key.key = item->key;
-        followed->is_sampling &= key.high < UINT64_MAX / 2 / followed->range_members;
+        if (followed->is_sampling && key.high >= sample_end(followed))
+            sampling_end(store, followed);
         note(followed, &key, &item->object, arena, 1);
     }
     followed->whole = !page.more;
@@ -403,6 +448,10 @@ int tallies_count(struct store *store, const struct store_rank *ask, unsigned or
     followed->asked_ms = store->now_ms;
     TAILQ_REMOVE(&tallies->by_use, followed, link);
     TAILQ_INSERT_TAIL(&tallies->by_use, followed, link);
+    if (followed->is_exact) {
+        TAILQ_REMOVE(&tallies->exact, followed, exact_link);
+        TAILQ_INSERT_TAIL(&tallies->exact, followed, exact_link);
+    }
     key_tree(ask->key, tree_key);
     err = followed->whole ? 0 : go_on(store, tree_key, followed, arena);
     if (err == ERR_AGAIN)

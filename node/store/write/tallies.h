@@ -19,13 +19,14 @@ enum rank_order { RANK_BY_NAME, RANK_BY_SCORE, RANK_ORDERS };
 
 // The counts of one group.
 struct followed {
-    TAILQ_ENTRY(followed) link;
+    TAILQ_ENTRY(followed) link, exact_link;
     uint64_t half; // with which all its tree keys begin
     size_t bytes;  // as last added to tallies.bytes
     struct tally tally;
     struct rank_tree ranks[RANK_ORDERS]; // without a root until a rank in that order is requested
     uint32_t range_members;              // a rank splits a range instead of reading more
     bool is_sampling;                    // every member so far begins a range
+    bool is_exact;                       // its trees are exact (rank_tree.h)
     bool whole;
     bool may_revive; // lifetime_digest does not decide about one of the expired versions
     uint8_t reached[TREE_KEY_SIZE];
@@ -42,7 +43,10 @@ struct followed {
 struct tallies {
     struct table by_half;
     TAILQ_HEAD(, followed) by_use; // the least recently used is first
+    TAILQ_HEAD(, followed) exact;  // the exact entries, in the same order
     size_t bytes;
+    uint64_t lookups; // in exact trees
+    uint64_t coarsenings;
 };
 
 void tallies_init(struct tallies *tallies);

@@ -4,6 +4,7 @@
 #define NODE_STORE_WRITE_WRITE_STATE_H
 
 #include "node/store/common/key_set.h"
+#include "node/store/memory/expiry_queue.h"
 #include "node/store/write/tallies.h"
 
 struct sweep_round {
@@ -12,6 +13,8 @@ struct sweep_round {
     struct key_range run;            // the keys that the sweep is examining
     struct key_range left;           // of the shard, after the run
     bool is_survey;                  // the run is a whole shard
+    bool uses_cells;                 // of this shard; its queues come next
+    bool is_uncached;                // the sweep has met an uncached key in those queues
     uint64_t keys;                   // of the store, when the round began
     uint64_t surveyed;               // status.surveyed at that time
     uint64_t swept_ms[EXPIRY_KINDS]; // of the shards that it has passed
@@ -27,6 +30,7 @@ struct write_state {
     bool strip_under_way;
     bool rests_empty; // TREE_RESTS was seen empty, and no checkpoint since
     struct sweep_round sweep;
+    struct expiry_budget queue_budget;
     struct store_lapsed *lapsed; // newest first
     size_t lapsed_bytes;         // of their values
     struct arena lapsed_arena;

@@ -12,6 +12,7 @@
 #include "node/store/feed/feed_files.h"
 #include "node/store/index/index.h"
 #include "node/store/tree/tree_memory.h"
+#include "node/store/write/sweep.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -337,7 +338,8 @@ static void settings_make(struct sim *sim, struct host *host, struct store_setti
     out->retry_ms = 200;
     out->recount_ms = 10000;
     out->rank_members = 1; // sorted sets have few members
-    out->tally_bytes = host->index % 2 ? 2048 : 1 << 20;
+    out->tally_bytes = host->index % 2 ? 800 * host->index : 1 << 20;
+    out->expiry_bytes = host->index % 3 == 1 ? 100 : 1 << 20;
     out->sum_pieces = 1; // few keys: they share blocks
     out->chunk_blocks = 4;
     if (settings->calls.applied) {
@@ -523,6 +525,10 @@ void host_stop(struct sim *sim, uint32_t node, enum host_end how)
     sim_mark(sim, 'k', node, how);
     sim_tell(sim, (int)node, how == HOST_KILLED ? "the process is gone" : "the power is gone");
     heap_remove(&sim->ticks, &host->tick);
+    if (store_caches(host->turn.store).overflows)
+        probe_hit(sim, PROBE_QUEUE_FULL);
+    if (store_caches(host->turn.store).coarsenings)
+        probe_hit(sim, PROBE_COARSENED);
     node_free(host->turn.node);
     disk_memory_crash(host->disk, crash_kind(host, how));
     tree_memory_crash(host->tree);

@@ -46,6 +46,8 @@
     X(ABANDONED, "a key was read back after a write of it had been abandoned")                     \
     X(SILENCED, "the waits of clients were limited while a node was silent")                       \
     X(FETCHED, "uncached pages were read")                                                         \
+    X(QUEUE_FULL, "an expiry queue overflowed")                                                    \
+    X(COARSENED, "the ranges of a sorted set were merged to save memory")                          \
     X(SYNCED, "replicas synchronised")                                                             \
     X(SYNC_STALE, "a sync asked below the floor")                                                  \
     X(FILLED, "a replica was filled")                                                              \

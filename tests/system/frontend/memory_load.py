@@ -245,7 +245,7 @@ def main() -> None:
     stop.set()
     for link in stalled:
         link.close()
-    lasting = {"store", "store_spare", "dot_log", "wal", "other"}
+    lasting = {"store", "store_spare", "store_caches", "lua", "dot_log", "wal", "other"}
     wait_until("the accounts do not return to zero",
                lambda: {size for name, size in accounts().items() if name not in lasting} == {0})
 

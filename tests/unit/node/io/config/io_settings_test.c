@@ -434,10 +434,10 @@ static void expect_shares(const char *given, uint64_t machine, const uint64_t wa
 static void test_shares_of_memory(void **state)
 {
     (void)state;
-    expect_shares("", 2048, (uint64_t[]){32, 32, 256});
+    expect_shares("", 2048, (uint64_t[]){30, 32, 256});
     expect_shares("", 512, (uint64_t[]){4, 8, 64});
     expect_shares("", 128, (uint64_t[]){4, 8, 16});
-    expect_shares("", 1 << 20, (uint64_t[]){141, 128, 256});
+    expect_shares("", 1 << 20, (uint64_t[]){137, 128, 256});
     expect_shares("memory = 64M\n", 2048, (uint64_t[]){4, 8, 64});
     expect_shares("memory = 1T\n", 2048, (uint64_t[]){2048, 65536, 1 << 20});
     expect_shares("memtable = 3M\nsync-log-max = 5M\nmemory-max = 9M\nmemory = 8G\n", 2048,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Ranks and live members against an array of scores, while members change and expire.
 #include "base/err.h"
+#include "base/rng.h"
 #include "node/data/sorted/score.h"
 #include "node/store/index/index_state.h"
 #include "node/store/read/lookup.h"
@@ -138,6 +139,73 @@ static void a_small_budget_makes_ranges_larger(void **state)
     model_check(4, 16 << 10);
 }
 
+static bool is_exact(void)
+{
+    return !TAILQ_EMPTY(&kit.store->writes->tallies.exact);
+}
+
+static int all_count(uint64_t wanted)
+{
+    const struct key key = key_of("\1g");
+    const struct store_rank ask = {
+        0, &key, {slice_of_text("z"), slice_of_text("z9"), false}, MEMBERS, 1};
+    struct store_ranked got;
+    int err = store_rank(kit.store, &ask, &kit.arena, &got);
+
+    assert_true(err || got.count == wanted);
+    return err;
+}
+
+static void exact_set_make(void)
+{
+    wall_ms = 1;
+    for (int member = 0; member < MEMBERS; member++)
+        scores[member] = ABSENT;
+    for (int member = 0; member < 100; member++)
+        change(member, 0);
+    assert_int_equal(all_count(100), 0);
+    assert_true(is_exact());
+}
+
+static void a_set_outgrows_its_exact_tree(void **state)
+{
+    (void)state;
+    kit.store->settings.tally_bytes = 64 << 10;
+    exact_set_make();
+    for (int member = 100; member < MEMBERS; member++) {
+        change(member, 0);
+        assert_true(member % 8 || question_check(false));
+    }
+    assert_false(is_exact());
+    assert_int_equal(kit.store->writes->tallies.coarsenings, 1);
+}
+
+static void an_exact_tree_hides_no_corrupt_member(void **state)
+{
+    const struct key member = key_of("\1gz00007");
+    uint8_t tree_key[TREE_KEY_SIZE];
+
+    (void)state;
+    exact_set_make();
+    key_tree(&member, tree_key);
+    damage_note(kit.store, tree_key);
+    assert_int_equal(all_count(100), ERR_DAMAGED);
+}
+
+static void a_sample_of_ranks_reads_the_index(void **state)
+{
+    int calls = 0;
+
+    (void)state;
+    exact_set_make();
+    assert_true(rank_tree_set(&TAILQ_FIRST(&kit.store->writes->tallies.exact)->ranks[RANK_BY_NAME],
+                              slice_of_text("z8"), true));
+    while (calls < 1000 && all_count(101) == 0)
+        calls += 1;
+    assert_in_range(calls, 256, 512);
+    assert_int_equal(all_count(100), 0);
+}
+
 // A rank that reads more than a thousand members returns ERR_AGAIN.
 static void appended_members_are_read_once(void **state)
 {
@@ -147,6 +215,7 @@ static void appended_members_are_read_once(void **state)
     struct store_ranked got;
 
     (void)state;
+    kit.store->settings.tally_bytes = 16 << 10; // too little for an exact tree
     for (int member = 0; member < MEMBERS; member++) {
         change(member, 0);
         if (member == 100)
@@ -352,6 +421,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(ranks_follow_changes, setup, teardown),
         cmocka_unit_test_setup_teardown(a_small_budget_makes_ranges_larger, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_set_outgrows_its_exact_tree, setup, teardown),
+        cmocka_unit_test_setup_teardown(an_exact_tree_hides_no_corrupt_member, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_sample_of_ranks_reads_the_index, setup, teardown),
         cmocka_unit_test_setup_teardown(appended_members_are_read_once, setup, teardown),
         cmocka_unit_test_setup_teardown(expired_members_are_read_once, setup, teardown),
         cmocka_unit_test_setup_teardown(a_late_renewal_revives_omitted_members, setup, teardown),

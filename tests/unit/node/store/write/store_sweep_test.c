@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The cost of the expiry sweep, counted in examined records, and what interrupts it.
+#include "base/rng.h"
 #include "node/store/read/lookup.h"
+#include "node/store/write/sweep.h"
 #include "tests/lib/store_kit.h"
 
 #include <setjmp.h>
@@ -68,6 +70,7 @@ static void sessions_beside_permanent_keys(void)
 static void work_follows_the_keys_that_expire(void **state)
 {
     (void)state;
+    kit.store->settings.expiry_bytes = 0;
     sessions_beside_permanent_keys();
     put_many(0, SESSIONS / 2, 2 * DEADLINE_MS);
     assert_int_equal(round_finish(DEADLINE_MS - 1), 0);
@@ -78,6 +81,49 @@ static void work_follows_the_keys_that_expire(void **state)
     assert_int_equal(keys_stored(), PERMANENT);
 }
 
+static void the_queue_finds_each_deadline_once(void **state)
+{
+    (void)state;
+    sessions_beside_permanent_keys();
+    put_many(0, SESSIONS, DEADLINE_MS);
+    for (int i = 0; i < SESSIONS; i++)
+        put_many(i, 1, 2 * DEADLINE_MS + (uint64_t)(i * 17 % SESSIONS));
+    assert_int_equal(round_finish(DEADLINE_MS), SESSIONS);
+    for (uint64_t i = 0; i < SESSIONS; i++) {
+        assert_int_equal(keys_stored(), PERMANENT + SESSIONS - i);
+        assert_int_equal(round_finish(2 * DEADLINE_MS + i), 1);
+    }
+    assert_int_equal(store_caches(kit.store).bytes, 0);
+}
+
+// Bursts of writes overflow the queues, and random keys get earlier, later or no deadlines.
+static void an_overflow_loses_no_deadline(void **state)
+{
+    enum { KEYS = 400, BUDGET = 2000 };
+    uint64_t deadlines_ms[KEYS] = {0};
+    struct rng rng;
+
+    (void)state;
+    rng_init(&rng, 1);
+    kit.store->settings.expiry_bytes = BUDGET;
+    for (uint64_t now_ms = NOW_MS; now_ms < NOW_MS + 200; now_ms++) {
+        uint64_t live = 0;
+
+        (void)round_finish(now_ms);
+        for (int i = 0; i < KEYS; i++)
+            live += deadlines_ms[i] > now_ms;
+        assert_int_equal(keys_stored(), live);
+        for (int left = now_ms % 50 ? 3 : KEYS; left; left--) {
+            uint64_t key = rng_below(&rng, KEYS), ttl_ms = rng_below(&rng, 20);
+
+            deadlines_ms[key] = ttl_ms ? now_ms + ttl_ms : UINT64_MAX;
+            put_many((int)key, 1, ttl_ms ? now_ms + ttl_ms : 0);
+        }
+        assert_in_range(store_caches(kit.store).bytes, 1, BUDGET);
+    }
+    assert_true(store_caches(kit.store).overflows > 0);
+}
+
 static void a_restart_costs_one_survey(void **state)
 {
     (void)state;
@@ -86,13 +132,14 @@ static void a_restart_costs_one_survey(void **state)
     kit_crash(&kit, DISK_CRASH_LOSE);
     assert_int_equal(kit_open(&kit), 0);
     assert_int_equal(round_finish(NOW_MS), PERMANENT + SESSIONS);
-    assert_in_range(round_finish(DEADLINE_MS), SESSIONS, 6 * SESSIONS);
+    assert_int_equal(round_finish(DEADLINE_MS), SESSIONS);
     assert_int_equal(keys_stored(), PERMANENT);
 }
 
 static void a_shard_that_has_grown_gets_more_cells(void **state)
 {
     (void)state;
+    kit.store->settings.expiry_bytes = 0;
     (void)round_finish(NOW_MS);
     put_many(0, SESSIONS / 2, DEADLINE_MS);
     put_many(SESSIONS / 2, SESSIONS / 2, 2 * DEADLINE_MS);
@@ -178,7 +225,8 @@ int main(void)
         TEST(work_follows_the_keys_that_expire),       TEST(a_restart_costs_one_survey),
         TEST(a_shard_that_has_grown_gets_more_cells),  TEST(doubling_in_a_round_loses_no_deadline),
         TEST(an_erased_replica_stays_limited),         TEST(a_checkpoint_omits_expired_keys),
-        TEST(a_checkpoint_waits_only_within_a_margin),
+        TEST(a_checkpoint_waits_only_within_a_margin), TEST(the_queue_finds_each_deadline_once),
+        TEST(an_overflow_loses_no_deadline),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
