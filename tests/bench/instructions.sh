@@ -3,7 +3,7 @@
 #
 # Counts the work of one pipelined request with callgrind: the instructions and messages of all three
 # nodes, and the syncs of one. Only messages between nodes count. Needs valgrind and redis-benchmark.
-#   tests/bench/instructions.sh [QUORATE-NODE]      PREVIOUS=QUORATE-NODE REQUESTS=20000
+#   tests/bench/instructions.sh [QUORATE-NODE]      PREVIOUS=QUORATE-NODE REQUESTS=12000
 # PREVIOUS is a build to compare with, such as the last release. It needs the same compiler and LTO setting.
 # ONLY is a regular expression that selects rows. PROFILES names a folder for callgrind's files.
 #
@@ -19,7 +19,7 @@ PLAYERS=${PLAYERS:-5000}
 . tests/bench/applications/lib.sh
 
 declare -A binaries=([current]=${1:-$bench_bin/quorate-node} [previous]=${PREVIOUS:-})
-requests=${REQUESTS:-20000} cluster_wrap=(counted) cluster_init=(--shards 16) bench_patience=60
+requests=${REQUESTS:-12000} cluster_wrap=(counted) cluster_init=(--shards 16) bench_patience=60
 
 # Succeeds if one of these rows is selected.
 wants() { grep -qE -- "${ONLY:-.}" < <(printf '%s\n' "$@"); }
