@@ -36,6 +36,9 @@ struct diff {
 
 int diff_decode(struct slice answer, struct arena *arena, struct diff *out); // ERR_PROTOCOL
 
+// Whether a dot that the question lacked may have erased a record of its groups.
+bool diff_may_erase(const struct diff *diff, struct arena *arena);
+
 // ---- records.c ----------------------------------------------------------------------------------
 
 struct overlay;

@@ -120,6 +120,19 @@ int diff_decode(struct slice answer, struct arena *arena, struct diff *out)
     return 0;
 }
 
+bool diff_may_erase(const struct diff *diff, struct arena *arena)
+{
+    struct reader reader = reader_of(diff->groups);
+    bool may_erase = false;
+
+    for (struct diff_group group; diff->is_ahead && diff_group_next(&reader, arena, &group);) {
+        may_erase |= group.scope != DIFF_CHANGES;
+        for (uint32_t i = 0; i < group.count; i++)
+            may_erase |= !group.records[i].object.count;
+    }
+    return may_erase;
+}
+
 const struct diff_record *diff_find(const struct diff_group *group, uint64_t high)
 {
     return bsearch(&high, group->records, group->count, sizeof *group->records, id_compare);

@@ -159,6 +159,7 @@ void page_read(struct node *node, const struct origin *origin, const struct requ
     static const struct get_kind kind = {.complete = group_reply,
                                          .fail = get_reply_error,
                                          .retries = removal_awaits_rebuild,
+                                         .diffed = removal_diffed,
                                          .query = page_query,
                                          .read_local = page_read_local,
                                          .keep_partial = answer_is_partial};

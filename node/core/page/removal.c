@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/core/page/removal.h"
 
+#include "node/core/overlay/api.h"
 #include "node/core/quorum/pool.h"
 #include "node/core/repair/api.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/reply.h"
+#include "node/core/runtime/send.h"
 #include "node/core/types/api.h"
 
 // The pauses grow with the read's age, which bounds its rounds. Returns false after two thirds of
@@ -63,6 +65,51 @@ static enum lingering reply_lingering(struct node *node, const struct poll *poll
     return lingering;
 }
 
+// Only the other owners can look up the dots that this replica lacks. Most belong to other keys.
+// The pause lasts until they answer, because a restart would discard their answers.
+static void diffs_ask(struct node *node, struct poll *poll)
+{
+    enum { WAIT_SHARE = 8 }; // of the remaining time
+    uint8_t group[sizeof(uint64_t)];
+    struct message message = {.kind = MESSAGE_DIFF,
+                              .op = op_asking(&poll->op),
+                              .replica.bucket = arena_copy(&node->arena, poll->key.bucket),
+                              .replica.key = arena_copy(&node->arena, poll->key.key),
+                              .replica.generation = poll->generation,
+                              .replica.term.number = UINT64_MAX}; // which no owner refuses
+
+    bytes_put_u64(group, poll->key.low);
+    message.payload = diff_question(node, poll->key.shard, slice_of(group, sizeof group));
+    for (uint32_t rank = 0; rank < poll->owner_count; rank++) {
+        const struct answer *answer = &poll->answers[rank];
+
+        if (answer->state == ANSWER_OK && answer->node != node->settings.self.id)
+            node_send(node, answer->node, &message);
+    }
+    op_look_at(node, &poll->op, node->now_us + op_left_us(node, &poll->op) / WAIT_SHARE);
+}
+
+void removal_diffed(struct node *node, struct get *get, const struct message *message)
+{
+    const struct clock *own = store_clock(node->store, get->poll.key.shard);
+    struct reader saved = reader_of(buffer_slice(&get->saved));
+    struct clock dots = clock_in(&node->arena);
+    struct diff diff;
+
+    if (!get->is_removal || get->state != GET_AWAITING_TIME || clock_decode(&saved, &dots))
+        return;
+    if (!message->err && !diff_decode(message->payload, &node->arena, &diff) &&
+        !diff_may_erase(&diff, &node->arena)) {
+        clock_subtract(&diff.clock, own); // the diff says nothing about these
+        clock_subtract(&dots, &diff.clock);
+        get->saved.size = 0;
+        clock_encode(&dots, &get->saved);
+        if (!clock_covers(own, &dots))
+            return; // another owner has the rest
+    }
+    op_look_at(node, &get->poll.op, node->now_us);
+}
+
 // `saved` has the dots of the first round. Later ones are of concurrent writes, and waiting for
 // them might never end.
 bool removal_awaits_majority(struct node *node, struct get *get, const struct reply *reply)
@@ -81,12 +128,15 @@ bool removal_awaits_majority(struct node *node, struct get *get, const struct re
     lingering = dots.count ? reply_lingering(node, poll, reply, &dots) : LINGERS_NOT;
     if (lingering == LINGERS_NOT)
         return false;
-    if (!get->saved.size) {
+    if (read_pause(node, get)) {
+        if (get->saved.size)
+            return true;
         clock_encode(&dots, &get->saved);
         op_account(node, &poll->op, get->saved.size);
-    }
-    if (read_pause(node, get))
+        if (poll->key.key.size && !clock_covers(store_clock(node->store, poll->key.shard), &dots))
+            diffs_ask(node, poll);
         return true;
+    }
     if (!poll->properties.strict || lingering == LINGERS_PERHAPS)
         return false;
     reply_error(node, &poll->op.origin, METHOD_GROUP, ERR_UNAVAILABLE,

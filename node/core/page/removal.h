@@ -9,6 +9,9 @@
 // minority has erased (types/erased.c).
 bool removal_awaits_majority(struct node *node, struct get *get, const struct reply *reply);
 
+// The `diffed` hook. Ends the wait for an owner's dots if none has erased a record of the key.
+void removal_diffed(struct node *node, struct get *get, const struct message *message);
+
 // The `retries` hook. Rebuilds the key's corrupt records, or drops those that no replica can read.
 bool removal_awaits_rebuild(struct node *node, struct get *get);
 

@@ -263,6 +263,8 @@ bool answer_receive(struct node *node, struct get *get, uint64_t from,
     uint32_t rank = found < 0 ? 0 : (uint32_t)found;
     struct answer *answer = &poll->answers[rank];
 
+    if (message->kind == MESSAGE_DIFFED && get->kind->diffed)
+        get->kind->diffed(node, get, message);
     if (found < 0 || answer->state == ANSWER_OK || answer->state == ANSWER_UNASKED ||
         message->kind != answer_kind(poll))
         return false;

@@ -24,6 +24,8 @@ struct get_kind {
     void (*complete)(struct node *node, struct get *get);
     // Too many replicas have failed. Returns true if it has paused the read instead of failing it.
     bool (*retries)(struct node *node, struct get *get);
+    // Receives the answer to a MESSAGE_DIFF that the kind has sent in this round.
+    void (*diffed)(struct node *node, struct get *get, const struct message *message);
     // These replace ask_enough and the hedging. `next` is the result of ask_next.
     void (*ask)(struct node *node, struct get *get);
     void (*hedge)(struct node *node, struct get *get, int next);
