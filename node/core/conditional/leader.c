@@ -148,15 +148,27 @@ static void apply_begin(struct node *node, struct batch *batch)
 
 static void accept_begin(struct node *node, struct batch *batch);
 
+// Some parts may be decided, so their program must not run again. The tasks after it have not run.
+static void parts_abandon(struct node *node, struct batch *batch)
+{
+    for (struct task *task; (task = batch_first(batch));) {
+        if (task->dot.counter)
+            task_reply_error(node, task, ERR_TIMEOUT, NULL);
+        else
+            task_restart(node, task);
+    }
+    batch_end(node, batch);
+}
+
 // The batch keeps its place and its locks. In another term, others may have written the keys.
 static void part_next(struct node *node, struct batch *batch)
 {
     const struct leading *leading = batch_term(node, batch);
     const struct task *task = batch_first(batch);
 
-    if (!leading || leading->phase != TERM_LEADS || !task ||
+    if (!leading || leading->phase != TERM_LEADS || !task || !task->dot.counter ||
         !program_levels_met(node, task->levels, &batch->poll)) {
-        batch_fail(node, batch, ERR_TIMEOUT, NULL);
+        parts_abandon(node, batch);
         return;
     }
     queue_remove(&batch->open);
@@ -730,8 +742,8 @@ static void batch_follow(struct node *node, struct op *op)
         (batch->state == BATCH_APPLIES && !has_failed && !is_handed_over(node, batch)))
         return;
     batch->number = 0;
-    if (batch->parts.size) { // some may be decided, so the program must not run again
-        batch_fail(node, batch, ERR_TIMEOUT, NULL);
+    if (batch->parts.size) {
+        parts_abandon(node, batch);
     } else if (!batch_stays(node, batch)) {
         batch_move(node, batch);
     } else if (has_failed) {
