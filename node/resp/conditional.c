@@ -15,9 +15,7 @@
 
 // ---- SET over a hash or a set -------------------------------------------------------------------
 
-enum { RESUBMISSIONS_MAX = 8 };
-
-// Another client may have replaced or deleted the key since the leader declined the command.
+// If there is none, another client has replaced it, or the command was declined for a large string.
 static void collection_found(struct task *task)
 {
     const struct set_options *options = task->state;
@@ -32,9 +30,10 @@ static void collection_found(struct task *task)
     }
     task_unlock(task);
     task->ttl_ms = task->expires_ms = 0; // the options are parsed again
-    if (++task->clash > RESUBMISSIONS_MAX || !submit_command(task))
-        say_failure(task, ERR_OVERLOADED,
-                    slice_of_text("the key's leader cannot run it now: nothing was written"));
+    if (task_is_in_program(task))        // where nothing can have changed the key
+        say_failure(task, ERR_KIND, (struct slice){0});
+    else
+        submit_conditional(task);
 }
 
 // The old value may be too large for one commit. The leader then declines the command, and the

@@ -60,6 +60,9 @@ struct execution;
 // Starts a command with COMMAND_ADDS or COMMAND_DERIVES as a program, or returns false.
 bool submit_command(struct task *task);
 
+// Sends a declined command to the leader again, at any level and with no step-by-step alternative.
+void submit_conditional(struct task *task);
+
 // Runs a command that only reads its one key as a program, or else continues with `declined`.
 void submit_read(struct task *task, void (*declined)(struct task *task));
 

@@ -352,6 +352,8 @@ void executor_run(struct execution *execution, uint64_t (*cpu_us)(void))
                                   .steps_max = is_long ? RUN_LONG_STEPS : RUN_SHORT_STEPS,
                                   .us_max = UINT64_MAX,
                                   .has_memory = has_memory};
+    if (execution->is_oversized && self.kind == CODE_COMMAND) // a huge value costs many steps
+        self.budget.steps_max *= IN_PARTS_FACTOR;
     budget_begin(&self.budget);
     session_open(&self, database, is_3);
     result_write(&self, code_run(&self, &code));

@@ -274,7 +274,9 @@ static void refuse(struct task *task, enum program_outcome outcome)
 {
     enum code_kind kind = ((struct submitted *)task->state)->submission.kind;
 
-    if (outcome == PROGRAM_TOO_LARGE && !task->has_written)
+    if (outcome == PROGRAM_TOO_LARGE && kind == CODE_COMMAND)
+        say_refused(task, "ERR", "the value is too large for a conditional command");
+    else if (outcome == PROGRAM_TOO_LARGE && !task->has_written)
         say_refused(
             task, kind >= CODE_WATCH ? "NOTSUPPORTED" : "ERR",
             "a script or WATCH can use at most 262144 entries, 128 MiB and five million steps");
@@ -477,15 +479,20 @@ static bool may_run_in_steps(const struct task *task)
     return true;
 }
 
+void submit_conditional(struct task *task)
+{
+    submit(task, &(struct submission){.kind = CODE_COMMAND,
+                                      .need = NEED_CONDITIONAL,
+                                      .writes = true,
+                                      .is_optional = true,
+                                      .list = key_list_of_task(task)});
+}
+
 // ZADD with INCR needs the leader at any level, like ZINCRBY.
 static void command_declined(struct task *task, struct key_list list)
 {
     if (sorted_zadd_increments(task))
-        submit(task, &(struct submission){.kind = CODE_COMMAND,
-                                          .need = NEED_CONDITIONAL,
-                                          .writes = true,
-                                          .is_optional = true,
-                                          .list = list});
+        submit_conditional(task);
     else if (list.count == 1 || !lock_set_start(task))
         task->command->start(task);
 }

@@ -243,9 +243,9 @@ static void test_declined_set_returns_to_the_leader(void **state)
     assert_string_equal(declined_set("SET k w\r\n", "SET k v XX EX 7", 2).bytes,
                         "+OK\r\n$1\r\nv\r\n:7\r\n");
     assert_string_equal(declined_set("", "SET k v XX", 1).bytes, "$-1\r\n$-1\r\n:-2\r\n");
-    assert_string_equal(
-        declined_set("SET k w\r\n", "SET k v XX", 99).bytes,
-        "-TRYAGAIN the key's leader cannot run it now: nothing was written\r\n$1\r\nw\r\n:-1\r\n");
+    assert_string_equal(declined_set("SET k w\r\n", "SET k v XX", 99).bytes,
+                        "-ERR the value is too large for a conditional command: nothing was "
+                        "written\r\n$1\r\nw\r\n:-1\r\n");
 }
 
 // The first put finds a hash, which another client replaces with a string before the key is locked.
