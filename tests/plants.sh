@@ -80,6 +80,7 @@ fault-ms=3600000,loss=0,corrupt=0,detect-ms=5000,break-ms=10000,delay-us=200,tai
 think-us=300000,fighters=0,counting=0
         ;;
     outage-*) echo "outage=1,nodes=3,seconds=1,moves-ms=0,fold-ms=0,$healthy" ;;
+    upgrade-*) echo "finalized=0,nodes=3,seconds=1,moves-ms=0,fold-ms=0,$healthy" ;;
     hang-*) echo "hang=1,old=0,nodes=3,replicas=3,w=2,shards=16,fighters=4,fought=5,speed-up=1,\
 moves-ms=0,fold-ms=0,seconds=3,rot=0,rollback=0,empty=0,hide=0" ;;
     suspend-*)
@@ -136,7 +137,6 @@ fault-ms=500,fault-length-ms=500,isolate=50,halves=50,detect-ms=200,break-ms=200
     redis-regional-refused) echo "redis=1,regions=2,$healthy,seconds=1" ;;
     redis-tags-first) echo "redis=1,redis-tags=1,$small,$healthy,seconds=3" ;;
     redis-commit-*) echo "redis=1,redis-tags=1,$small,fault-ms=3600000,loss=100000,seconds=20" ;;
-    redis-tags-untrue) echo "redis=1,redis-tags=1,$small,fault-ms=300,fault-length-ms=300,loss=30000,seconds=20" ;;
     redis-sorted-*) echo redis=1,redis-sorted=1,old=0,nodes=3,replicas=3,seconds=5,moves-ms=0 ;;
     redis-renewal-*) echo "redis=1,redis-watch=1,balance=1,old=0,nodes=3,native=0,$healthy" ;;
     redis-*) echo redis=4 ;;
