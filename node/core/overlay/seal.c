@@ -235,10 +235,33 @@ static void part_reserve(const struct overlay *overlay, struct part_size *part,
     *part = (struct part_size){0};
 }
 
+// Writes or deletes the journal of a RENAME, and returns the new dot. The journal is in another
+// bucket, so it gets a part of its own.
+static struct dot journal_seal(struct overlay *overlay, const struct record *journal,
+                               struct dot deleted, struct part_size *part, struct buffer *out)
+{
+    struct version version = {.stamp = journal->is.stamp,
+                              .value = deleted.counter ? (struct slice){0} : journal->is.bytes};
+    struct delta delta = delta_begin(overlay, &journal->stored, &version);
+
+    if (deleted.counter)
+        clock_add(&delta.context, deleted);
+    if (part->records)
+        buffer_add_u8(out, PART_END);
+    delta_end(overlay, &journal->key, &delta, out);
+    part->records = COMMIT_RECORDS_MAX;
+    return version.dot;
+}
+
 // A key is divided only if it exceeds a part. It then loses its old type before it gets a new one.
 static void group_seal_parts(struct overlay *overlay, const struct ranked_group *ranked,
                              struct part_size *part, struct buffer *out)
 {
+    const struct record *journal = ranked->group->journal;
+    struct dot journaled = {0};
+
+    if (journal && !commit_fits(overlay, ranked->size.records, ranked->size.bytes))
+        journaled = journal_seal(overlay, journal, journaled, part, out);
     part_reserve(overlay, part, ranked->size, out);
     lifetime_seal(overlay, ranked->group, out);
     for (int stores = 0; stores < 2; stores++) {
@@ -251,6 +274,8 @@ static void group_seal_parts(struct overlay *overlay, const struct ranked_group 
             record_seal(overlay, record, out);
         }
     }
+    if (journaled.counter)
+        (void)journal_seal(overlay, journal, journaled, part, out);
 }
 
 bool overlay_seal_parts(struct overlay *overlay, struct buffer *out)
