@@ -10,8 +10,8 @@
 # The rows are native gets and puts, Redis commands, and the workloads of applications.sh with USERS=64
 # CONNECTIONS=8 KEYS=1000 PLAYERS=5000. Hashes and applications make a quarter of the requests.
 # Periodic background work is counted too. Many connections and few shards keep its share small,
-# but a busy machine changes the counts by about a tenth, and can make requests time out. SLOWDOWN=30 prevents
-# most of that: it slows the nodes' clocks about as much as Valgrind slows their work.
+# but a busy machine raises it, hedges reads (get-r2 then has over 0.05 messages) and makes requests time out.
+# SLOWDOWN=30 prevents most of that: it slows the nodes' clocks about as much as Valgrind slows their work.
 set -u -o pipefail
 cd "$(dirname "$0")/../.." || exit 1
 PLAYERS=${PLAYERS:-5000}
@@ -26,8 +26,12 @@ wants() { grep -qE -- "${ONLY:-.}" < <(printf '%s\n' "$@"); }
 
 # shellcheck disable=SC2317 # cluster_add calls it
 counted() {
-    [ -z "${SLOWDOWN:-}" ] || export SLOW_TIME=$bench_dir/time LD_PRELOAD=$bench_dir/slow_time.so
-    exec valgrind -q --tool=callgrind --instr-atstart=no --compress-strings=no \
+    local from_start=yes
+    if [ -n "${SLOWDOWN:-}" ]; then # the work and the clocks slow down at the same moment
+        export SLOW_TIME=$bench_dir/time LD_PRELOAD=$bench_dir/slow_time.so
+        from_start=no
+    fi
+    exec valgrind -q --tool=callgrind --instr-atstart="$from_start" --compress-strings=no \
         --callgrind-out-file="$cluster_dir/counts.%p" "${binaries[$build]}" "${@:2}"
 }
 
