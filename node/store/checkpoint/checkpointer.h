@@ -97,16 +97,17 @@ struct reclaim_period {
 // See reclaim.h.
 struct reclaim {
     uint64_t due_ms;
-    uint64_t checkpoints; // at the last look; each one causes a look
-    uint64_t weight;      // the most data seen since the last checkpoint for deletes
-    uint64_t peak;        // the most bytes in use in this data file; 0: not known yet
-    uint64_t retry_at_ms; // no compaction starts before this
-    uint64_t position;    // the end of the log at the last look
-    uint32_t idle_looks;  // since that last moved
-    int64_t budget;       // bytes that compactions may write; negative: a debt
-    bool is_unsaved;      // no checkpoint has stored the last charge yet
-    uint64_t earned;      // the budget's share of all writes, at the last look
-    uint64_t survey_at;   // the tree's written_bytes at which the last survey is outdated
+    uint64_t checkpoints;   // at the last look; each one causes a look
+    uint64_t weight;        // the most data seen since the last checkpoint for deletes
+    uint64_t busy_until_ms; // no such checkpoint starts before this
+    uint64_t peak;          // the most bytes in use in this data file; 0: not known yet
+    uint64_t retry_at_ms;   // no compaction starts before this
+    uint64_t position;      // the end of the log at the last look
+    uint32_t idle_looks;    // since that last moved
+    int64_t budget;         // bytes that compactions may write; negative: a debt
+    bool is_unsaved;        // no checkpoint has stored the last charge yet
+    uint64_t earned;        // the budget's share of all writes, at the last look
+    uint64_t survey_at;     // the tree's written_bytes at which the last survey is outdated
     struct reclaim_period period;
 };
 

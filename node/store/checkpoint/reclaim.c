@@ -9,6 +9,7 @@ enum {
     IDLE_LOOKS = 10,
     IDLE_BYTES = 64,  // between two looks; an idle node still tests its disk with tiny writes
     BUSY_SHARE = 128, // of a memtable; a busy store logs more between two looks
+    BUSY_MS = 5000,   // after such a look, because expiring data dips whenever its writers pause
     KEY_BYTES = 128,  // of the data file for a record, besides its value
 
     PERIOD_RETRIES = 15, // the length of a period, in units of settings.retry_ms
@@ -32,12 +33,12 @@ static uint64_t data_weight(const struct store *store)
 // gets its next checkpoint soon anyway, and would use the freed pages again.
 static void deletes_look(struct store *store, struct reclaim *reclaim, uint64_t weight)
 {
+    if (log_end(&store->log) - reclaim->position > store->settings.memtable_bytes / BUSY_SHARE)
+        reclaim->busy_until_ms = store->now_ms + BUSY_MS;
     if (weight > reclaim->weight)
         reclaim->weight = weight;
-    if (reclaim->weight - weight < reclaim->weight / 4 ||
+    if (reclaim->weight - weight < reclaim->weight / 4 || store->now_ms < reclaim->busy_until_ms ||
         store->tree_bytes < store->settings.reclaim_bytes || weight == reclaim->weight)
-        return;
-    if (log_end(&store->log) - reclaim->position > store->settings.memtable_bytes / BUSY_SHARE)
         return;
     reclaim->weight = weight;
     store->checkpoint.requested = true;

@@ -189,9 +189,9 @@ static void test_deletes_force_no_checkpoint_under_load(void **state)
     (void)starts_within(&kit, 1);
     checkpoints = kit.store->checkpoints;
     delete_range(&kit, 200, 300);
-    for (int second = 0; second < 3; second++) {
+    for (int round = 0; round < 3; round++) {
         put_range(&kit, 0, 50);
-        (void)starts_within(&kit, 1);
+        (void)starts_within(&kit, 3);
     }
     assert_int_equal(kit.store->checkpoints, checkpoints);
     (void)starts_within(&kit, 6);
