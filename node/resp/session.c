@@ -62,7 +62,7 @@ static struct filter filter_of(const struct command *command, const struct resp_
     struct filter filter = {0};
 
     if (command->flags & COMMAND_ALL)
-        memset(&filter, 0xff, sizeof filter);
+        memset(filter.words, 0xff, sizeof filter.words);
     for (uint32_t i = keys.first; i < keys.end; i += keys.step)
         filter.only = filter_add(&filter, args->items[i]);
     if (keys.first + keys.step < keys.end)
