@@ -603,6 +603,9 @@ uint64_t store_end(const struct store *store);
 // The same for a read of records, which depends neither on Paxos state nor on named records.
 uint64_t store_data_end(const struct store *store);
 
+// The position at which every delete in the shard's clock is durable.
+uint64_t store_deletes_end(const struct store *store, uint32_t shard);
+
 // Disk work in the background, without which the store soon refuses writes.
 enum store_job_kind { STORE_JOB_CHECKPOINT, STORE_JOB_SEGMENT, STORE_JOBS };
 

@@ -402,8 +402,10 @@ static struct confirmed clocks_compare(const struct node *node, const struct con
     if (owners_generation(node, shard) != confirm->generation || !clock_counts(node, shard) ||
         before >= ANSWER_BYTES)
         return (struct confirmed){.state = CONFIRMED_NOT};
-    // A full disk never answers SAME, so that a leader asks for the diff that reports it.
-    if (clock_sum(clock) == confirm->context && store_refusal(node->store) != ERR_DISK_FULL)
+    // Any other answer makes a leader ask for a diff, which reports a full disk and waits for the
+    // log. A leader does not repeat a delete that a majority has, so no crash may undo that delete.
+    if (clock_sum(clock) == confirm->context && store_refusal(node->store) != ERR_DISK_FULL &&
+        wait_durable(node, store_deletes_end(node->store, shard)))
         return (struct confirmed){.state = CONFIRMED_SAME};
     clock_encode(clock, objects);
     return (struct confirmed){CONFIRMED_SEEN,

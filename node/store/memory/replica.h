@@ -25,6 +25,7 @@ struct replica {
     uint64_t counter;   // of this life: the last dot given out
     uint64_t forgotten; // of this life: the last dot before the copy was erased, or lost something
     uint64_t changes;   // grows with the clock
+    uint64_t deleted;   // see store_deletes_end
     uint64_t keys;
     uint64_t bytes;
     uint64_t expiring; // objects with a version that expires

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "node/data/counter.h"
 #include "node/data/sorted/score.h"
 #include "node/store/feed/feed_log.h"
 #include "node/store/index/index.h"
@@ -236,6 +237,7 @@ static void dots_record(struct store *store, const struct change *change, uint64
 
 void dots_enter(struct store *store, const struct change *change, uint64_t position)
 {
+    change->replica->deleted = position; // any of these dots may be that of a delete
     clock_join(&change->replica->clock, &change->dots);
     dots_record(store, change, position);
 }
@@ -266,6 +268,8 @@ void change_apply(struct store *store, struct change *change, const struct delta
 {
     struct object next = change_result(change, delta);
 
+    if (delta_deletes(delta))
+        change->replica->deleted = position;
     provisional_classify(store, change, &next);
     dots_record(store, change, position);
     change_put(store, change, &next, position);

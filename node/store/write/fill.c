@@ -431,9 +431,10 @@ int store_fill_end(struct store *store, uint32_t shard, const struct clock *cont
                           out_position);
     if (!err)
         err = record_append(store, &record, out_position);
-    if (!err)
-        err = fill_end_replay(store, &record);
-    return err;
+    if (err)
+        return err;
+    store->replicas[shard].deleted = *out_position;
+    return fill_end_replay(store, &record);
 }
 
 // After a crash the fill goes on with nothing left to pass: then it is left once more, and what the

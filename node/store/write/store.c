@@ -375,6 +375,11 @@ uint64_t store_data_end(const struct store *store)
     return store->log.data_end;
 }
 
+uint64_t store_deletes_end(const struct store *store, uint32_t shard)
+{
+    return store->replicas[shard].deleted;
+}
+
 struct store_buffers store_buffers(const struct store *store)
 {
     return (struct store_buffers){extent_pool_bytes(&store->extents),
