@@ -10,7 +10,7 @@
 # ten memtables. Times are in seconds, and sessions warm up for their TTL plus WARM_UP. CONNECTIONS sets
 # the connections per node for every system. Each measurement has new servers, whose pids it prints, so
 # APPS=limiter SYSTEMS=quorate VARIANTS= ROUNDS=1 DURATION=30 suits a profiler.
-# Results and logs stay in build/bench/applications. --write updates the manual and the README.
+# Results and logs stay in build/bench/applications. --write updates the manual.
 set -u -o pipefail
 cd "$(dirname "$0")/../.." || exit 1
 APPS=${APPS:-${PARTS:-}}

@@ -8,7 +8,7 @@
 #                                 FAULT_SECONDS=10 NODE_TIMEOUT=2000 (Valkey's, in ms) KEYS=100 PLAYERS=100000
 # In the event `outage`, a node returns that has missed the whole leaderboard and BACKLOG=1000000 other writes.
 # The event `plant` tests the checkers: it deletes data with redis-cli, so the run must fail.
-# Results and logs stay in build/bench/operations. --write updates the manual and the README.
+# Results and logs stay in build/bench/operations. --write updates the manual.
 set -u -o pipefail
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/netns.sh

@@ -15,7 +15,6 @@ for part in "$@"; do
     case $part in
     --write) write=yes ;;
     disk | rates | calls | space) queue+=("nodes:$part") ;; # as released
-    peers) queue=(peers "${queue[@]}") ;;                   # the README's table needs its results
     *)
         [[ " $known " == *" ${part%%:*} "* ]] || bench_fail "there is no part ${part%%:*}; the parts are: $known"
         queue+=("$part")
@@ -33,6 +32,9 @@ for part in "${queue[@]:-nodes}"; do
     elif [ "${#options[@]}" != 0 ]; then
         echo "The machine: $(bench_machine)." >"$output"
         bench_page machine
+        awk -f tests/bench/readme.awk docs/reference/benchmarks.md >"$output" ||
+            bench_fail "the manual now lacks a row of the README's table: run $name with all its steps"
+        bench_page performance README.md
     fi
 done
 [ "${#failed[@]}" = 0 ] || bench_fail "failed: ${failed[*]}"

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """summary.py FOLDER RUN...: prints the table for the raw results of peers.sh.
 
-It also writes the chart to FOLDER/peers.svg, and the rates and ratios to FOLDER/summary.tsv.
+It also writes the chart to FOLDER/peers.svg.
 """
 import html
 import math
@@ -102,12 +102,6 @@ def table_row(each: Comparison) -> str:
             f"| {min(x.checkpoints for x in each.ours)} |")
 
 
-def summary_row(each: Comparison) -> str:
-    ours, theirs = each.medians()
-    fields = [each.title, ours.rate, each.peer, theirs.rate, *each.ratios()]
-    return "\t".join(map(str, fields)) + "\n"
-
-
 def main() -> None:
     folder, *runs = map(Path, sys.argv[1:])
     lines = [line.split("\t") for run in runs for line in run.read_text().splitlines()]
@@ -118,7 +112,6 @@ def main() -> None:
           "| Server CPU per request, µs | Fewest checkpoints in a round |\n"
           "|---|---|---:|---:|---:|---:|---:|")
     print("\n".join(map(table_row, comparisons)))
-    (folder / "summary.tsv").write_text("".join(map(summary_row, comparisons)))
     (folder / "peers.svg").write_text(chart(comparisons))
 
 

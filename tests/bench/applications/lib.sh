@@ -47,13 +47,9 @@ begin() {
 
 tables() { PYTHONPATH=tests/bench/ycsb python3 -B "$sources/tables.py" "$1" "$results"; }
 
-# Prints the tables, and with --write also updates the manual and the README, even with bad results.
+# Prints the tables, and with --write also updates the manual, even with bad results.
 report() {
     tables "$part" | tee "$output" || bench_fail 'the report failed'
-    if [ "$write" = --write ]; then
-        bench_page "$part"
-        tables "$part-readme" >"$output" || bench_fail "the README's table failed"
-        bench_page "$part" README.md
-    fi
+    [ "$write" != --write ] || bench_page "$part"
     tables verdict || bench_fail "the logs are in $kept"
 }

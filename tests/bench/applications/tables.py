@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""tables.py applications[-readme]|operations[-readme]|verdict RESULTS
+"""tables.py applications|operations|verdict RESULTS
 
 The first line of the results describes the run. Each other line has the fields of a Row: a system,
 a round or an event, a line of the generator, and for applications.sh the MiB of one node.
@@ -103,13 +103,6 @@ def applications() -> None:
         for system, name in SYSTEMS.items() if (rows := select(system=system))), end=".\n")
 
 
-def applications_readme() -> None:
-    table(["Application", "quorate, per second", "Ratio to durable Valkey",
-           "Ratio to Kvrocks (not replicated)"],
-          ([title, number(median(map(rate, rows))), *(lead(app, peer, rate) for peer in PEERS)]
-           for app, title in APPS.items() if (rows := select(system="quorate", app=app))))
-
-
 def operations() -> None:
     print(SETTINGS, end="\n\n")
     table(["Event", "System", "Seconds", *COUNTS.values(), "Slowest (ms)"],
@@ -117,13 +110,6 @@ def operations() -> None:
             number(max(row.slowest for row in rows), 2)]
            for event, title in EVENTS.items() for system, name in SYSTEMS.items()
            if (rows := select(system=system, turn=event))), 2)
-
-
-def operations_readme() -> None:
-    table(["quorate / Valkey Cluster", *COUNTS.values()],
-          ([title, *(" / ".join(total(rows, field) for rows in sides) for field in COUNTS)]
-           for event, title in EVENTS.items()
-           if all(sides := [select(system=side, turn=event) for side in ("quorate", "valkey")])))
 
 
 def verdict() -> None:
@@ -136,5 +122,4 @@ def verdict() -> None:
 SETTINGS, *LINES = Path(sys.argv[2]).read_text().splitlines()
 ROWS = [Row(system, turn, app, *map(float, figures))
         for system, turn, app, *figures in map(str.split, LINES)]
-{"applications": applications, "applications-readme": applications_readme, "verdict": verdict,
- "operations": operations, "operations-readme": operations_readme}[sys.argv[1]]()
+{"applications": applications, "operations": operations, "verdict": verdict}[sys.argv[1]]()

@@ -68,9 +68,6 @@ report() {
     [ "$failures" = 0 ] || bench_fail "$failures measurements failed; the results are in $results"
     [ -n "$write" ] || return 0
     cp "$chart" docs/reference/ && bench_page "$1"
-    [ "$1" = ycsb ] || return 0
-    python3 -B "$sources/report.py" readme build/bench/peers/summary.tsv "${@:2}" >"$output" &&
-        bench_page performance README.md
 }
 
 # begin PART [--write] [FILE...]: with files, reports on those runs and exits.

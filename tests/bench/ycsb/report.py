@@ -2,7 +2,6 @@
 """Prints tables from the results of one or more runs.
 
     report.py ycsb|failures CHART RESULTS...    also draws the chart
-    report.py readme SUMMARY RESULTS...         SUMMARY is the summary.tsv of peers.sh
 
 A file of results has one JSON object on each line, and the first holds the settings.
 """
@@ -26,9 +25,6 @@ WORKS = {"a": "A (50% updates)", "b": "B (5% updates)", "c": "C (reads)",
          "f": "F (read-modify-write)", "uniform": "A, uniform keys", "wide": "A, ten fields",
          "dynamodb": "A, DynamoDB API"}
 FAULTS = {"kill": "Killed", "pause": "Paused", "disk": "Disk hangs"}
-README_WORKS = ("a", "sync"), ("a", "periodic"), ("c", "periodic"), ("wide", "periodic")
-README_PEERS = (("Durable writes, pipelined", "Valkey"), ("Reads at R=2, pipelined", "Valkey"),
-                ("Conditional writes", "etcd"), ("Conditional writes to one key", "etcd"))
 
 
 def number(value: float, digits: int = 3) -> str:
@@ -155,22 +151,6 @@ def ycsb(results: Results, chart: Path) -> None:
         for title, measure in (("Throughput", rate), ("Operations per server core", server_cpu))}))
 
 
-def readme(results: Results, summary: Path) -> None:
-    if not summary.exists():
-        sys.exit(f"the README's table also needs {summary}: run make bench PARTS=peers")
-    rows = [[f"YCSB {WORKS[work]}, {DURABILITIES[durability]}",
-             f"Cassandra {results.settings['cassandra']}",
-             number(median(rate(ours) for ours, _ in pairs)), spread(leads(pairs, rate))]
-            for work, durability in README_WORKS if (pairs := results.pairs(work, durability))]
-    for line in summary.read_text().splitlines():
-        title, ours, peer, _, *ratios = line.split("\t")
-        if (title, peer.split()[0]) in README_PEERS:
-            rows.append([title, peer, number(float(ours)), spread(list(map(float, ratios)))])
-    if len(rows) != len(README_WORKS) + len(README_PEERS):
-        sys.exit("the README's table needs complete runs of ycsb and peers")
-    table(["Workload", "Compared with", "quorate, per second", "Ratio (range)"], rows, 2)
-
-
 def failures(results: Results, chart: Path) -> None:
     def extremes(texts: Iterable[str]) -> str:
         low, *others = dict.fromkeys(texts)
@@ -197,7 +177,7 @@ def failures(results: Results, chart: Path) -> None:
 
 if __name__ == "__main__":
     try:
-        report = {"ycsb": ycsb, "readme": readme, "failures": failures}[sys.argv[1]]
+        report = {"ycsb": ycsb, "failures": failures}[sys.argv[1]]
         report(Results(sys.argv[3:]), Path(sys.argv[2]))
     except (OSError, json.JSONDecodeError) as error:
         sys.exit(f"cannot report on the results: {error}")
