@@ -211,8 +211,12 @@ static bool count_check(struct overlay *overlay, struct group *group, int err)
 static bool is_countable(struct overlay *overlay, struct group *group)
 {
     group_load_lifetime(overlay, group);
-    if (group->is_disputed)
+    if (group->is_disputed && !overlay->run.err) {
         load_all(overlay, group);
+        // The program is postponed: once this replica has caught up, it need not load the key.
+        if (overlay->run.err == ERR_TOO_LARGE && !overlay->run.needs_purge)
+            overlay->run.err = ERR_AGAIN;
+    }
     return !group->is_whole && !overlay->run.err &&
            count_check(overlay, group, group->is_counting ? ERR_AGAIN : 0);
 }
