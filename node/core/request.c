@@ -283,7 +283,8 @@ static void data_request(struct node *node, const struct origin *origin,
         return;
     else if (coordinates(node, origin, request, &key))
         coordinate_when_cached(node, *origin, request, &key);
-    else if (!behind_keep_order(node, origin, request, &key))
+    else if (!behind_keep_order(node, origin, request, &key) &&
+             !(request_is_led(request) && bucket_keep_order(node, origin, request)))
         forward_start(node, origin, request, &key);
 }
 
