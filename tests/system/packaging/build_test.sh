@@ -14,17 +14,19 @@ trap 'cat log; echo "line $LINENO failed"' ERR
 compile() { make CFG=release V=1 build/release/obj/base/probe.o "$@" >log 2>&1; }
 check() { env "$@" >log 2>&1; }
 fails() { ! "$@"; }
+# The new source can get the same timestamp as the last object.
+probe_write() { rm -f build/release/obj/base/probe.o && cat >base/probe.c; }
 
-echo 'typedef char level[_FORTIFY_SOURCE == 3 ? 1 : -1];' >base/probe.c
+echo 'typedef char level[_FORTIFY_SOURCE == 3 ? 1 : -1];' | probe_write
 compile WERROR=yes CPPFLAGS=-D_FORTIFY_SOURCE=3
 CC='cc -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3' compile WERROR=yes
-echo '#include <stdio.h>' >base/probe.c
+echo '#include <stdio.h>' | probe_write
 compile WERROR=yes CFLAGS=-O0
 
 # A warning stops only a strict build, and both kinds share their objects.
 compile CFLAGS=-O0
 fails grep -q probe.c log
-echo 'static int unused;' >base/probe.c
+echo 'static int unused;' | probe_write
 fails compile WERROR=yes
 compile
 grep -q unused-variable log
@@ -32,7 +34,7 @@ grep -q unused-variable log
 # A library in a folder of its own is found through pkg-config.
 echo 'typedef int elsewhere;' >headers/lmdb.h
 printf '%s\n' 'Name: lmdb' 'Description: test' 'Version: 0.9' "Cflags: -I$PWD/headers" >pc/lmdb.pc
-printf '#include <lmdb.h>\nelsewhere probe;\n' >base/probe.c
+printf '#include <lmdb.h>\nelsewhere probe;\n' | probe_write
 fails compile
 compile PKG_CONFIG_PATH="$PWD/pc"
 
