@@ -302,6 +302,7 @@ static void on_sweep(uv_timer_t *timer)
     loop->hub.now_ms = loop_now_us() / 1000;
     loop->memory.buffers.shortages += loop->turn.deferred.size > 0; // reads wait for memory
     hub_sweep(&loop->hub);
+    memory_trim(&loop->memory, loop->hub.now_ms);
     if (loop->on_sweep)
         loop->on_sweep(loop->data);
 }

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { MAPPED_MIN = 256 << 10, HEAP_SLACK = 8 << 20 };
+enum { MAPPED_MIN = 256 << 10, HEAP_SLACK = 8 << 20, TRIM_INTERVAL_MS = 30000 };
 
 // By default, glibc keeps freed blocks of up to 32 MiB in its heaps, where no account sees them.
 // Mapping each large block costs page faults, so only a node with little to spare does that.
@@ -32,6 +32,14 @@ void memory_init(struct memory *memory, struct hub *hub, const struct settings *
     pressure_init(&memory->of_clients, hub, &memory->buffers);
     pressure_init(&memory->of_peers, hub, &memory->arrivals); // it fills half of the ledger
     allocator_configure(settings);
+}
+
+void memory_trim(struct memory *memory, uint64_t now_ms)
+{
+    if (now_ms < memory->trim_due_ms)
+        return;
+    memory->trim_due_ms = now_ms + TRIM_INTERVAL_MS;
+    (void)malloc_trim(0);
 }
 
 uint64_t memory_anonymous(void)

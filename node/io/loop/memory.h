@@ -18,10 +18,15 @@ struct memory {
     struct ledger arrivals;
     struct account inbound;
     struct pressure of_clients, of_peers;
+    uint64_t trim_due_ms;
 };
 
 // Also configures the allocator.
 void memory_init(struct memory *memory, struct hub *hub, const struct settings *settings);
+
+// Returns the heap's free pages to the system, at most twice a minute. By itself, glibc releases
+// only the end of the heap, so resident memory would stay at the peak of the largest burst.
+void memory_trim(struct memory *memory, uint64_t now_ms);
 
 // The bytes of resident memory that no file backs (RssAnon); 0 if the kernel does not say.
 uint64_t memory_anonymous(void);
