@@ -20,11 +20,14 @@ commit() {
 # The dump has contexts, which change, so only the keys and values are compared.
 data() { "$QUORATE_BIN/quorate" dump | sed -E 's/"(context|token)":"[^"]*"//g' | grep '"key"' | sort; }
 data_is_same() { data | cmp -s - "$TMPDIR/before"; }
+table_is_leased() { data | grep -qF '\"Lease\":\"held\"'; }
 
 tar xJf tests/released/b1c87e17/killed.tar.xz -C "$TMPDIR" --exclude ring || exit 1
 for n in 4 3 2 1; do start "$n" --processes 2 --log-segment 16M; done
 soon 0 cluster status
 await 'the new processes wait' rows 4 '^n[1-4]\.2 .*not in the topology'
+# The cluster finalizes itself, and then records a lease in the definition of the DynamoDB table.
+await 'the table definition is upgraded' table_is_leased
 says 0 verify --wait 50s
 data >"$TMPDIR/before"
 [ "$(wc -l <"$TMPDIR/before")" -gt 500 ] || fail 'the fixture has too few keys'
