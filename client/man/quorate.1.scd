@@ -18,6 +18,7 @@ quorate - read and write keys of a quorate cluster, and administer it
 *quorate* *backup list*|*verify*|*prune* [OPTION...] DIR++
 *quorate* *restore* [*--at* TIME] [OPTION...] DIR++
 *quorate* *keys* [OPTION...] [PREFIX]++
+*quorate* *watch* [OPTION...] [PREFIX]++
 *quorate* *counter add* [OPTION...] KEY [AMOUNT]++
 *quorate* *counter get* [OPTION...] KEY...++
 *quorate* *counter del* [OPTION...] KEY...++
@@ -37,6 +38,8 @@ quorate - read and write keys of a quorate cluster, and administer it
 *quorate* *cluster status* [--moves] [OPTION...]++
 *quorate* *cluster plan* STEP [OPTION...]++
 *quorate* *cluster export* [OPTION...]++
+*quorate* *cluster can-stop* [OPTION...] [NODE...]++
+*quorate* *cluster finalize* [OPTION...]++
 *quorate* *verify* [OPTION...]++
 *quorate* *top* [*--limit* COUNT] [*--once*] [OPTION...]++
 *quorate* *slow* [*--limit* COUNT] [*--reset*] [OPTION...]++
@@ -223,7 +226,7 @@ context, which tables label _token_ and options call TOKEN. Colour and progress 
 	what *get* finds. It is not a point-in-time snapshot. With *--limit*, standard error shows how to
 	continue if there may be more keys.
 
-	In a typed bucket, each key is listed with its type (_text_, _set_ or _hash_), and shorter keys come
+	In a typed bucket, each key is listed with its type (_text_, _set_, _zset_ or _hash_), and shorter keys come
 	first. There is one key per line, or one object per key in _json_. In a pipe and with *--format tsv*,
 	tabs, line feeds, carriage returns and backslashes are escaped as described in *FILES*.
 
@@ -297,7 +300,7 @@ context, which tables label _token_ and options call TOKEN. Colour and progress 
 *bucket list* [PREFIX]
 	Lists the buckets that have keys, with the number of keys and the size of one replica of their keys
 	and values. The nodes count in the background. If they have not finished after *--wait* (2s), the
-	numbers are estimates and are marked with _~_. So they are while a member is down or has corrupt
+	numbers are estimates and are marked with _~_. They are also estimates while a member is down or has corrupt
 	records. Estimates can omit small buckets. A hash or set counts as one key. Requires read permission for all buckets.
 
 *bucket drop* BUCKET
@@ -336,7 +339,7 @@ context, which tables label _token_ and options call TOKEN. Colour and progress 
 
 	_waits_ shows a member whose new replicas serve no reads yet, for example after its disk was wiped,
 	because another owner is down. The remaining owners serve those reads. Bring the other owner back.
-	If its disk is also lost, start it on an empty directory with its old _identity_ file.
+	If its disk is also lost, start it on an empty directory with *--replace*.
 
 	_clock_ shows a member whose wall clock is at least five seconds from the cluster median. Expiry and
 	write ordering use the median, so this is harmless, but the clock should be corrected.
@@ -512,8 +515,8 @@ context, which tables label _token_ and options call TOKEN. Colour and progress 
 # OPTIONS
 
 An option may be abbreviated to any unique prefix. This prints a warning on standard error, and scripts
-should use full names. If a setting such as *--timeout* is repeated, the last value wins. So it does,
-with a warning, for an option that selects one thing, such as *--bucket* of *get*. A second value is refused
+should use full names. If a setting such as *--timeout* is repeated, the last value wins. The same applies,
+with a warning, to an option that selects one thing, such as *--bucket* of *get*. A second value is refused
 where dropping one would omit data, as with *--bucket* of *dump* and *restore*. The following options apply to all commands and may come before or after the command.
 
 *-e*, *--endpoint*=HOST:PORT

@@ -393,6 +393,7 @@ buffers and about 4 bytes per key. Its parts, with their defaults on 512 MiB, ar
 The metric quorate_memory_used_bytes divides the anonymous memory by purpose. Buffers count in full,
 so its total can be higher. store_spare is kept for the next memtables. _other_ includes LMDB's changed
 pages and memory that is kept for reuse. It rises in steps, and can be half of the total during a bulk load.
+Every 30 seconds, the node returns the heap's free pages to the system.
 
 A memtable takes up to a seventh of *memory*, and at most 2 GiB. The write-ahead log grows to four
 memtables between checkpoints, and to eight during one. A start after a crash replays all of it.
