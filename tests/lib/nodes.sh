@@ -48,6 +48,12 @@ nodes_found() {
     exit 1
 }
 
+# Waits until the nodes have finalized their older data. A healthy status means that every member has
+# the new epoch.
+nodes_finalized() {
+    SOON_HAS='"finalized":true' soon 0 cluster status --format json
+}
+
 # node_stop NUMBER...: SIGTERM; each must end with 0.
 node_stop() {
     local n

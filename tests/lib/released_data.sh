@@ -112,7 +112,7 @@ programs_run() {
 directories_open() {
     tar xJf "$release/$state.tar.xz" -C "$TMPDIR" --exclude ring || exit 1 # it names old ports
     start 2 3 4
-    soon 0 cluster status
+    nodes_finalized
     says 0 verify --wait 50s
     values_are_there
     says 0 user list

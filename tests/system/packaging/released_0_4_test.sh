@@ -66,7 +66,6 @@ new_values_are_there() {
 for state in clean killed; do
     directories_open
     new_values_are_there
-    SOON_HAS='"finalized":true' soon 0 cluster status --format json
     says 0 cluster plan unpin 0 --dry-run # fails unless the shard is pinned
     says 0 watch -b news --cursor "$TMPDIR/news.cursor" --emit-cursors --once
     grep -q '"delete".*"gone"' <<<"$out" || fail "$state: no delete in the feed: $out"

@@ -62,6 +62,7 @@ for state in clean killed; do
         node_start "$n" "$QUORATE_BIN/quorate-node"
     done
     node_ready 1 2 3 || exit 1
+    nodes_finalized
     says 0 verify --wait 60s
     values_are_there
     if [ "$state" = clean ]; then
