@@ -36,13 +36,21 @@ await() {
     exit 1
 }
 
-# named FAULT: both tools name exactly this fault, and agree on its impact.
-named() {
-    local impact
-    await 3 "degraded: $1"$'\n''*' terminal
-    impact=$(grep '^impact  clients' <<<"$out") || fail "no impact: $out"
-    await 3 "degraded: $1; *"$'\n'"$impact"$'\n''*' cluster status
+# agreed_status FAULT: prints the cluster status, and succeeds if quorate-members names the fault and
+# the same impact. The impact can change while the news of a fault spreads, so both tools are asked.
+agreed_status() {
+    local members impact status=''
+    members=$(terminal 2>&1)
+    if [[ $? = 3 && $members == "degraded: $1"$'\n'* ]] && impact=$(grep '^impact  clients' <<<"$members"); then
+        status=$(cluster status 2>&1)
+        [[ $? = 3 && $status == *$'\n'"$impact"$'\n'* ]] && echo "$status" && return
+    fi
+    printf '%s\n' "$members" "$status"
+    return 1
 }
+
+# named FAULT: both tools name exactly this fault, and agree on its impact.
+named() { await 0 "degraded: $1; *" agreed_status "$1"; }
 
 heal() {
     net_heal 1 2 3 4 5
@@ -67,7 +75,7 @@ for n in 1 2 3 4 5; do
         --gossip-timing suspicion-max-mult=2
 done
 await 0 '*' piped --wait 5 10.77.0.1
-await 0 '*' cluster init --nodes 5
+await 0 '*' cluster init --nodes 5 --if-absent
 await 0 'healthy: *' cluster status
 seq -f $'key%g\tvalue' 1000 | net_in a quorate load --w all --timeout 30s - || fail 'load'
 await 0 'healthy: *the 5 queried members agree*' terminal

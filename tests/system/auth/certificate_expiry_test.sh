@@ -21,6 +21,8 @@ lasts() {
 valid() { out=$(quorate-node --data data --listen 127.0.0.1:0 --gossip 127.0.0.1:0 --check --secrets "$1" 2>&1); }
 members() { out=$(quorate-members --all --secrets s/admin "$(address 1 gossip)" 2>&1); }
 ready() { out=$(curl -sS --noproxy '*' -w '%{http_code}' "http://$(address "$1" http)/readyz"); }
+members_see_expiry() { ! members && [[ $out == *'certificate expired: n2;'* ]]; }
+is_ready() { ready "$1" && [[ $out == *200 ]]; }
 
 says 0 secrets s n1=127.0.0.1 n2=127.0.0.1
 lasts s/n1/node.pem 21
@@ -35,8 +37,7 @@ for n in 2 1; do
     start $n --secrets s/n$n --tls offered --bootstrap n1,n2 --bootstrap-replicas 2 --bootstrap-shards 4
 done
 SOON_HAS='degraded: certificate expired: n2;' soon 3 cluster status --secrets s/admin
-members && fail 'quorate-members ignores an expired certificate'
-has 'certificate expired: n2;'
+await 'quorate-members names the expired certificate' members_see_expiry
 ready 2
 has $'has expired\n503'
 
@@ -50,6 +51,5 @@ has '{"label":"warning","text":"your client certificate or its CA expires in 10 
 [[ $out == '{'*'}' ]] || fail "the output is not only JSON: $out"
 await 'quorate-members reports a healthy cluster' members
 has 'warning n1: a node or CA certificate expires in'
-ready 2
-has 200
+await 'n2 is ready again' is_ready 2
 [ "$failures" -eq 0 ]

@@ -76,8 +76,13 @@ class Waits(unittest.TestCase):
             self.assertIn(LATE, replies(link)[-8192:])
 
     def tearDown(self):
-        link = send("http", http("GET /kv/b/late?timeout=30s", user="payments"))
-        self.assertIn(b" 404 ", link.recv(4096))
+        for _ in range(300):  # after a pause, each node can take the other for dead for a while
+            with send("http", http("GET /kv/b/late?timeout=30s", user="payments")) as link:
+                reply = link.recv(4096)
+            if not reply.startswith(b"HTTP/1.1 503 "):
+                break
+            time.sleep(0.1)
+        self.assertIn(b" 404 ", reply)
 
 
 class Backpressure(Waits):
@@ -215,7 +220,9 @@ class Logins(Waits):
             self.assertIn(b" 401 ", link.recv(4096))
 
     def test_slow_logins(self):
-        ahead = [send("redis", b"AUTH orders wrong\r\n") for _ in range(4)]
+        ahead = [send("redis", b"PING\r\nAUTH orders wrong\r\n") for _ in range(4)]
+        for link in ahead:  # the reply to PING shows that the node has queued the login
+            link.recv(4096)
         redis = send("redis", b"AUTH orders open-sesame\r\nSET slow v\r\n")
         item = send("http", http("POST /", b"{}", "orders", PUT_ITEM))
         replies(send("client", native("ping")))

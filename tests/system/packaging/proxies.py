@@ -24,6 +24,15 @@ def until(test):
         time.sleep(0.05)
 
 
+def answered(is_answer, read, *arguments):
+    """Repeats a read, which can fail while the proxies and the leaders adjust to a restart."""
+    end = time.monotonic() + 60
+    while not is_answer(reply := read(*arguments)):
+        assert time.monotonic() < end, reply
+        time.sleep(0.05)
+    return reply
+
+
 @contextlib.contextmanager
 def paused(pids):
     for pid in pids:
@@ -93,11 +102,13 @@ class Client(threading.Thread):
         counts = Counter(self.outcomes)
         assert set(counts) <= {"done", "refused", "unknown"}, counts
         if self.port in REDIS:
-            total = int(block_result(block_send(self.port, self.name, 0))[1:])
+            total = int(answered(lambda reply: reply[:1] == b":",
+                                 lambda: block_result(block_send(self.port, self.name, 0)))[1:])
             assert 0 <= total - counts["done"] <= counts["unknown"], (total, counts)
             return
         for number, outcome in enumerate(self.outcomes):
-            status = web(self.port, "GET", self.path(number) + "?latest=true&timeout=30s")[0]
+            status = answered(lambda reply: reply[0] not in (502, 503, 504), web, self.port, "GET",
+                              self.path(number) + "?latest=true&timeout=30s")[0]
             assert status == {"done": 200, "refused": 404}.get(outcome, status), (outcome, status)
 
 

@@ -53,6 +53,8 @@ async def lost_reply(table):
                               server {table.nodes[1].addresses["http"]} backup; }}
             server {{ listen 127.0.0.1:{port}; location / {{ proxy_pass http://nodes; }} }} }}""")
     await spawn("nginx", "-p", WORK, "-e", "nginx.log", "-c", "nginx.conf")
+    _, probe = await eventually(asyncio.open_connection, "127.0.0.1", port)
+    probe.close()
     await table.check("behind_nginx", [SimpleNamespace(addresses={"http": f"127.0.0.1:{port}"})],
                       lose, without="c python asyncio node cli")
 
