@@ -56,10 +56,8 @@ for key in "${keys[@]}"; do redis_says "${ports[2]}" "PEXPIREAT $key $first" 1; 
 redis_says "${ports[3]}" 'HINCRBY hash 1 5' 7
 
 restart_as_new 1 2 3
+nodes_finalized
 expire_at $first 202
-for n in 1 2 3; do
-    SOON_HAS='"finalized":true' soon 0 cluster status --format json -e "127.0.0.1:${node_clients[n]}"
-done
 redis_says "${ports[1]}" 'SADD set new' 1
 expire_at $first 203
 

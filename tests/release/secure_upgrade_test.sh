@@ -59,6 +59,7 @@ for n in 1 2 3; do
     start "$n" "$QUORATE_BIN"
 done
 node_ready 1 2 3 || exit 1
+nodes_finalized
 all_well 'after the upgrade'
 logs_in_everywhere root
 

@@ -99,7 +99,7 @@ else
     advice='upgrade the older node' logs_advice 3
 fi
 nodes_restart "$new" 3
-says 0 cluster finalize
+soon 0 cluster finalize
 is_unchanged 'after the finalization'
 says 0 get meanwhile --r all
 has value
