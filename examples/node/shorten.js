@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A URL shortener: what is posted gets a short name, which leads there from then on. It holds
-// nothing itself, so any number of them may run on one cluster.
+// A URL shortener. POST stores a URL under a short name, and GET of that name redirects to the
+// URL. The server is stateless, so several instances can share one cluster.
 //
 //      node shorten.js 8080 127.0.0.1:7400,127.0.0.1:7410
 //      curl -d https://example.com/a/long/way http://127.0.0.1:8080/
