@@ -228,7 +228,7 @@ static void cluster_make(struct outage *run, uint64_t seed)
     settings.apart_us = run->apart_us;
     settings.memtable_bytes = 8 << 20;
     settings.dot_log_bytes = rng_below(&run->rng, 4) ? 1 << 20 : 4 << 10;
-    settings.repair_keys_per_s = 20 << rng_below(&run->rng, 3);
+    settings.repair_keys_per_s = 20U << rng_below(&run->rng, 3);
     settings.diff_records = DIFF_RECORDS;
     settings.calls.configure_node = limits_shrink;
     settings.calls.configure_store = index_enable;
