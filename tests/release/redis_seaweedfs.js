@@ -47,6 +47,13 @@ async function isAbsent(path) {
     return (await send('HEAD', path)).status === 404;
 }
 
+// The filer creates a file with SET and then lists it with ZADD. If a fault separates the two, a retry
+// finds the file and omits the ZADD. So a retry first deletes the file, but not the chunks that it may share.
+async function create(attempt, path, request) {
+    if (attempt > 1) await call('DELETE', `${path}?skipChunkDeletion=true`);
+    return call(...request);
+}
+
 async function checkListing(folder) {
     const listed = [];
     for (let last = ''; ;) {
@@ -65,15 +72,15 @@ async function useFile(client, number) {
     const path = `/old${client}/f${number}`;
     const target = `/new${client}/f${number}`;
     const content = path.repeat(100 + number);
-    await retry(() => call('PUT', path, content));
+    await retry((attempt) => create(attempt, path, ['PUT', path, content]));
     if (++uploads === CLIENTS * FILES / 2) process.kill(Number(victim), 'SIGKILL');
     if (number % 3 === 0) {
         files.set(path, content);
         return;
     }
     if (number % 3 === 1) {
-        await retry(async (attempt) =>
-            (attempt > 1 && await isAbsent(path)) || call('POST', `${target}?mv.from=${path}`));
+        await retry(async (attempt) => (attempt > 1 && await isAbsent(path)) ||
+            create(attempt, target, ['POST', `${target}?mv.from=${path}`]));
         files.set(target, content);
     } else {
         await retry(() => call('DELETE', path));
