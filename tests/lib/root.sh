@@ -14,7 +14,7 @@ root_mirror() {
 }
 
 # root_make FOLDER RELEASE PACKAGE,...: fills FOLDER, which must not be there; what was said is in
-# FOLDER.log. Fails with a sentence, also when that takes longer than root_seconds (0: any time).
+# FOLDER.log. Fails with a sentence.
 root_make() {
     command -v debootstrap >/dev/null || {
         echo 'install debootstrap first'
@@ -28,10 +28,9 @@ root_make() {
     rm -rf "$1.new"
     mkdir -p "$1.new" || return 1
     # What a power cut would cost is made again.
-    DPKG_FORCE=unsafe-io timeout "${root_seconds:-0}" \
-        debootstrap --variant=minbase --include="$3" "$2" "$1.new" "$from" \
+    DPKG_FORCE=unsafe-io debootstrap --variant=minbase --include="$3" "$2" "$1.new" "$from" \
         >"$1.log" 2>&1 || {
-        echo "debootstrap failed or took too long, see $1.log"
+        echo "debootstrap failed, see $1.log"
         return 1
     }
     umount "$1.new/proc" "$1.new/sys" 2>/dev/null

@@ -11,7 +11,6 @@ cd "$(dirname "$0")/../.." || exit 1
 . tests/lib/root.sh
 release=$(. /etc/os-release && echo "${VERSION_CODENAME:-}")
 base=build/other/$release-minimal root=$TMPDIR/root
-root_seconds=300 # of the 600 that this test has
 
 skip() {
     echo "$*"
