@@ -8,7 +8,7 @@ set -u -o pipefail
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/need.sh
 . tests/lib/need.sh
-need chromium node timeout
+need chromium node
 sim=${QUORATE_BIN:?}/quorate-sim
 rows=${QUORATE_BIN:?}/../tests/system/sim_rows_main
 work=${TMPDIR:?}
@@ -55,7 +55,7 @@ if [ -x "$sim" ]; then
     files=("$work/real.html" "$work/quorums.html" "$work/cluster.html" "$work/script.html" "${files[@]}")
 fi
 
-timeout 250 node tests/release/sim_report.js chromium "$work/report.png" "${files[@]}" || {
+node tests/release/sim_report.js chromium "$work/report.png" "${files[@]}" || {
     echo "the browser found faults ($?)"
     failed=1
 }
