@@ -56,7 +56,7 @@ grep -q 'split: skipped' err || fail 'not said what was left out'
     fail 'both kinds of load'
 "$sim" cluster --keys 200 --nodes 3,5 --theta 0,0.99 --clients 1,8 --seconds 0.1 --probes 5 \
     --repetitions 2 --details >out || fail 'several values'
-awk 'length > 100 { bad = 1; print } END { exit bad }' out || fail 'a line over 100 columns'
+LC_ALL=C.UTF-8 grep -E '^.{101}' out && fail 'a line over 100 columns'
 grep -q 'P(consistent)' out || fail 'no staleness'
 
 # ---- what is found
