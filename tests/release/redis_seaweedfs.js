@@ -47,8 +47,9 @@ async function isAbsent(path) {
     return (await send('HEAD', path)).status === 404;
 }
 
-// The filer creates a file with SET and then lists it with ZADD. If a fault separates the two, a retry
-// finds the file and omits the ZADD. So a retry first deletes the file, but not the chunks that it may share.
+// The filer creates a file with SET and then lists it with ZADD. If a fault separates the two, its
+// retry finds the file and omits the ZADD. So a retry first deletes the file, but keeps the chunks,
+// which the source of a rename shares.
 async function create(attempt, path, request) {
     if (attempt > 1) await call('DELETE', `${path}?skipChunkDeletion=true`);
     return call(...request);
