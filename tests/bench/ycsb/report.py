@@ -106,7 +106,7 @@ def latency_rows(results: Results) -> Iterator[list[str]]:
 def space_rows(results: Results) -> Iterator[list[str]]:
     for key, title in (("resident", "Resident memory"), ("anonymous", "Without mapped files"),
                        ("disk", "Data files after loading, without logs"),
-                       ("final_disk", "The same at the end, with the smaller data sets")):
+                       ("final_disk", "The same after all workloads")):
         ours, theirs = ([row for row in results.select(system=system) if key in row]
                         for system in ("quorate", "cassandra"))
         if pairs := list(zip(ours, theirs)):
@@ -119,10 +119,12 @@ def ycsb(results: Results, chart: Path) -> None:
     if not comparisons:
         sys.exit("no workload was measured on both systems")
     rounds = "–".join(map(str, sorted({len(pairs) for pairs in comparisons.values()})))
+    has_wide = results.select(work="wide")
+    wide = f" ({int(its['small']):,} records for ten fields)" if has_wide else ""
     print(f"![quorate's lead over Cassandra in each workload]({chart.name})\n\n"
           f"Cassandra {its['cassandra']} on Java {its['java']}, and go-ycsb {its['go-ycsb']} with "
-          f"{its['threads']} threads. {int(its['records']):,} records of {its['size']} bytes "
-          f"({int(its['small']):,} records for ten fields).\n"
+          f"{its['threads']} threads. {int(its['records']):,} records of {its['size']} bytes"
+          f"{wide}.\n"
           f"Medians of {rounds} rounds of {its['duration']} s in {results.runs}, as quorate / "
           "Cassandra. A ratio above 1 favours quorate, and its range covers all rounds.\n")
     table(["Workload", "Operations per second", "Ratio", "Server CPU (µs per operation)", "Ratio",
@@ -130,8 +132,9 @@ def ycsb(results: Results, chart: Path) -> None:
           ([title, both(pairs, rate), spread(leads(pairs, rate)), both(pairs, server_cpu),
             spread(leads(pairs, server_cpu)), both(pairs, client_share, 2)]
            for title, pairs in comparisons.items()))
-    table([f"A at {int(its['rate']):,} operations per second", "Latency (ms)", "Ratio"],
-          latency_rows(results))
+    if latencies := list(latency_rows(results)):
+        table([f"A at {int(its['rate']):,} operations per second", "Latency (ms)", "Ratio"],
+              latencies)
     table(["Per node", "MiB", "Ratio"], space_rows(results))
     jit = [100 * row["jit_cpu"] / row["server_cpu"]
            for row in results.select(system="cassandra") if "round" in row and row["server_cpu"]]
