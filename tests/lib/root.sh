@@ -33,7 +33,7 @@ root_make() {
         echo "debootstrap failed, see $1.log"
         return 1
     }
-    umount "$1.new/proc" "$1.new/sys" 2>/dev/null
+    umount "$1.new/proc" "$1.new/sys" 2>/dev/null || true # usually not mounted
     echo force-unsafe-io >"$1.new/etc/dpkg/dpkg.cfg.d/unsafe-io"
     echo '127.0.0.1 localhost' >"$1.new/etc/hosts"
     echo "$2" >"$1.new/$root_mark"
