@@ -2,6 +2,8 @@
 #include "sim/faults/redis/liveness.h"
 
 #include "base/check.h"
+#include "node/data/region.h"
+#include "sim/cluster/world/host.h"
 
 #include <stdlib.h>
 
@@ -59,6 +61,18 @@ static void step_send(void *data, uint64_t number)
     buffer_done(&words);
 }
 
+// A region without replicas can write at `each`, but must refuse a `local` read.
+static bool is_refused_for_region(const struct redis_liveness *self, struct slice reply)
+{
+    static const char reason[] = "has no replicas";
+    struct sim *sim = self->run->frontend->setup.sim;
+    const struct node *node = host_node(sim, self->client.node);
+    const struct topology *topology = node ? node_topology(node) : NULL;
+
+    return topology && reply.size && memmem(reply.data, reply.size, reason, sizeof reason - 1) &&
+           regions_find(&topology->regions, host_member(sim, self->client.node)->region) < 0;
+}
+
 static void step_answered(void *data, uint32_t at, const struct redis_reply *reply)
 {
     struct redis_liveness *self = data;
@@ -67,7 +81,8 @@ static void step_answered(void *data, uint32_t at, const struct redis_reply *rep
     bool is_right = slice_is(reply->raw, wanted ? wanted : "+OK\r\n");
 
     (void)at;
-    if (!is_right && wanted && redis_is_steady(self->run, self->began_us))
+    if (!is_right && wanted && redis_is_steady(self->run, self->began_us) &&
+        !is_refused_for_region(self, reply->raw))
         verdict_add(setup->verdict, VERDICT_REDIS,
                     "a healthy cluster refuses '%s' at the level '%s', or answers wrongly",
                     steps[self->step].command, levels[self->level]);
