@@ -16,6 +16,7 @@
 #include "node/core/runtime/reply.h"
 #include "node/core/shard/first.h"
 #include "node/core/shard/silence.h"
+#include "node/core/time/api.h"
 
 enum {
     IMPATIENT_US = 250000,
@@ -84,7 +85,11 @@ static bool other_owner_responds(struct node *node, const struct poll *poll, uin
         if (rank == silent || !node_reachable(node, answer->node))
             continue;
         coordinator_probe(node, answer->node);
-        responds |= answer->state == ANSWER_OK || !peer_is_silent(node, answer->node, RECENT_US);
+        // An earlier message from another region does not show that the WAN still works.
+        if (quorum_counts(&poll->quorum, rank) ||
+            clocks_heard(node, answer->node, poll->op.started_us))
+            responds |=
+                answer->state == ANSWER_OK || !peer_is_silent(node, answer->node, RECENT_US);
     }
     return responds;
 }
