@@ -19,8 +19,7 @@ enum {
 struct lock_note {
     struct lock_use lock;
     uint32_t size;
-    uint8_t database;
-    bool is_local;  // the connection has a level `local`
+    struct scope scope;
     bool to_leader; // instead of the first owner
 };
 
@@ -137,8 +136,7 @@ static void note_add(struct session *session, struct lock_note note, const struc
 {
     note.lock.is_bare = true;
     note.size = (uint32_t)key.size;
-    note.database = scope->database;
-    note.is_local = scope->r == LEVEL_LOCAL || scope->w == LEVEL_LOCAL;
+    note.scope = *scope;
     buffer_add(&session->lock_notes, &note, sizeof note);
     buffer_add_slice(&session->lock_notes, key);
     session->is_due = true;
@@ -198,10 +196,13 @@ void locks_send(struct session *session)
         group_encode(slice_of(notes.data + at + sizeof note, note.size), (struct slice){0},
                      encoded);
         request_init(&request, METHOD_GET);
-        request.bucket = database_bucket(note.database);
+        scope_route(session->all, &note.scope, &request);
         request.key = buffer_slice(encoded);
         request.lock = note.lock;
-        request.r = note.is_local ? LEVEL_LOCAL : LEVEL_DEFAULT;
+        if (request.w == LEVEL_LOCAL)
+            request.r = LEVEL_LOCAL;
+        else if (request.reads_globally) // the database's `local` would keep it in this region
+            request.r = LEVEL_QUORUM;
         request.latest = note.to_leader;
         request.timeout_ms = LEASE_MS;
         request.is_authorized = request.is_continued = request.is_follow_up = true;

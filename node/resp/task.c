@@ -442,14 +442,25 @@ struct slice database_bucket(uint8_t database)
     return slice_of_text(database == DATABASE_SCRIPTS ? "$redis.scripts" : names[database]);
 }
 
+static bool is_global_majority(int level, uint32_t replicas)
+{
+    return level != LEVEL_LOCAL && level_resolve(level, replicas) > (int)replicas / 2;
+}
+
+void scope_route(const struct sessions *all, const struct scope *scope, struct request *out)
+{
+    out->bucket = database_bucket(scope->database);
+    out->r = scope->r == LEVEL_LOCAL ? LEVEL_LOCAL : LEVEL_DEFAULT;
+    out->w = scope->w == LEVEL_LOCAL ? LEVEL_LOCAL : LEVEL_DEFAULT;
+    out->reads_globally = all->has_regions && is_global_majority(scope->r, all->replicas);
+    out->writes_globally = all->has_regions && is_global_majority(scope->w, all->replicas);
+}
+
 void task_database(struct task *task, enum method method, struct request *out)
 {
     request_init(out, method);
-    out->bucket = database_bucket(task->scope.database);
+    scope_route(task->session->all, &task->scope, out);
     out->lock = task->lock;
-    // Either level takes the reads and the writes of a command to the same lock.
-    out->r = task->scope.r == LEVEL_LOCAL ? LEVEL_LOCAL : LEVEL_DEFAULT;
-    out->w = task->scope.w == LEVEL_LOCAL ? LEVEL_LOCAL : LEVEL_DEFAULT;
     out->is_authorized = task->is_authorized;
     out->is_continued = task->is_continued || command_of(task)->has_written;
     if (method_writes(method)) {

@@ -164,6 +164,10 @@ void task_part(struct task *task, enum method method, struct slice name, struct 
 void task_record(struct task *task, enum method method, struct slice key, struct slice rest,
                  struct request *out);
 
+// Sets a request's bucket, and what the node needs to take all reads and writes of a connection
+// with these levels to the same lock.
+void scope_route(const struct sessions *all, const struct scope *scope, struct request *out);
+
 // For the data base as a whole.
 void task_database(struct task *task, enum method method, struct request *out);
 

@@ -3,7 +3,8 @@
 // to another one. Conditional requests always go to the shard's leader, whatever their level.
 //
 // Where reads or writes of a typed bucket are local, each region has its own first owner for both:
-// the requests of one Redis command must meet at the same lock.
+// the requests of one Redis command must meet at the same lock. A connection that overrides `local`
+// with a majority of all replicas uses the leader's lock, as its scripts and pops do.
 #include "node/core/bucket/locality.h"
 
 #include "node/core/bucket/bucket.h"
@@ -33,8 +34,9 @@ struct locality locality_by_region(const struct node *node, const struct request
                                            : level_pick(request->r, bucket->r, LEVEL_QUORUM);
     if (level == LEVEL_LOCAL)
         locality.allowed = local;
-    if (local && (request->r == LEVEL_LOCAL || request->w == LEVEL_LOCAL ||
-                  bucket->r == LEVEL_LOCAL || bucket->w == LEVEL_LOCAL))
+    if (local && (level == LEVEL_LOCAL || request->r == LEVEL_LOCAL || request->w == LEVEL_LOCAL ||
+                  (bucket->r == LEVEL_LOCAL && !request->reads_globally) ||
+                  (bucket->w == LEVEL_LOCAL && !request->writes_globally)))
         locality.first = local;
     return locality;
 }
