@@ -65,7 +65,8 @@ bool leader_suits(const struct node *node, const struct request *request, uint32
 
 // A leader with release 0.6 does not wait for regions, so this asks it for all owners instead.
 // While one is down, `local` becomes a majority. The new program is in the step's arena.
-void program_adapt_to_0_6(struct node *node, struct request *request, uint32_t shard,
+// Returns whether it relies on all owners staying up.
+bool program_adapt_to_0_6(struct node *node, struct request *request, uint32_t shard,
                           const struct bucket_properties *properties);
 
 // ---- task.c -------------------------------------------------------------------------------------

@@ -13,6 +13,25 @@
 #include "node/data/program.h"
 #include "node/data/region.h"
 
+static bool is_weak(int r, int w, const struct bucket_properties *properties, uint32_t replicas)
+{
+    int majority = level_resolve(LEVEL_QUORUM, replicas);
+
+    return level_resolve(level_pick(r, properties->r, LEVEL_QUORUM), replicas) < majority ||
+           level_resolve(level_pick(w, properties->w, LEVEL_QUORUM), replicas) < majority;
+}
+
+// Whether the client's plain commands run at the first owner in its region (bucket/locality.c), and
+// use so few replicas that no majority is sure to overlap them.
+static bool is_weak_in_region(int r, int w, const struct bucket_properties *properties,
+                              uint32_t replicas)
+{
+    if (r != LEVEL_LOCAL && w != LEVEL_LOCAL && properties->r != LEVEL_LOCAL &&
+        properties->w != LEVEL_LOCAL)
+        return false;
+    return is_weak(r, w, properties, replicas);
+}
+
 struct program_levels program_levels(const struct node *node, const struct request *request,
                                      const struct bucket_properties *properties)
 {
@@ -21,7 +40,9 @@ struct program_levels program_levels(const struct node *node, const struct reque
     const int defaults[] = {properties->r, properties->pr, properties->w, properties->pw};
     bool has_regions = node->topology->regions.count > 1;
     uint32_t replicas = replicas_count(node);
-    struct program_levels levels = {0};
+    struct program_levels levels = {
+        .awaits_first =
+            has_regions && is_weak_in_region(program.r, request->w, properties, replicas)};
 
     for (int i = 0; i < 4; i++) {
         int level = level_pick(chosen[i], defaults[i], 0), count = level_resolve(level, replicas);
@@ -56,9 +77,7 @@ bool leader_suits(const struct node *node, const struct request *request, uint32
         return false;
     if (program.need == NEED_ALWAYS || program.need == NEED_CONDITIONAL)
         return true;
-    if (levels.is_regional ||
-        level_resolve(level_pick(program.r, properties->r, LEVEL_QUORUM), replicas) < majority ||
-        level_resolve(level_pick(request->w, properties->w, LEVEL_QUORUM), replicas) < majority)
+    if (levels.is_regional || is_weak(program.r, request->w, properties, replicas))
         return false;
     if (program.need == NEED_IF_STRICT)
         return properties->strict;
@@ -66,18 +85,17 @@ bool leader_suits(const struct node *node, const struct request *request, uint32
            members_count(node) <= replicas || (int)owners_reachable(node, shard) >= majority;
 }
 
-void program_adapt_to_0_6(struct node *node, struct request *request, uint32_t shard,
+bool program_adapt_to_0_6(struct node *node, struct request *request, uint32_t shard,
                           const struct bucket_properties *properties)
 {
     const struct program_levels levels = program_levels(node, request, properties);
     struct program program = program_of(request);
+    bool are_all_up = levels.is_regional && owners_can_all_lead(node, shard);
 
     if (!levels.is_regional && !program.retry)
-        return;
+        return false;
     if (levels.is_regional) {
-        program.r = owners_can_all_lead(node, shard) || levels.needs_each || levels.owners
-                        ? LEVEL_ALL
-                        : LEVEL_QUORUM;
+        program.r = are_all_up || levels.needs_each || levels.owners ? LEVEL_ALL : LEVEL_QUORUM;
         request->w = LEVEL_QUORUM; // it applies the highest level to both rounds
         program.pr = request->pw = 0;
     }
@@ -85,6 +103,7 @@ void program_adapt_to_0_6(struct node *node, struct request *request, uint32_t s
     node->scratch.size = 0;
     program_encode(&program, &node->scratch);
     request->write.value = arena_copy(&node->arena, buffer_slice(&node->scratch));
+    return are_all_up;
 }
 
 // ---- at the leader ------------------------------------------------------------------------------
@@ -122,18 +141,22 @@ bool program_levels_wait(const struct node *node, struct program_levels levels,
 {
     const struct topology *topology = node->topology;
     uint32_t pending, local;
-    int member;
+    int member, first;
 
-    if (!levels.owners && !levels.is_regional)
+    if (!levels.owners && !levels.is_regional && !levels.awaits_first)
         return false;
     pending = ranks_in(round, ANSWER_UNASKED) | ranks_in(round, ANSWER_WAITING);
     if (!program_levels_met(node, levels, round))
         return pending;
-    if (!levels.is_regional)
+    if (!levels.is_regional && !levels.awaits_first)
         return false;
     member = topology_member(topology, client->peer ? client->peer : node->settings.self.id);
     if (member < 0) // its region is unknown
         return pending;
     local = topology_region_ranks(topology, round->key.shard, topology->members[member].region);
-    return pending & local && !has_majority_of(round, local);
+    first =
+        levels.awaits_first ? poll_rank(round, leader_among(node, round->key.shard, local)) : -1;
+    if (first >= 0 && pending >> first & 1)
+        return true;
+    return levels.is_regional && pending & local && !has_majority_of(round, local);
 }

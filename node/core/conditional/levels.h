@@ -7,9 +7,10 @@
 
 // All zero: a majority is enough.
 struct program_levels {
-    uint8_t owners;   // if more than a majority
-    bool is_regional; // a majority in the client's region, as far as its owners are up
-    bool needs_each;  // a majority in every region
+    uint8_t owners;    // if more than a majority
+    bool is_regional;  // a majority in the client's region, as far as its owners are up
+    bool awaits_first; // the first owner in the client's region, if it is up
+    bool needs_each;   // a majority in every region
     bool is_invalid;
 };
 

@@ -173,8 +173,8 @@ void forward_send(struct node *node, struct forward *forward, struct answer *ans
     *request = forward->request; // its slices stay where the operation keeps them
     request->timeout_ms = forward_timeout_ms(node, forward);
     if (request_write(request)->is_program && !peer_has(node, answer->node, FEATURE_0_7))
-        program_adapt_to_0_6(node, request, forward->poll.key.shard,
-                             bucket_last_known(node, request->bucket));
+        forward->needs_all_owners = program_adapt_to_0_6(node, request, forward->poll.key.shard,
+                                                         bucket_last_known(node, request->bucket));
     message.request = request;
     message.lease_end_us = lease_grant(node, forward, answer->node);
     if (node->transitions.count)

@@ -166,13 +166,19 @@ bool shutdown_holds(struct node *node, const struct origin *origin, const struct
 
 // ---- its peers ----------------------------------------------------------------------------------
 
+static bool forward_needs(struct forward *forward, uint64_t id)
+{
+    return forward_waiting(forward, id) ||
+           (forward->needs_all_owners && poll_rank(&forward->poll, id) >= 0);
+}
+
 static void drained_send(struct node *node, uint64_t to)
 {
     struct message message = {.kind = MESSAGE_DRAINED, .op = node->serves_locks};
     struct op *op;
 
     for (size_t at = 0; !message.err && (op = table_next(&node->ops, &at));) {
-        if (op->form->kind == OP_FORWARD && forward_waiting((struct forward *)op, to))
+        if (op->form->kind == OP_FORWARD && forward_needs((struct forward *)op, to))
             message.err = ERR_AGAIN;
     }
     node_send(node, to, &message);
