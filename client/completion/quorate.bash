@@ -81,7 +81,7 @@ _quorate() {
     -e | --endpoint | -b | --bucket | --context | --if | --ttl | --timeout | --nodes | --shards | --partners | \
         --replicas | --window | --shard | --wait | --keys | --theta | --hot-operations | --hot-keys | \
         --value-size | --seed | --connections | --depth | --threads | --rate | --warm-up | \
-        --at | --before | --keep-daily | --keep-weekly | --keep-monthly | --to | --table | --interval | --file-size | --part | --marks | --duration | --operations | --days | --user | --prefix | --region | --zone | --host | --limit | --after | --separator)
+        --at | --point | --before | --keep-daily | --keep-weekly | --keep-monthly | --to | --table | --interval | --file-size | --part | --marks | --duration | --operations | --days | --user | --prefix | --region | --zone | --host | --limit | --after | --separator)
         return
         ;;
     *)
@@ -97,7 +97,7 @@ _quorate() {
         backup:list) words="--key-file --metrics-file $common" ;;
         backup:verify) words="--against-cluster --key-file --metrics-file $common" ;;
         backup:prune) words="--before --keep-daily --keep-weekly --keep-monthly --dry-run --key-file $common" ;;
-        restore:) words="--at --atomic --key-file --bucket --prefix --to --table --overwrite --dry-run --continue-on-error --cluster-key $common" ;;
+        restore:) words="--at --point --atomic --key-file --bucket --prefix --to --table --overwrite --dry-run --continue-on-error --cluster-key $common" ;;
         top:) words="--limit --once $common" ;;
         slow:) words="--limit --reset $common" ;;
         keys:) words="--bucket --r --limit --after $common" ;;

@@ -213,6 +213,7 @@ context, which tables label _token_ and options call TOKEN. Colour and progress 
 	the data is loaded; *--user* must then name an admin. *--cluster-key* FILE decrypts the old API
 	keys; without it, encrypted keys are listed and left out.
 
+	*--point* NUMBER selects a point by its number in *backup list*.
 	*--atomic* selects the newest point that has only whole DynamoDB transactions. If a point is not
 	known to have only whole Redis commits (_whole_commits_ in *backup list*), the command prints a warning.
 

@@ -24,6 +24,7 @@ enum { RELEASE_MIN = 3 }; // 0.3, which accepts an exact expiry time
 
 static struct restore_options {
     uint64_t at_ms; // 0: the newest point
+    uint64_t point; // 0: it is chosen by its time
     const char *bucket, *prefix, *to, *table;
     bool overwrite, dry_run, go_on;
     struct keyring keyring;
@@ -36,6 +37,8 @@ static struct restore_options {
 static const struct option_row rows[] = {
     {"at", "TIME", "Restore nothing written after this time, or this long ago, such as 10m",
      backup_time_read, AT(at_ms), .repeat = OPTION_WARN},
+    {"point", "NUMBER", "Restore the point with this number in `backup list`", option_number,
+     AT(point), NULL, 1, 1e15, .repeat = OPTION_ONCE, .later = 7},
     {"atomic", NULL, "Use the newest point that has only whole DynamoDB transactions", option_on,
      AT(atomic), .later = true},
     BACKUP_KEY_OPTION(struct restore_options),
@@ -160,6 +163,8 @@ static const char *options_refusal(void)
 {
     const char *refusal;
 
+    if (options.point && (options.at_ms || options.atomic))
+        return "--point cannot be combined with --at or --atomic, which also choose a point";
     if (options.table && (options.bucket || options.prefix))
         return "--table cannot be combined with --bucket or --prefix";
     if (!options.bucket && !options.table && (options.prefix || options.to))
@@ -177,13 +182,39 @@ static const char *options_refusal(void)
     return bucket_refusal(options.to);
 }
 
+static int point_find_by_number(struct restoration *restoration, size_t *out)
+{
+    struct backup_set *set = &restoration->set;
+
+    for (size_t i = set->count; i-- > 0;) { // a base comes after the file that it replaces
+        int err;
+
+        if (set->files[i].number != options.point)
+            continue;
+        err = backup_set_read(set, i, &restoration->label, NULL, NULL);
+        if (err) {
+            backup_set_complain(set, &set->files[i], set->store.why);
+            return err_exit(err);
+        }
+        if (restoration->label.from_ms) {
+            *out = i;
+            return 0;
+        }
+    }
+    complain("%s: there is no restore point %" PRIu64 "; see quorate backup list",
+             set->store.location, options.point);
+    return err_exit(ERR_NOT_FOUND);
+}
+
 static int point_find(struct restoration *restoration, size_t *out)
 {
     const char *directory = restoration->cli->arguments[0];
     const struct backup_label *label = &restoration->label;
     int code = backup_set_open(&restoration->set, directory, NULL, &options.keys);
 
-    if (!code)
+    if (!code && options.point)
+        code = point_find_by_number(restoration, out);
+    else if (!code)
         code = backup_set_find(&restoration->set, options.at_ms ? options.at_ms : UINT64_MAX,
                                options.atomic, out, &restoration->label);
     if (code)

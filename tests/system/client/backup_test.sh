@@ -132,12 +132,21 @@ solo_start empty --http "127.0.0.1:$solo_port"
 says 7 -e "$solo" backup b
 has 'use a new directory'
 says 1 -e "$solo" restore b --at 1d
+says 1 -e "$solo" restore b --point 99
+has 'no restore point 99'
+says 2 -e "$solo" restore b --point 1 --at 1d
+says 0 -e "$solo" restore b --at "$first_time" -b data --dry-run
+by_time=$(grep -o 'would create [0-9]* ' <<<"$out")
+says 0 -e "$solo" restore b --point 1 -b data --dry-run
+has 'point 1 has every write'
+has "$by_time"
 cp -r b broken
 chmod u+w broken/0000000002.zst
 printf xx | dd of=broken/0000000002.zst bs=1 seek=99 conv=notrunc status=none
 says 8 backup verify broken
 says 8 -e "$solo" restore broken
 has '0000000002.zst: the file is corrupt'
+says 8 -e "$solo" restore broken --point 2
 rm broken/0000000002.zst
 says 8 -e "$solo" restore broken
 has 'incomplete'
