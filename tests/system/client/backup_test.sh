@@ -104,6 +104,7 @@ says 0 backup b -f json
 says 0 backup b
 point_time
 first_time=$time first_bytes=$(bytes b)
+first_point=$(sed -n 's/^point \([0-9]*\) at .*/\1/p' <<<"$out")
 contents >first
 
 # ---- an increment ----------------------------------------------------------------------------------
@@ -134,11 +135,12 @@ has 'use a new directory'
 says 1 -e "$solo" restore b --at 1d
 says 1 -e "$solo" restore b --point 99
 has 'no restore point 99'
+says 1 -e "$solo" restore b --point 1 # this file has only a part of the first copy
 says 2 -e "$solo" restore b --point 1 --at 1d
 says 0 -e "$solo" restore b --at "$first_time" -b data --dry-run
 by_time=$(grep -o 'would create [0-9]* ' <<<"$out")
-says 0 -e "$solo" restore b --point 1 -b data --dry-run
-has 'point 1 has every write'
+says 0 -e "$solo" restore b --point "$first_point" -b data --dry-run
+has "point $first_point has every write"
 has "$by_time"
 cp -r b broken
 chmod u+w broken/0000000002.zst
@@ -146,7 +148,7 @@ printf xx | dd of=broken/0000000002.zst bs=1 seek=99 conv=notrunc status=none
 says 8 backup verify broken
 says 8 -e "$solo" restore broken
 has '0000000002.zst: the file is corrupt'
-says 8 -e "$solo" restore broken --point 2
+says 8 -e "$solo" restore broken --point "$first_point"
 rm broken/0000000002.zst
 says 8 -e "$solo" restore broken
 has 'incomplete'
