@@ -251,11 +251,9 @@ struct request {
     bool may_overfill;  // the size quota does not apply, because its command must finish
     bool is_admitted;   // the quotas were checked in advance: they count it, but do not refuse it
     bool is_led;        // a plain write that goes through the leader; each node decides that itself
+    bool is_global;     // its Redis connection reads and writes a majority of all regions' owners
     uint8_t removes;    // REMOVES_*, or 0; it is not sent
-    // The Redis connection has chosen a majority of all regions for its reads, or for its writes.
-    // Only the client's node knows this (node/core/bucket/locality.c).
-    bool reads_globally, writes_globally;
-    uint64_t about; // the member that is to answer; 0: the node that receives the request
+    uint64_t about;     // the member that is to answer; 0: the node that receives the request
     struct lock_use lock;
     struct premise premise;
     union { // selected by method_row.params; the largest is first, so that initializers clear all

@@ -201,7 +201,7 @@ void locks_send(struct session *session)
         request.lock = note.lock;
         if (request.w == LEVEL_LOCAL)
             request.r = LEVEL_LOCAL;
-        else if (request.reads_globally) // the database's `local` would keep it in this region
+        else if (request.is_global) // the database's `local` would keep it in this region
             request.r = LEVEL_QUORUM;
         request.latest = note.to_leader;
         request.timeout_ms = LEASE_MS;

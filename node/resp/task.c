@@ -452,8 +452,8 @@ void scope_route(const struct sessions *all, const struct scope *scope, struct r
     out->bucket = database_bucket(scope->database);
     out->r = scope->r == LEVEL_LOCAL ? LEVEL_LOCAL : LEVEL_DEFAULT;
     out->w = scope->w == LEVEL_LOCAL ? LEVEL_LOCAL : LEVEL_DEFAULT;
-    out->reads_globally = all->has_regions && is_global_majority(scope->r, all->replicas);
-    out->writes_globally = all->has_regions && is_global_majority(scope->w, all->replicas);
+    out->is_global = all->has_regions && is_global_majority(scope->r, all->replicas) &&
+                     is_global_majority(scope->w, all->replicas);
 }
 
 void task_database(struct task *task, enum method method, struct request *out)

@@ -3,8 +3,8 @@
 // to another one. Conditional requests always go to the shard's leader, whatever their level.
 //
 // Where reads or writes of a typed bucket are local, each region has its own first owner for both:
-// the requests of one Redis command must meet at the same lock. A connection that overrides `local`
-// with a majority of all replicas uses the leader's lock, as its scripts and pops do.
+// the requests of one Redis command must meet at the same lock. A connection that replaces both
+// levels with a majority of all replicas uses the leader's lock, as its scripts and pops do.
 #include "node/core/bucket/locality.h"
 
 #include "node/core/bucket/bucket.h"
@@ -16,6 +16,11 @@ static bool has_level(const struct request *request)
 {
     return (method_has_key(request->method) || request->method == METHOD_SCAN) &&
            request->bucket.size && !request_is_led(request);
+}
+
+bool locality_is_inherited(const struct request *request, const struct bucket_properties *bucket)
+{
+    return (bucket->r == LEVEL_LOCAL || bucket->w == LEVEL_LOCAL) && !request->is_global;
 }
 
 struct locality locality_by_region(const struct node *node, const struct request *request,
@@ -35,8 +40,7 @@ struct locality locality_by_region(const struct node *node, const struct request
     if (level == LEVEL_LOCAL)
         locality.allowed = local;
     if (local && (level == LEVEL_LOCAL || request->r == LEVEL_LOCAL || request->w == LEVEL_LOCAL ||
-                  (bucket->r == LEVEL_LOCAL && !request->reads_globally) ||
-                  (bucket->w == LEVEL_LOCAL && !request->writes_globally)))
+                  locality_is_inherited(request, bucket)))
         locality.first = local;
     return locality;
 }

@@ -11,6 +11,9 @@ struct locality {
     uint8_t first;   // among which the first owner of a typed bucket is chosen
 };
 
+// Whether the bucket's levels give each region its own first owner for this request.
+bool locality_is_inherited(const struct request *request, const struct bucket_properties *bucket);
+
 struct locality locality_by_region(const struct node *node, const struct request *request,
                                    uint32_t shard);
 

@@ -90,11 +90,12 @@ bool program_adapt_to_0_6(struct node *node, struct request *request, uint32_t s
 {
     const struct program_levels levels = program_levels(node, request, properties);
     struct program program = program_of(request);
-    bool are_all_up = levels.is_regional && owners_can_all_lead(node, shard);
+    bool uses_region = levels.is_regional || levels.awaits_first;
+    bool are_all_up = uses_region && owners_can_all_lead(node, shard);
 
-    if (!levels.is_regional && !program.retry)
+    if (!uses_region && !program.retry)
         return false;
-    if (levels.is_regional) {
+    if (uses_region) {
         program.r = are_all_up || levels.needs_each || levels.owners ? LEVEL_ALL : LEVEL_QUORUM;
         request->w = LEVEL_QUORUM; // it applies the highest level to both rounds
         program.pr = request->pw = 0;

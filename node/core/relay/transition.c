@@ -22,7 +22,7 @@ static bool is_regional(const struct node *node, const struct request *request, 
 {
     const struct bucket_properties *bucket = bucket_last_known(node, request->bucket);
 
-    return bucket->r == LEVEL_LOCAL || bucket->w == LEVEL_LOCAL ||
+    return locality_is_inherited(request, bucket) ||
            locality_of(node, request, shard).first != RANKS_ALL;
 }
 
