@@ -192,6 +192,10 @@ void web_conditions_serve(struct web_conn *conn, const struct http_request *http
         read_start(self, request);
     } else if (count) {
         write_start(self);
+    } else if (slice_is(self->match, "\"\"")) { // the client has no context, so no retry can help
+        web_refuse(conn, HTTP_STATUS_BAD_REQUEST, err_code(ERR_INVALID),
+                   "If-Match: the tag is empty: nothing was written; send the ETag of a read");
+        web_conditions_forget(conn);
     } else {
         web_refuse(conn, HTTP_STATUS_PRECONDITION_FAILED, err_code(ERR_TOKEN),
                    self->match.data[0] == 'W'

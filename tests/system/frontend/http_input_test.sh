@@ -38,6 +38,8 @@ conditions() {
     put 412 "If-None-Match: $tag"
     put 412 "If-None-Match: \"abc\", W/$tag"
     put 412 'If-Match: "abc"'
+    put 400 'If-Match: ""' # the Go client of 0.6 sends this for a missing context
+    has INVALID
     put 412 "If-Match: W/$tag"
     has 'weak tag'
     put 400 "If-Match: $tag, *"
