@@ -498,6 +498,9 @@ void scene_bucket(struct stage *stage, struct phrase *words)
     request.bucket_set.properties.ttl_ms = ms_read(stage, words, "ttl", "0", TTL_MS_MAX);
     if (request.bucket_set.properties.ttl_ms)
         request.set |= BUCKET_SET_TTL;
+    request.bucket_set.properties.r = level(stage, words, "r");
+    if (request.bucket_set.properties.r != LEVEL_DEFAULT)
+        request.set |= BUCKET_SET_R;
     request.bucket_set.properties.w = level(stage, words, "w");
     if (request.bucket_set.properties.w != LEVEL_DEFAULT)
         request.set |= BUCKET_SET_W;
