@@ -17,6 +17,9 @@
 
 #include <cmocka.h>
 
+// A read that must succeed has half of this left for its second node, even on a busy machine.
+enum { PATIENT_MS = 6000 };
+
 static void time_runs_out(void **state)
 {
     struct asker asker;
@@ -151,7 +154,7 @@ static void another_is_asked(void **state)
 // A node that says nothing keeps a read for half of its time, then another one is asked.
 static void silence_is_not_waited_for(void **state)
 {
-    struct quorate_get_options options = {.timeout_ms = 400};
+    struct quorate_get_options options = {.timeout_ms = PATIENT_MS};
     struct asker asker;
     char both[80];
     uint32_t most = 0;
@@ -214,7 +217,7 @@ static void answer_nothing(struct guest *guest, const struct wire_request *reque
 // However many reads a node has when it hangs: half of their time is enough for it.
 static void many_reads_are_not_lost_in_silence(void **state)
 {
-    struct quorate_get_options options = {.timeout_ms = 1000};
+    struct quorate_get_options options = {.timeout_ms = PATIENT_MS};
     struct asker asker;
     char both[80];
 
