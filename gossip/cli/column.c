@@ -408,6 +408,13 @@ static void write_plain_cell(enum column column, const struct row *row, struct b
     buffer_add_u8(out, '\t');
 }
 
+// Scripts read this format by position, so a new column of the table must not be added here.
+static const enum column plain_columns[] = {
+    COLUMN_NAME,        COLUMN_ADDRESS,  COLUMN_STATE, COLUMN_ZONE, COLUMN_EPOCH, COLUMN_SHARDS,
+    COLUMN_KEYS,        COLUMN_BYTES,    COLUMN_LOAD,  COLUMN_RTT,  COLUMN_ACK,   COLUMN_AGE,
+    COLUMN_INCARNATION, COLUMN_ACCUSERS, COLUMN_BUILD, COLUMN_TAGS,
+};
+
 void grid_write_plain(const struct report *report, struct buffer *out)
 {
     bool has_regions = false;
@@ -415,10 +422,8 @@ void grid_write_plain(const struct report *report, struct buffer *out)
     for (size_t at = 0; at < report->count; at++)
         has_regions |= report->rows[at].meta.region[0] != 0;
     for (size_t at = 0; at < report->shown_count; at++) {
-        for (int i = 0; i < COLUMNS; i++) {
-            if (i != COLUMN_REGION && i != COLUMN_LAG)
-                write_plain_cell((enum column)i, report->shown[at], out);
-        }
+        for (size_t i = 0; i < sizeof plain_columns / sizeof *plain_columns; i++)
+            write_plain_cell(plain_columns[i], report->shown[at], out);
         if (has_regions) {
             write_plain_cell(COLUMN_REGION, report->shown[at], out);
             write_plain_cell(COLUMN_LAG, report->shown[at], out);
