@@ -67,7 +67,7 @@ void peer_link(struct node *node, const struct event *event)
 
     if (peer && (event->up || event->why.size)) {
         link_why_keep(peer, event->why);
-        peer->is_outdated = event->up ? !(event->features & FEATURE_0_7) : event->is_outdated;
+        peer->is_outdated = event->is_outdated;
     }
     if (peer && (event->up || event->is_refused))
         peer->has_exited = event->is_refused;

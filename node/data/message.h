@@ -535,16 +535,16 @@ size_t reply_values_size(const struct reply *reply);
 // The bits that a node announces in its hello. A message that needs one is sent only to peers that
 // have it.
 enum {
-    FEATURE_SEALS = 256, // has the cluster's key, and seals contexts once that is switched on
-    FEATURE_0_7 = 65536, // runs release 0.7 or later
-    FEATURES_ALL = 131071,
-    // Every node of release 0.6 has these, and the handshake refuses a peer that lacks one.
-    FEATURES_REQUIRED = FEATURES_ALL & ~(FEATURE_SEALS | FEATURE_0_7)
+    FEATURE_SEALS = 256,  // has the cluster's key, and seals contexts once that is switched on
+    FEATURE_0_8 = 131072, // runs release 0.8 or later
+    FEATURES_ALL = 262143,
+    // Every node of release 0.7 has these, and the handshake refuses a peer that lacks one.
+    FEATURES_REQUIRED = FEATURES_ALL & ~(FEATURE_SEALS | FEATURE_0_8)
 };
 
 #define UPGRADE_ADVICE                                                                             \
-    "release 0.7 needs a finalized 0.6 cluster: run 0.6 on all nodes and `quorate cluster "        \
-    "finalize` first, or stop all nodes and start 0.7 on their data"
+    "release 0.8 needs peers with 0.7 or later: upgrade the older node, or stop all nodes and "    \
+    "start 0.8 on their data"
 
 // Messages are one-way and may be lost; `op` ties an answer to its question. Answers to an op that
 // the receiver does not know (late, or of an older life) are dropped.

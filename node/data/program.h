@@ -23,9 +23,9 @@ enum program_need {
     NEED_WITH_MAJORITY, // as NEED_AT_QUORUM, unless only fallback nodes can complete a quorum
 };
 
-// What a program asks for after it was declined. With any of these, it avoids a 0.6 leader.
+// What a program asks for after it was declined.
 enum program_retry {
-    RETRY_UPGRADED = 1,     // nothing more
+    RETRY_UNCHANGED = 1,    // only a second attempt
     RETRY_IN_PARTS = 2,     // it has larger limits, and may take several commits
     RETRY_WITHOUT_TERM = 4, // it runs at once, and is postponed if it writes
     RETRY_AWAITS_TERM = 8,  // even on stalled disks
@@ -65,7 +65,7 @@ struct program program_of(const struct request *request);
 
 // A chain is a program whose code is a list of programs, and whose groups include all of theirs.
 // The leader runs them in order, and stops before the first that it cannot finish. The chain's
-// output has a sized result for each that ran. Release 0.6 declines the unknown code.
+// output has a sized result for each that ran.
 struct chain_link {
     struct slice program;
     struct slice key; // by which it would be routed alone
@@ -99,7 +99,7 @@ enum program_outcome {
     PROGRAM_CORRUPT,    // the same, while the leader tries to rebuild one of its records
     // It is declined.
     PROGRAM_TOO_LARGE,
-    PROGRAM_DISKS_FULL,  // it only deletes, but owners with release 0.6 would refuse its proposal
+    PROGRAM_DISKS_FULL,  // the leader answers ERR_DISK_FULL instead; only release 0.7 sends this
     PROGRAM_OTHER_LEVEL, // the owners cannot provide its levels; also a reply without a result
     PROGRAM_STALLED,     // stalled disks keep the leader from beginning a term
     PROGRAM_LAGGING      // the leader has missed too much of a key

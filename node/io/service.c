@@ -109,7 +109,6 @@ static void describe_cluster(struct service *service, const struct topology *top
     service->known.processes = processes;
     service->meta.cluster = service->hello.cluster = topology->cluster;
     service->meta.epoch = service->hello.epoch = topology->epoch;
-    service->hello.is_unfinalized = topology->finalized < FINALIZED_0_6;
     service->meta.digest = topology_digest(topology);
     service->meta.shards = index < 0 ? 0 : topology_owned(topology, index);
     redis_learn(&service->redis, topology);
@@ -144,10 +143,6 @@ static void on_topology(void *data, const struct topology *topology)
     uint64_t cluster = service->meta.cluster;
 
     describe_cluster(service, topology);
-    if (service->hello.is_unfinalized) { // the handshakes were judged by an earlier topology
-        links_close_older(&service->links);
-        inbound_close_older(&service->inbound);
-    }
     if (cluster == topology->cluster && announcement_may_wait(topology, service->self.id))
         service->announce_ms = service->loop.hub.now_ms + ANNOUNCE_MS;
     else

@@ -25,7 +25,6 @@ struct hello {
     struct slice proof;     // that it belongs to the cluster, or none
     struct slice redis;     // its address for Redis clients; empty: none
     bool era_unknown;       // in an answer: its disk may have missed a clock compaction
-    bool is_unfinalized;    // its topology is not finalized for 0.6; this is not sent
 };
 
 // The answer to a hello: the other side's own, or why it does not want us.

@@ -13,7 +13,7 @@
 
 #include <cmocka.h>
 
-enum { FILES_MAX = 400 };
+enum { FILES_MAX = 1000 };
 
 static const char pattern[] = "tests/scenario/*/*.txt";
 

@@ -63,12 +63,6 @@ int premises_protect(struct node *node, const struct request **request, bool is_
 bool leader_suits(const struct node *node, const struct request *request, uint32_t shard,
                   const struct bucket_properties *properties);
 
-// A leader with release 0.6 does not wait for regions, so this asks it for all owners instead.
-// While one is down, `local` becomes a majority. The new program is in the step's arena.
-// Returns whether it relies on all owners staying up.
-bool program_adapt_to_0_6(struct node *node, struct request *request, uint32_t shard,
-                          const struct bucket_properties *properties);
-
 // ---- task.c -------------------------------------------------------------------------------------
 
 // For a bucket whose class is_led. Returns the request, or a copy in the step's arena that the

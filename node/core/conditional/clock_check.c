@@ -35,7 +35,7 @@ bool clock_check_is_due(const struct node *node)
     return node->conditional->clock_checks.size;
 }
 
-// The peer must be able to accept a proposal. Release 0.6 compares clocks even on a full disk.
+// The peer must be able to accept a proposal.
 bool clock_check_take(struct node *node, struct clock_check *out)
 {
     struct buffer *ids = &node->conditional->clock_checks;
@@ -51,7 +51,7 @@ bool clock_check_take(struct node *node, struct clock_check *out)
     for (uint32_t rank = 0; rank < batch->poll.answer_count; rank++) {
         uint64_t owner = batch->poll.answers[rank].node;
 
-        if (peer_has(node, owner, FEATURE_0_7) && !disk_is_stalled(node, owner))
+        if (peer_is_linked(node, owner) && !disk_is_stalled(node, owner))
             out->ranks |= 1u << rank;
     }
     return true;

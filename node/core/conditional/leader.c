@@ -448,7 +448,6 @@ static void termless_start(struct node *node, struct task *task)
 }
 
 // Conditional commands are linearizable even if they write nothing, and increments always write.
-// A node with release 0.6 would run a declined write under locks.
 static bool may_skip_term(const struct node *node, const struct task *task)
 {
     const struct program program = program_of(task_request(task));
@@ -457,7 +456,7 @@ static bool may_skip_term(const struct node *node, const struct task *task)
     return task->poll.op.method == METHOD_GET ||
            (!term_leads(node, task->poll.key.shard) && program.need != NEED_CONDITIONAL &&
             program.need != NEED_IF_STRICT && !(program.retry & RETRY_AWAITS_TERM) &&
-            (!peer || peer_has(node, peer, FEATURE_0_7)));
+            (!peer || peer_is_linked(node, peer)));
 }
 
 void leader_start(struct node *node, const struct origin *origin, const struct request *request,

@@ -85,28 +85,6 @@ bool leader_suits(const struct node *node, const struct request *request, uint32
            members_count(node) <= replicas || (int)owners_reachable(node, shard) >= majority;
 }
 
-bool program_adapt_to_0_6(struct node *node, struct request *request, uint32_t shard,
-                          const struct bucket_properties *properties)
-{
-    const struct program_levels levels = program_levels(node, request, properties);
-    struct program program = program_of(request);
-    bool uses_region = levels.is_regional || levels.awaits_first;
-    bool are_all_up = uses_region && owners_can_all_lead(node, shard);
-
-    if (!uses_region && !program.retry)
-        return false;
-    if (uses_region) {
-        program.r = are_all_up || levels.needs_each || levels.owners ? LEVEL_ALL : LEVEL_QUORUM;
-        request->w = LEVEL_QUORUM; // it applies the highest level to both rounds
-        program.pr = request->pw = 0;
-    }
-    program.retry = 0;
-    node->scratch.size = 0;
-    program_encode(&program, &node->scratch);
-    request->write.value = arena_copy(&node->arena, buffer_slice(&node->scratch));
-    return are_all_up;
-}
-
 // ---- at the leader ------------------------------------------------------------------------------
 
 static uint32_t ranks_in(const struct poll *round, enum answer_state state)

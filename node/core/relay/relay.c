@@ -5,7 +5,6 @@
 // An owner whose disk is full forwards too: one full disk of three costs no client a write.
 #include "node/core/relay/relay.h"
 
-#include "node/core/bucket/bucket.h"
 #include "node/core/bucket/locality.h"
 #include "node/core/conditional/api.h"
 #include "node/core/quorum/nearest.h"
@@ -172,10 +171,6 @@ void forward_send(struct node *node, struct forward *forward, struct answer *ans
     request = arena_alloc(&node->arena, sizeof *request);
     *request = forward->request; // its slices stay where the operation keeps them
     request->timeout_ms = forward_timeout_ms(node, forward);
-    request->is_global = request->is_global && peer_has(node, answer->node, FEATURE_0_7);
-    if (request_write(request)->is_program && !peer_has(node, answer->node, FEATURE_0_7))
-        forward->needs_all_owners = program_adapt_to_0_6(node, request, forward->poll.key.shard,
-                                                         bucket_last_known(node, request->bucket));
     message.request = request;
     message.lease_end_us = lease_grant(node, forward, answer->node);
     if (node->transitions.count)

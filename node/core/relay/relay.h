@@ -15,7 +15,6 @@ struct forward {
     int refusal;           // why this owner does not coordinate itself; 0: it is none
     bool was_sent;         // to at least one owner
     bool is_cut;           // the coordinator of a write has become unreachable
-    bool needs_all_owners; // a 0.6 leader waits for them in place of the client's region
     uint64_t lease_end_us; // on this node's clock; 0: the coordinator has no lease (lease.c)
     uint64_t life;         // the process that has the lease
 };

@@ -233,46 +233,28 @@ void forward_start(struct node *node, const struct origin *origin, const struct 
         forward_nobody(node, forward);
 }
 
-// An owner that is down or still starting is probably the one that is being upgraded.
-static bool awaits_upgrade(const struct node *node, const struct origin *origin,
-                           const struct request *request, uint32_t shard)
-{
-    enum { WAIT_US = 5000000, LEFT_MS = 1000 };
-
-    return !owners_can_all_lead(node, shard) && node->now_us - origin->since_us < WAIT_US &&
-           request->timeout_ms > LEFT_MS;
-}
-
 bool forward_declined(struct node *node, const struct origin *origin, const struct request *request,
                       const struct key *key)
 {
-    unsigned retry = program_of(request).retry;
+    bool avoids_leader = program_of(request).retry & RETRY_ELSEWHERE;
     uint64_t owners[REPLICAS_MAX], chosen,
-        leader = retry ? leader_among(node, key->shard, RANKS_ALL) : 0;
+        leader = avoids_leader ? leader_among(node, key->shard, RANKS_ALL) : 0;
     uint32_t ranks = RANKS_ALL;
     struct forward *forward;
 
     if (!leader || owner_rank(node, key->shard, leader) < 0)
         return false;
     for (uint32_t rank = owners_list(node, key->shard, owners); rank-- > 0;) {
-        if ((owners[rank] != node->settings.self.id &&
-             !peer_has(node, owners[rank], FEATURE_0_7)) ||
-            (owners[rank] == leader && retry & RETRY_ELSEWHERE) ||
-            (owners[rank] == node->settings.self.id && !node_serves(node, key->shard)))
+        bool is_ready = owners[rank] == node->settings.self.id ? node_serves(node, key->shard)
+                                                               : peer_is_linked(node, owners[rank]);
+
+        if (owners[rank] == leader || !is_ready)
             ranks &= ~(1u << rank);
     }
     chosen = leader_among(node, key->shard, ranks);
-    if (ranks >> owner_rank(node, key->shard, leader) & 1 || (!chosen && retry & RETRY_ELSEWHERE))
-        return false;
-    if (!chosen && awaits_upgrade(node, origin, request, key->shard)) {
-        park_for(node, origin, request, FORWARD_LOOK_US);
-    } else if (!chosen) {
-        reply_error(node, origin, request->method, ERR_OVERLOADED,
-                    "it needs an owner of its keys that runs release 0.7, and none is ready: "
-                    "nothing was written; continue the upgrade");
-    } else if (chosen == node->settings.self.id) {
+    if (chosen == node->settings.self.id) {
         request_coordinate(node, origin, request, key);
-    } else {
+    } else if (chosen) {
         forward = forward_new(node, origin, request, key);
         for (uint32_t rank = 0; rank < forward->poll.answer_count; rank++) {
             if (!(ranks >> rank & 1))
@@ -280,7 +262,7 @@ bool forward_declined(struct node *node, const struct origin *origin, const stru
         }
         forward_send(node, forward, &forward->poll.answers[poll_rank(&forward->poll, chosen)]);
     }
-    return true;
+    return chosen != 0;
 }
 
 // Whether a refusal is best answered by choosing the leader again, instead of by asking the next

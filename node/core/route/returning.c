@@ -48,7 +48,7 @@ bool returning_lacks_links(const struct node *node, uint64_t from, const struct 
     int level;
 
     if (!peer || node->now_us - peer->changed_us >= RELINK_US ||
-        node->now_us < node->route->needed_until_us || !peer_has(node, from, FEATURE_0_7) ||
+        node->now_us < node->route->needed_until_us || !peer->linked ||
         !bucket_class_of(request->bucket)->is_lockable)
         return false;
     bucket = bucket_last_known(node, request->bucket);
@@ -116,7 +116,7 @@ static void report_send(struct node *node, uint64_t to)
     const struct lag *lag = table_find(&node->lags, node->settings.self.id);
     struct message message = {.kind = MESSAGE_SUCCESSION};
 
-    if (!peer_has(node, to, FEATURE_0_7))
+    if (!peer_is_linked(node, to))
         return;
     node->scratch.size = 0;
     buffer_add_u8(&node->scratch, SUCCESSION_LAG);
@@ -158,17 +158,6 @@ bool returning_message(struct node *node, uint64_t from, struct slice payload)
     return true;
 }
 
-bool returning_is_reported(const struct node *node)
-{
-    for (uint32_t i = 0; i < members_count(node); i++) {
-        uint64_t id = member_at(node, i);
-
-        if (peer_is_linked(node, id) && !peer_has(node, id, FEATURE_0_7))
-            return false;
-    }
-    return true;
-}
-
 // Returns NULL if all local replicas are current.
 static struct lag *own_lag(const struct node *node)
 {
@@ -185,7 +174,7 @@ static struct lag *own_lag(const struct node *node)
 
 static void own_lag_report(struct node *node)
 {
-    struct lag *lag = returning_is_reported(node) ? own_lag(node) : NULL;
+    struct lag *lag = own_lag(node);
     bool is_due = lag && node->now_us - node->route->lag_sent_us >= REPEAT_US;
     const struct peer *peer;
 

@@ -28,9 +28,6 @@ bool returning_message(struct node *node, uint64_t from, struct slice payload);
 // Sends this node's report to a peer whose link has come up.
 void returning_linked(struct node *node, uint64_t id);
 
-// Whether all connected members understand the reports. Release 0.6 ignores them.
-bool returning_is_reported(const struct node *node);
-
 void returning_done(struct node *node);
 
 #endif

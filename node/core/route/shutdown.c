@@ -109,23 +109,20 @@ static bool can_coordinate(const struct node *node)
 }
 
 // The substitutes keep leading while this node finds out what it has missed, unless another node
-// is about to stop. Afterwards returning.c keeps it from leading where it is behind. Release 0.6
-// cannot follow that, so during an upgrade this node stays aside until no large backlog is left.
+// is about to stop. Afterwards returning.c keeps it from leading where it is behind.
 static bool awaits_writes(const struct node *node)
 {
     bool is_early = node->now_us - node->started_us < LINKS_US_MAX;
     const struct peer *peer;
 
-    if (!node->is_restarting || !node->serves_locks || (!is_early && returning_is_reported(node)))
+    if (!node->is_restarting || !node->serves_locks || !is_early)
         return false;
     for (size_t at = 0; (peer = table_next(&node->peers, &at));) {
         if (peer->phase == PEER_STOPPING)
             return false;
     }
     for (uint32_t shard = 0; shard < node->topology->shards; shard++) {
-        if ((is_early ? behind_others(node, shard, false)
-                      : lag_measure(node, shard) == LAG_LARGE) &&
-            leader_is_another(node, shard, RANKS_ALL))
+        if (behind_others(node, shard, false) && leader_is_another(node, shard, RANKS_ALL))
             return true;
     }
     return false;
@@ -166,19 +163,13 @@ bool shutdown_holds(struct node *node, const struct origin *origin, const struct
 
 // ---- its peers ----------------------------------------------------------------------------------
 
-static bool forward_needs(struct forward *forward, uint64_t id)
-{
-    return forward_waiting(forward, id) ||
-           (forward->needs_all_owners && poll_rank(&forward->poll, id) >= 0);
-}
-
 static void drained_send(struct node *node, uint64_t to)
 {
     struct message message = {.kind = MESSAGE_DRAINED, .op = node->serves_locks};
     struct op *op;
 
     for (size_t at = 0; !message.err && (op = table_next(&node->ops, &at));) {
-        if (op->form->kind == OP_FORWARD && forward_needs((struct forward *)op, to))
+        if (op->form->kind == OP_FORWARD && forward_waiting((struct forward *)op, to))
             message.err = ERR_AGAIN;
     }
     node_send(node, to, &message);

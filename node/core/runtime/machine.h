@@ -40,7 +40,8 @@ enum release {
     RELEASE_0_5,
     RELEASE_0_6,
     RELEASE_0_7,
-    RELEASE_OWN = RELEASE_0_7
+    RELEASE_0_8,
+    RELEASE_OWN = RELEASE_0_8
 };
 
 // Whether a peer coordinates forwarded requests (route/shutdown.c).

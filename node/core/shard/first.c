@@ -88,15 +88,6 @@ uint64_t leader_among(const struct node *node, uint32_t shard, uint32_t ranks)
     return leader;
 }
 
-bool owners_can_all_lead(const struct node *node, uint32_t shard)
-{
-    for (uint32_t rank = 0; rank < replicas_count(node); rank++) {
-        if (!leader_among(node, shard, 1u << rank))
-            return false;
-    }
-    return true;
-}
-
 bool leader_is_another(const struct node *node, uint32_t shard, uint32_t ranks)
 {
     uint64_t first = leader_among(node, shard, ranks);

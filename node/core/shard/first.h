@@ -26,7 +26,4 @@ bool leader_is_another(const struct node *node, uint32_t shard, uint32_t ranks);
 // Whether this node is the leader among all ranks, and can begin a term.
 bool leader_is_self(const struct node *node, uint32_t shard);
 
-// Whether no owner is down, stuck, starting or stopping.
-bool owners_can_all_lead(const struct node *node, uint32_t shard);
-
 #endif

@@ -30,13 +30,8 @@ int handshake_judge(const struct hello *own, const struct hello *other, struct b
                           (unsigned long long)other->cluster, (unsigned long long)own->cluster);
         return ERR_WRONG_CLUSTER;
     }
-    // A peer with a newer topology may know that the cluster has been finalized.
-    if (FEATURES_REQUIRED & ~other->features ||
-        (own->is_unfinalized && !(other->features & FEATURE_0_7) && other->epoch <= own->epoch)) {
-        buffer_add_format(why, "%s", // the older node logs this text too
-                          own->cluster && !own->is_unfinalized
-                              ? "the cluster is finalized for release 0.6: upgrade the older node"
-                              : UPGRADE_ADVICE);
+    if (FEATURES_REQUIRED & ~other->features) {
+        buffer_add_format(why, UPGRADE_ADVICE); // the older node logs this text too
         return ERR_PROTOCOL;
     }
     return 0;

@@ -25,7 +25,6 @@ struct talker {
     uint64_t from;        // node id; 0: has not greeted
     uint64_t actor;
     uint64_t since_ms;
-    bool is_older;      // than release 0.7
     bool is_challenged; // to prove that it belongs to the cluster
     uint8_t its_challenge[HELLO_PROOF];
     uint8_t our_challenge[HELLO_PROOF];
@@ -180,7 +179,6 @@ static void take_hello(struct talker *talker, struct slice frame)
         memcpy(talker->name, hello.name.data, size);
     talker->from = hello.node;
     talker->actor = hello.actor;
-    talker->is_older = !(hello.features & FEATURE_0_7);
     talker->stream.pressure = &inbound->loop->memory.of_peers;
     replace_older(talker);
     answer.hello.era_unknown = !node_knows_era(inbound->loop->turn.node);
@@ -324,16 +322,6 @@ void inbound_sweep(struct inbound *inbound)
         if (!talker->from && !talker->stream.closing && !talker->stream.finishing &&
             now_ms - talker->since_ms > inbound->loop->settings->stall_ms)
             cut(talker, "the handshake timed out");
-    }
-}
-
-void inbound_close_older(struct inbound *inbound)
-{
-    struct talker *talker;
-
-    TAILQ_FOREACH(talker, &inbound->all, entry) {
-        if (talker->is_older)
-            stream_close(&talker->stream, 0);
     }
 }
 

@@ -31,8 +31,6 @@ int inbound_open(struct inbound *inbound, const struct sockaddr *address, struct
 // Closes those that do not greet. Some times a second.
 void inbound_sweep(struct inbound *inbound);
 
-void inbound_close_older(struct inbound *inbound); // the connections of peers before 0.7
-
 // Stops listening and closes all connections.
 void inbound_close(struct inbound *inbound);
 

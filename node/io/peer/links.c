@@ -613,16 +613,6 @@ uint64_t links_actor(const struct links *links, uint64_t id)
     return link ? link->actor : 0;
 }
 
-void links_close_older(struct links *links)
-{
-    struct link *link;
-
-    TAILQ_FOREACH(link, &links->all, entry) {
-        if (link->state == LINK_UP && !(link->features & FEATURE_0_7))
-            stream_close(&link->dial->stream, 0);
-    }
-}
-
 void links_close(struct links *links)
 {
     struct link *link;

@@ -58,8 +58,6 @@ uint64_t links_actor(const struct links *links, uint64_t id);
 // up.
 const char *links_redis(const struct links *links, uint64_t id);
 
-void links_close_older(struct links *links); // those to peers before 0.7; they are dialled again
-
 // Closes all; links_done once the loop has run out.
 void links_close(struct links *links);
 void links_done(struct links *links);
