@@ -5,6 +5,7 @@ package main
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -31,7 +32,7 @@ func open(words []string) (err error) {
 	config.Timeout, _ = time.ParseDuration(words[1] + "ms")
 	cancelAfter, _ = time.ParseDuration(words[2] + "ms")
 	if words[4] != "-" {
-		config.Secrets = words[4]
+		config.Secrets = words[4] // since 0.7
 	}
 	if words[5] != "-" {
 		config.User, config.Password = "app", words[5]
@@ -77,7 +78,7 @@ func call(ctx context.Context, command, name, key string) (outcome string, err e
 		_, err = bucket.Update(ctx, key, &quorate.UpdateOptions{
 			Conditional: command == "cas",
 			Merge:       func(siblings [][]byte) ([]byte, error) { return siblings[0], nil },
-			OnFallback:  func() { outcome = "fallback" },
+			OnFallback:  func() { outcome = "fallback" }, // since 0.7
 		}, increment)
 	case "add":
 		_, err = counters.Add(ctx, key, 1, nil)
@@ -85,6 +86,48 @@ func call(ctx context.Context, command, name, key string) (outcome string, err e
 		outcome = burst(ctx, name, key)
 	default:
 		outcome = "absent"
+	}
+	return outcome, err
+}
+
+func union(values [][]byte) (items []byte, _ error) {
+	for _, item := range bytes.Join(values, nil) {
+		if bytes.IndexByte(items, item) < 0 {
+			items = append(items, item)
+		}
+	}
+	return items, nil
+}
+
+func callWithValue(command, name, key string, value []byte) (outcome string, err error) {
+	ctx, bucket := context.Background(), client.Bucket(name)
+	switch outcome = "ok "; command {
+	case "read", "latest":
+		entry, err := bucket.Get(ctx, key, &quorate.ReadOptions{Latest: command == "latest"})
+		if err != nil {
+			return "", err
+		}
+		if entry.FallbackOnly {
+			outcome = "fallback "
+		}
+		outcome += string(bytes.Join(entry.Values, []byte(" ")))
+	case "write":
+		_, err = bucket.Put(ctx, key, value, &quorate.WriteOptions{Overwrite: true})
+	case "claim":
+		_, err = bucket.Put(ctx, key, value, &quorate.WriteOptions{If: quorate.Absent})
+	case "remove":
+		err = bucket.Delete(ctx, key, nil)
+	case "append", "swap":
+		options := &quorate.UpdateOptions{Conditional: command == "swap", Merge: union}
+		_, err = bucket.Update(ctx, key, options, func(old []byte) ([]byte, error) {
+			if outcome = "ok " + string(old); options.Conditional {
+				return value, nil
+			}
+			return union([][]byte{old, value})
+		})
+	case "count":
+		total, err := client.Counters(strings.TrimPrefix(name, "$redis.")).Add(ctx, key, 1, nil)
+		return fmt.Sprint("ok ", total), err
 	}
 	return outcome, err
 }
@@ -118,6 +161,10 @@ func main() {
 		words := strings.Fields(lines.Text())
 		if words[0] == "open" {
 			fmt.Println(describe("ok", open(words[1:])))
+			continue
+		}
+		if len(words) == 4 {
+			fmt.Println(describe(callWithValue(words[0], words[1], words[2], []byte(words[3]))))
 			continue
 		}
 		ctx, cancel := context.WithCancel(context.Background())

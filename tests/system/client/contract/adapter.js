@@ -5,7 +5,7 @@
 
 const { createInterface } = require('readline');
 const { setTimeout: sleep } = require('timers/promises');
-const { Client } = require('../../../../client/node');
+const { Client } = require(`${process.env.QUORATE_TREE || '../../../..'}/client/node`);
 
 let client;
 let cancelMs;
@@ -56,6 +56,28 @@ const calls = {
     },
 };
 
+const union = (values) => [...new Set(values.join(''))].sort().join('');
+const showEntry = (entry) => `${entry.fallbackOnly ? 'fallback' : 'ok'} ${entry.values.join(' ')}`;
+
+async function callWithValue(command, name, key, value) {
+    const bucket = client.bucket(name, { merge: union });
+    let outcome;
+    const change = (old = '') => {
+        outcome = `ok ${old}`;
+        return command === 'swap' ? value : union([old, value]);
+    };
+    return {
+        read: () => bucket.get(key).then(showEntry),
+        latest: () => bucket.get(key, { latest: true }).then(showEntry),
+        write: () => bucket.put(key, value, { blind: 'overwrite' }).then(ok),
+        claim: () => bucket.put(key, value, { if: 'absent' }).then(ok),
+        remove: () => bucket.delete(key).then(ok),
+        append: () => bucket.update(key, change).then(() => outcome),
+        swap: () => bucket.update(key, change, { if: 'unchanged' }).then(() => outcome),
+        count: async () => `ok ${await bucket.counter(key).add()}`,
+    }[command]();
+}
+
 function openClient([endpoints, timeout, cancel, discover, secrets, password]) {
     if (client)
         client.close();
@@ -73,6 +95,8 @@ function openClient([endpoints, timeout, cancel, discover, secrets, password]) {
 async function obey([command, ...words]) {
     if (command === 'open')
         return openClient(words);
+    if (words.length === 3)
+        return callWithValue(command, ...words);
     const outcome = calls[command](client.bucket(words[0]), words[1]);
     return cancelMs ? Promise.race([outcome, sleep(cancelMs, 'unknown TIMEOUT')]) : outcome;
 }

@@ -71,6 +71,31 @@ async def call(command, bucket, key):
     return judges[0](result) if judges else "ok"
 
 
+def union(values):
+    return bytes(sorted(set(b"".join(values))))
+
+
+async def call_with_value(command, bucket, key, value):
+    def change(old):
+        results[:] = [old or b""]
+        return value if command == "swap" else union([old or b"", value.encode()])
+
+    outcome, results = "ok", []
+    result = await done({
+        "read": lambda: bucket.get(key),
+        "latest": lambda: bucket.get(key, latest=True),
+        "write": lambda: bucket.put(key, value, blind="overwrite"),
+        "claim": lambda: bucket.put(key, value, only_if="absent"),
+        "remove": lambda: bucket.delete(key),
+        "append": lambda: bucket.update(key, change),
+        "swap": lambda: bucket.update(key, change, only_if="unchanged"),
+        "count": lambda: bucket.add(key),
+    }[command]())
+    if command in ("read", "latest"):
+        outcome, results = "fallback" if result.fallback_only else "ok", result.values
+    return f"{outcome} {result if command == 'count' else b' '.join(results).decode()}"
+
+
 async def outcome_of(work):
     try:
         return await work
@@ -96,6 +121,9 @@ class Adapter:
         if command == "open":
             return await self.open(*words)
         async with asyncio.timeout(self.cancel):
+            if len(words) == 3:
+                bucket = self.client.bucket(words[0], merge=union)
+                return await call_with_value(command, bucket, *words[1:])
             return await call(command, self.client.bucket(words[0], merge=max), words[1])
 
     async def serve(self):

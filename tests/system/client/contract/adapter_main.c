@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The C adapter of clients.py.
-#include "base/check.h"
+// The C adapter of clients.py. It uses only the public headers, so it builds with any release.
 #include "client/quorate.h"
 #include "client/quorate_access.h"
 #include "client/quorate_changes.h"
@@ -20,6 +19,12 @@ static struct quorate_client_options options;
 static struct quorate_client *client;
 static struct quorate_result *result;
 
+static void check(bool is_true)
+{
+    if (!is_true)
+        abort();
+}
+
 static bool is(const char *command)
 {
     return strcmp(words[0], command) == 0;
@@ -29,6 +34,7 @@ static void adapter_open(void)
 {
     uint32_t cancel_ms = (uint32_t)strtoul(words[3], NULL, 10);
     const char *why;
+    int err = 0;
 
     options.timeout_ms = cancel_ms ? cancel_ms : (uint32_t)strtoul(words[2], NULL, 10);
     options.no_routing = words[4][0] == '0';
@@ -36,7 +42,8 @@ static void adapter_open(void)
     quorate_close(client);
     check(quorate_open(endpoints, &options, &client) == 0);
     check(words[6][0] == '-' || quorate_use_login(client, "app", quorate_text(words[6])) == 0);
-    if (words[5][0] != '-' && quorate_use_secrets(client, words[5], &why))
+    err |= words[5][0] == '-' ? 0 : quorate_use_secrets(client, words[5], &why); // since 0.7
+    if (err)
         (void)printf("refused INVALID %s", why);
     else
         (void)printf("ok");
@@ -178,16 +185,68 @@ static void adapter_call(struct quorate_key key)
     result = NULL;
 }
 
+// Leaves the old value, or the union of the siblings' characters, in `data`.
+static bool change(void *data, const struct quorate_result *read, struct quorate_bytes *value)
+{
+    static char changed[2 * WORD];
+    char *old = memset(data, 0, WORD);
+
+    for (size_t i = 0; i < read->value_count; i++) {
+        const char *items = read->values[i].value.data;
+
+        for (size_t at = 0; at < read->values[i].value.size; at++)
+            if (!strchr(old, items[at]))
+                old[strlen(old)] = items[at];
+    }
+    (void)snprintf(changed, sizeof changed, "%s%s", is("swap") ? "" : old, words[3]);
+    *value = quorate_text(changed);
+    return true;
+}
+
+static void adapter_call_with_value(struct quorate_key key, struct quorate_bytes value)
+{
+    struct quorate_put_options put = {.blind = QUORATE_BLIND_OVERWRITE};
+    struct quorate_update_options update = {.compare_and_set = is("swap")};
+    char text[WORD] = "";
+
+    if (is("read"))
+        (void)quorate_get(client, key, NULL, &result);
+    else if (is("latest"))
+        (void)quorate_get_latest(client, NULL, key, NULL, &result);
+    else if (is("write"))
+        (void)quorate_put(client, key, value, &put, &result);
+    else if (is("claim"))
+        (void)quorate_put_if_absent(client, key, value, NULL, &result);
+    else if (is("remove"))
+        (void)quorate_delete(client, key, NULL, &result);
+    else if (is("append") || is("swap"))
+        (void)quorate_update(client, key, (struct quorate_change){change, text}, &update, &result);
+    else if (quorate_counter_add(client, key, 1, NULL, &result) == 0)
+        (void)snprintf(text, sizeof text, "%lld", (long long)result->number);
+    if (result->err)
+        failure_print(result, result->message);
+    else
+        (void)printf("%s %s", result->fallback_only ? "fallback" : "ok", text);
+    for (size_t i = 0; i < result->value_count && (is("read") || is("latest")); i++)
+        (void)printf(" %.*s", (int)result->values[i].value.size,
+                     (const char *)result->values[i].value.data);
+    quorate_result_free(result);
+    result = NULL;
+}
+
 int main(void)
 {
     char line[4 * WORD];
 
     (void)signal(SIGPIPE, SIG_IGN);
     while (fgets(line, sizeof line, stdin)) {
-        (void)sscanf(line, "%255s %255s %255s %255s %255s %255s %255s", words[0], words[1],
-                     words[2], words[3], words[4], words[5], words[6]);
+        int count = sscanf(line, "%255s %255s %255s %255s %255s %255s %255s", words[0], words[1],
+                           words[2], words[3], words[4], words[5], words[6]);
+
         if (is("open"))
             adapter_open();
+        else if (count == 4)
+            adapter_call_with_value(quorate_key(words[1], words[2]), quorate_text(words[3]));
         else if (is("burst"))
             adapter_burst(quorate_key(words[1], words[2]));
         else

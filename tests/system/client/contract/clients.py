@@ -6,8 +6,19 @@
 
 The answer is an outcome of cases.txt, "wrong" for a read of another value than 100, or "absent" if
 the library lacks the call. `where` names the node that served a read. `burst` makes 1,500
-concurrent increments, and gives all of their outcomes, each followed by a semicolon."""
+concurrent increments, and gives all of their outcomes, each followed by a semicolon.
+
+The campaign in tests/e2e sends COMMAND BUCKET KEY VALUE, where a value is one character. A success
+is followed by its result:
+
+    read, latest            the key's values
+    write, claim, remove    none: an overwriting put, a put if absent, and a delete
+    append, swap            the old value: an update that adds to it, and a compare-and-set loop
+    count                   the counter's new total
+
+It also compiles the adapters with older libraries, without the lines that end in "// since X.Y"."""
 import asyncio
+import json
 import os
 import re
 import shutil
@@ -47,8 +58,11 @@ class CommandLine(Adapter):
         "get_many": "get @ @ -f raw", "counter_get": "counter get @", "members": "set members @",
         "keys": "keys @", "put": "put @ 101", "put_strict": "put @ 101 --strict",
         "delete": "del @ --strict", "expire": "expire @ --ttl 1h", "add": "counter add @",
-        "create": "put @ 101 --if-absent", "set_add": "set add @ 101", "delete_whole": "del @"}
-    READS = {"get", "get_strict", "get_latest", "get_many", "counter_get", "members", "keys"}
+        "create": "put @ 101 --if-absent", "set_add": "set add @ 101", "delete_whole": "del @",
+        "read": "get @ -f json", "latest": "get @ --latest -f json", "count": "counter add @",
+        "write": "put @ --blind overwrite %", "claim": "put @ --if-absent %", "remove": "del @"}
+    READS = {"get", "get_strict", "get_latest", "get_many", "counter_get", "members", "keys",
+             "read", "latest"}
 
     async def ask(self, command, *words):
         if command == "open":
@@ -61,16 +75,22 @@ class CommandLine(Adapter):
             return "ok"
         if command not in self.COMMANDS:
             return "absent"
-        bucket, key = words
-        process = await spawn(BIN / "quorate", *self.COMMANDS[command].replace("@", key).split(),
-                              "-b", bucket, *self.options, stdout=PIPE, stderr=PIPE, env=self.env)
+        bucket, key, *value = words
+        line = self.COMMANDS[command].replace("@", key).replace("%", "".join(value))
+        process = await spawn(BIN / "quorate", *line.split(), "-b", bucket, *self.options,
+                              stdout=PIPE, stderr=PIPE, env=self.env)
         out, why = (text.decode() for text in await process.communicate())
+        if process.returncode in (0, 1) and value:
+            results = [out] if command == "count" else []
+            if command in self.READS and not process.returncode:
+                results = [one["value"] for one in json.loads(out)["values"]]
+            return " ".join(["fallback" if "only fallback nodes" in why else "ok", *results])
         if process.returncode in (0, 1):
             is_right = command not in self.READS or set(out.split()) in ({"100"}, {key})
             return "fallback" if "only fallback nodes" in why else "ok" if is_right else "wrong"
         codes = {2: "INVALID", 3: "UNAVAILABLE", 5: "CONNECT",
                  4: "CLOSED" if re.search("connection .* ended", why) else "TIMEOUT",
-                 7: "PRECONDITION" if command == "create" else "DENIED",
+                 7: "PRECONDITION" if command in ("create", "claim") else "DENIED",
                  8: "PROTOCOL" if "protocol" in why else "DENIED"}
         is_unknown = process.returncode == 4 and command not in self.READS
         return f"{'unknown' if is_unknown else 'refused'} {codes[process.returncode]} {why}"

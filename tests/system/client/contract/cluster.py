@@ -52,19 +52,25 @@ async def make_bridge():
 
 
 class Node:
-    def __init__(self, name, host):
-        self.name, self.host, self.enter, self.settings = name, host, [], []
-        self.addresses = {port: f"{host}:{free_port()}"
-                          for port in ("listen", "peer", "gossip", "http")}
+    program = BIN / "quorate-node"
 
-    async def plug(self):
-        """Gives the node a network namespace on the bridge."""
+    def __init__(self, name, host, ports=None):
+        self.name, self.host, self.enter, self.settings = name, host, [], []
+        ports = ports or {port: free_port() for port in ("listen", "peer", "gossip", "http")}
+        self.addresses = {port: f"{host}:{number}" for port, number in ports.items()}
+
+    async def isolate(self):
+        """Gives the node a network namespace, and returns the ID of a process in it."""
         holder = await spawn("unshare", "--net", "sh", "-c", "echo; exec cat", stdin=PIPE,
                              stdout=PIPE)
         await holder.stdout.readline()
         self.enter = ["nsenter", "--net", "--target", holder.pid]
+        return holder.pid
+
+    async def plug(self):
+        """Gives the node a network namespace on the bridge."""
         await run("ip", "-batch", "-", text=f"link add {self.name} type veth peer name e0 netns "
-                  f"{holder.pid}\nlink set {self.name} master b0 up\n")
+                  f"{await self.isolate()}\nlink set {self.name} master b0 up\n")
         await self.ip("link set lo up", f"address add {self.host}/24 dev e0", "link set e0 up")
 
     async def ip(self, *commands):
@@ -81,7 +87,7 @@ class Node:
     async def start(self):
         with open(WORK / f"{self.name}.log", "a") as log:
             self.process = await spawn(
-                *self.enter, BIN / "quorate-node", "--data", self.name, "--name", self.name,
+                *self.enter, self.program, "--data", self.name, "--name", self.name,
                 "--memory=32M", "--log-segment=256K", "--gossip-profile=local", *self.settings,
                 *(f"--{port}={address}" for port, address in self.addresses.items()), stderr=log)
 
