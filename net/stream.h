@@ -188,6 +188,17 @@ void stream_connect_tls(struct stream *stream, const struct sockaddr *address, c
 // when all is silent.
 void stream_keep_alive(struct stream *stream, uint64_t timeout_ms);
 
+// Probes a connection that has been idle for a minute, and breaks it after another minute without
+// an answer. Unlike stream_keep_alive, it lets the other side pause its reading for any time.
+void stream_keep_alive_idle(struct stream *stream);
+
+// Whether all output has been given to the kernel, and none is on its way to the other side.
+bool stream_is_acknowledged(const struct stream *stream);
+
+// During `take`: how long after the offered input the other side's last packet arrived, such as the
+// end of its output.
+int64_t stream_end_delay_ms(const struct stream *stream);
+
 // Closes a paused connection if the other side has closed or reset it, but not if that side has
 // only stopped sending. It takes two calls, a round trip apart, to tell these cases apart.
 void stream_probe(struct stream *stream);

@@ -4,9 +4,11 @@
 #include "net/stream_private.h"
 
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 
 enum { KEEP_ALIVE_PROBES = 3 };
+enum { IDLE_SECONDS = 60, IDLE_PROBES = 6 };
 
 static int begin(struct stream *stream, int err)
 {
@@ -79,6 +81,18 @@ void stream_keep_alive(struct stream *stream, uint64_t timeout_ms)
     setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &user, sizeof user);
     uv_tcp_keepalive(&stream->handle, 1, seconds ? seconds : 1);
     setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &probes, sizeof probes);
+}
+
+void stream_keep_alive_idle(struct stream *stream)
+{
+    uv_os_fd_t fd;
+
+    if (uv_fileno((uv_handle_t *)&stream->handle, &fd))
+        return;
+    setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &(int){IDLE_SECONDS}, sizeof(int));
+    setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &(int){IDLE_SECONDS / IDLE_PROBES}, sizeof(int));
+    setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &(int){IDLE_PROBES}, sizeof(int));
+    setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &(int){1}, sizeof(int));
 }
 
 enum stream_remote stream_remote(const struct stream *stream)

@@ -31,18 +31,34 @@ static size_t socket_unread(const struct stream *stream)
     return (size_t)size;
 }
 
+// All zero if the socket is closed.
+static struct tcp_info socket_info(const struct stream *stream)
+{
+    struct tcp_info info = {0};
+    socklen_t size = sizeof info;
+    uv_os_fd_t fd;
+
+    if (!uv_fileno((const uv_handle_t *)&stream->handle, &fd))
+        (void)getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size);
+    return info;
+}
+
+bool stream_is_acknowledged(const struct stream *stream)
+{
+    return !stream_unsent(stream) && !socket_info(stream).tcpi_unacked;
+}
+
+int64_t stream_end_delay_ms(const struct stream *stream)
+{
+    return (int64_t)stream->wait.ms - socket_info(stream).tcpi_last_ack_recv;
+}
+
 // A time by which all bytes in the socket had arrived.
 static uint64_t socket_arrival_ms(const struct stream *stream)
 {
-    struct tcp_info info;
-    socklen_t size = sizeof info;
-    uv_os_fd_t fd;
-    uint64_t ms;
+    const struct tcp_info info = socket_info(stream);
+    uint64_t ms = uptime_us() / 1000;
 
-    if (uv_fileno((const uv_handle_t *)&stream->handle, &fd) ||
-        getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size))
-        info.tcpi_last_data_recv = 0;
-    ms = uptime_us() / 1000;
     return info.tcpi_last_data_recv > TICK_MS ? ms + TICK_MS - info.tcpi_last_data_recv : ms;
 }
 

@@ -458,8 +458,8 @@ static bool may_hold(const struct session *session, const struct command *comman
             : !(command->flags & PROGRAMS) && !command_is_sorted(command))
         return false;
     return rest && (rest->size || session->count) && all->may_submit && !all->has_old_formats &&
-           !session->watch && size + session->queued.size <= HELD_SIZE_MAX &&
-           all->held < all->held_max;
+           !session->watch && !session->may_be_abandoned &&
+           size + session->queued.size <= HELD_SIZE_MAX && all->held < all->held_max;
 }
 
 static int hold(struct session *session, const struct command *command, const struct filter *filter)

@@ -14,7 +14,8 @@ enum {
     PERIOD_MS = 128,
     HEAVY_BYTES = 16 << 10,
     PIECE_BYTES = 512,
-    COOL_MS = 50
+    COOL_MS = 50,
+    BATCH_END_MS = 20
 };
 
 // ---- requests and logins ------------------------------------------------------------------------
@@ -269,26 +270,57 @@ static size_t take_in_turn(struct port_conn *conn, struct slice bytes)
     return taken;
 }
 
-// Drops the delayed input of a client that has closed its connection. If the client may only have
-// half-closed it, the input waits once more, so that the earlier replies can provoke a reset.
-static bool holds_back(struct port_conn *conn)
+// ---- input of a closed connection ---------------------------------------------------------------
+
+// Whether another connection could be served while this input waited, for a reason other than the
+// connection's own pipeline. A single process that stalls reads its sockets in order of arrival.
+static bool may_be_overtaken(const struct port_conn *conn)
+{
+    const struct stream *stream = &conn->stream;
+    bool has_advanced = stream->hub->running_ms - conn->served_ms <= stream->wait.ms;
+
+    // A batch ends with its last byte. A client that ends later has given up on its login.
+    if (conn->has_awaited_login)
+        return stream_end_delay_ms(stream) >= BATCH_END_MS;
+    return conn->port->listener.is_shared && stream->wait.ms >= PORT_CLOSE_GRACE_MS &&
+           !has_advanced;
+}
+
+// A closed socket answers a reply with a reset, and a half-closed one acknowledges it.
+static bool reply_is_under_way(const struct port_conn *conn)
+{
+    return !stream_is_acknowledged(&conn->stream) ||
+           (conn->port->listener.is_shared && conn->port->protocol->is_busy(conn));
+}
+
+// Decides about input that has waited. A client that has closed its connection may have written
+// again through another, so its input runs at once or never. It waits only for a reply that will
+// tell a close from a half-close. Returns whether the protocol may take the input now.
+static bool delayed_input_admit(struct port_conn *conn)
 {
     struct stream *stream = &conn->stream;
     enum stream_remote remote = stream_remote(stream);
+    bool is_last = stream->tls && stream->tls->is_over; // it is not offered again
 
-    conn->has_awaited_login = false;
     if (remote == REMOTE_GONE) {
         stream_close(stream, UV_ECONNRESET);
-        return true;
-    }
-    if (remote == REMOTE_OPEN || (stream->tls && stream->tls->is_over))
         return false;
-    if (!conn->has_ended)
+    }
+    if ((remote == REMOTE_ENDED || is_last) && conn->end <= END_SEEN)
+        conn->end = may_be_overtaken(conn) ? END_OVERTAKEN : END_SEEN;
+    conn->has_awaited_login = false;
+    stream->is_stale |= conn->end == END_OVERTAKEN;
+    if (is_last || (conn->end != END_SEEN && conn->end != END_PROBING))
+        return true;
+    if (reply_is_under_way(conn) || (conn->end == END_PROBING && conn->cool_until_ms)) {
+        conn->end = END_PROBING;
         port_conn_cool(conn);
-    conn->has_ended = true;
-    if (conn->cool_until_ms)
         stream_pause(stream);
-    return conn->cool_until_ms;
+        return false;
+    }
+    if (conn->end == END_PROBING)
+        conn->end = END_HALF_CLOSED;
+    return true;
 }
 
 static size_t on_input(struct stream *stream, struct slice bytes)
@@ -296,10 +328,10 @@ static size_t on_input(struct stream *stream, struct slice bytes)
     struct port_conn *conn = (struct port_conn *)stream;
     const struct node *node = conn->port->loop->turn.node;
 
-    if ((stream->wait.ms >= PORT_CLOSE_GRACE_MS || conn->has_awaited_login || conn->has_ended) &&
-        holds_back(conn))
+    if ((stream->wait.ms >= PORT_CLOSE_GRACE_MS || conn->has_awaited_login || conn->end) &&
+        !delayed_input_admit(conn))
         return 0;
-    if (bytes.size > PIECE_BYTES && node && node_is_contended(node))
+    if (bytes.size > PIECE_BYTES && conn->end != END_SEEN && node && node_is_contended(node))
         return take_in_turn(conn, bytes);
     return conn->port->protocol->take(stream, bytes);
 }
@@ -378,6 +410,7 @@ static void on_accept(struct listener *listener)
     stream_init(&conn->stream, &port->loop->hub, &port->calls);
     if (stream_accept(&conn->stream, (uv_stream_t *)&listener->tcp))
         return;
+    stream_keep_alive_idle(&conn->stream);
     requester_init(conn);
     if (is_full)
         refuse(conn);

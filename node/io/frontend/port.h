@@ -16,6 +16,15 @@
     "the request waited too long while this node was paused, busy or checking a password: "        \
     "nothing was done; retry"
 
+// What is known about a client that has stopped sending while its input waited.
+enum port_end {
+    END_NONE,
+    END_SEEN,        // it has closed or half-closed its connection
+    END_PROBING,     // its input waits until a reply has shown which
+    END_HALF_CLOSED, // it has acknowledged that reply, so its pipeline finishes
+    END_OVERTAKEN    // another connection may have served its next write, so its writes are refused
+};
+
 struct port_conn {
     struct stream stream;
     struct port *port;
@@ -27,9 +36,9 @@ struct port_conn {
     struct loop_due turn;          // a heavy connection waits for it before its input is taken
     uint64_t period, period_bytes; // of input that was taken while the node was contended
     uint64_t served_ms;            // when a request last ended without a timeout or outage
+    enum port_end end;
     bool has_turn;
     bool has_awaited_login; // since its input was last offered
-    bool has_ended;         // the client has closed or half-closed while its input waited
     bool is_taking;         // the protocol's `take` is running
     bool is_admitted;       // see port_conn_admit
     bool is_refused;        // accepted beyond connections_max

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The clients of waits_test.sh. Arguments: the port file of n1, and the pids of n1 and n2."""
+"""The clients of waits_test.sh. Arguments: a port file, two pids, and the test classes."""
 import base64
 import contextlib
 import os
@@ -15,7 +15,7 @@ import unittest
 from pathlib import Path
 
 PORTS = dict(re.findall(r"(\w+)=.*:(\d+)", Path(sys.argv[1]).read_text()))
-NODE, PEER = map(int, sys.argv[2:])
+NODE, PEER = map(int, sys.argv[2:4])
 LATE = b"waited too long"
 MIB = 1 << 20
 PUT_ITEM = "X-Amz-Target: DynamoDB_20120810.PutItem\r\n"
@@ -168,10 +168,105 @@ class Backpressure(Waits):
             self.assertIn(LATE, waiting.recv(4096))
 
 
+def put_item(key, value):
+    body = '{"TableName": "items", "Item": {"k": {"S": "%s"}, "v": {"S": "%s"}}}' % (key, value)
+    return http("POST /", body.encode(), header=PUT_ITEM)
+
+
+def dynamo(operation, body):
+    return http("POST /", body.encode(), header=PUT_ITEM.replace("PutItem", operation))
+
+
+def redis_case(write):
+    return ("redis", lambda key, value: write.format(k=key, v=value).encode(),
+            lambda key: f"GET {key}\r\n".encode())
+
+
+def answered(port, request):
+    """Repeats the request until it succeeds, as it may not just after a pause."""
+    for _ in range(100):
+        reply = replies(send(port, request))
+        if not has_failed(reply):
+            return reply
+        time.sleep(0.1)
+    raise AssertionError(reply)
+
+
+def has_failed(reply):
+    return re.search(rb"^-|^HTTP/1.1 [45]", reply, re.MULTILINE)
+
+
+class Closed(unittest.TestCase):
+    """NODE and PEER are two nodes, or the two processes of one."""
+
+    CASES = (
+        redis_case("SET {k} {v}\r\n"),
+        redis_case("SET {k} first\r\nSET {k} {v}\r\n"),
+        redis_case("MULTI\r\nSET {k} {v}\r\nEXPIRE {k} 999\r\nEXEC\r\n"),
+        redis_case("EVAL \"redis.call('set', KEYS[1], '{v}')\" 1 {k}\r\n"),
+        ("http", lambda key, value: http(f"PUT /kv/last/{key}", value.encode()),
+         lambda key: http(f"GET /kv/last/{key}")),
+        ("http", put_item, lambda key: dynamo(
+            "GetItem",
+            '{"TableName": "items", "ConsistentRead": true, "Key": {"k": {"S": "%s"}}}' % key)))
+
+    def test_a_timed_out_write_does_not_replace_the_next(self):
+        cli("bucket", "set", "last", "--conflict", "lww")
+        answered("http", dynamo("CreateTable", """{"TableName": "items",
+            "BillingMode": "PAY_PER_REQUEST",
+            "KeySchema": [{"AttributeName": "k", "KeyType": "HASH"}],
+            "AttributeDefinitions": [{"AttributeName": "k", "AttributeType": "S"}]}"""))
+        cases = [(f"retried{i}", *case) for i, case in enumerate(self.CASES * 4)]
+        for key, port, write, _ in cases:
+            answered(port, write(key, "first"))
+        with paused(PEER, 0), paused(NODE, 0.1):
+            links = [send(port, write(key, "old")) for key, port, write, _ in cases]
+            time.sleep(0.4)
+            for link in links:
+                link.close()
+            links = [send(port, write(key, "newer")) for key, port, write, _ in cases]
+        for link, (key, port, write, _) in zip(links, cases):
+            if has_failed(link.recv(4096) + replies(link)):
+                answered(port, write(key, "newer"))
+        time.sleep(0.2)
+        self.assertEqual([key for key, port, _, read in cases
+                          if b"newer" not in answered(port, read(key))], [])
+
+    def test_a_half_closed_pipeline_finishes(self):
+        answered("redis", LARGE_SET)
+        link = send("redis", b"GET k\r\n" * 100 + b"INCR finished\r\n" * 20)
+        link.recv(1)
+        link.shutdown(socket.SHUT_WR)
+        time.sleep(0.4)
+        self.assertEqual(link.makefile("rb").read()[-5:], b":20\r\n")
+
+
+class OneProcess(Closed):
+    def test_a_batch_that_ends_during_a_stall_runs(self):
+        began = time.monotonic()
+        with paused(NODE, 0.3):
+            link = send("redis", b"INCR batch\r\n" * 3)
+            link.shutdown(socket.SHUT_WR)
+        heard = link.makefile("rb").read()
+        if time.monotonic() - began < 1.5:  # a longer pause rightly refuses it
+            self.assertEqual(heard, b":1\r\n:2\r\n:3\r\n")
+
+    def test_every_port_has_a_keepalive_timer(self):
+        for port in "client", "redis", "http":
+            link = send(port)
+            row = rf":{int(PORTS[port]):04X} \w+:{link.getsockname()[1]:04X} 01 \S+ 02:(\w+)"
+            for _ in range(100):
+                if timer := re.search(row, Path("/proc/net/tcp").read_text()):
+                    break
+                time.sleep(0.05)
+            self.assertTrue(timer, port)
+            self.assertLessEqual(int(timer[1], 16), 60 * os.sysconf("SC_CLK_TCK"))
+
+
 class Logins(Waits):
     @classmethod
     def setUpClass(cls):
-        for user in "payments", "gateway", "orders":
+        for user in "payments", "gateway", "orders", "proxied":
             cli("user", "add", user)
             cli("user", "grant", user, "admin", "--all")
         os.environ.update(QUORATE_USER="payments", QUORATE_PASSWORD="open-sesame")
@@ -181,7 +276,9 @@ class Logins(Waits):
         auth = b"AUTH gateway open-sesame\r\n"
         with paused(NODE, 0):
             closed = send("redis", auth + b"SET closed v\r\n")
-            ended = send("redis", auth + b"SET ended v\r\n")
+            ended = send("redis")
+            ended.send(auth + b"SET ended v\r\n", socket.MSG_MORE)  # in one packet with the end
+            ended.shutdown(socket.SHUT_WR)
             web = send("http", http("PUT /kv/b/late?timeout=20ms", b"v", "gateway"))
             large = send("http", http("PUT /kv/b/late?timeout=20ms", bytes(50000), "gateway"))
             rpc = send("client", native("login", "gateway", "open-sesame")
@@ -190,7 +287,7 @@ class Logins(Waits):
             send("http", http("PUT /kv/b/late?timeout=60s", b"v", "gateway")).close()
             closed.close()
             began = time.monotonic()
-        heard = replies(ended)
+        heard = ended.makefile("rb").read()
         if time.monotonic() - began < 1.5:  # a slower login rightly refuses the command
             self.assertEqual(heard, b"+OK\r\n+OK\r\n")
         self.assertIn(b" 204 ", patient.recv(4096))
@@ -198,6 +295,13 @@ class Logins(Waits):
             self.assertIn(LATE, link.recv(4096))
         self.assert_late(rpc)
         self.assertEqual(replies(send("redis", auth + b"GET closed\r\n")), b"+OK\r\n$-1\r\n")
+
+    def test_giving_up_behind_a_proxy(self):
+        with paused(NODE, 0):
+            link = send("redis", b"AUTH proxied open-sesame\r\nSET proxied v\r\n")
+            time.sleep(0.1)
+            link.shutdown(socket.SHUT_WR)  # a proxy passes a close on like this
+        self.assertIn(LATE, link.makefile("rb").read())
 
     def test_each_password_is_hashed_once(self):
         def ticks():
@@ -236,4 +340,4 @@ class Logins(Waits):
             link.close()
 
 
-unittest.main(argv=sys.argv[:1], warnings="ignore")
+unittest.main(argv=sys.argv[:1] + sys.argv[4:], warnings="ignore")

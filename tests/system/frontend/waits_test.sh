@@ -19,6 +19,17 @@ export QUORATE_ENDPOINTS=127.0.0.1:${node_clients[1]}
 soon 0 cluster init --nodes 2 --replicas 2 --shards 4 --if-absent
 soon 0 cluster status
 says 0 bucket set limited --max-rate 1
-python3 -B tests/system/frontend/waits_clients.py "$TMPDIR/ports1" "${node_pids[@]}" ||
-    fail 'waits_clients.py'
+python3 -B tests/system/frontend/waits_clients.py "$TMPDIR/ports1" "${node_pids[@]}" \
+    OneProcess Backpressure Logins || fail 'waits_clients.py'
+
+"$QUORATE_BIN/quorate-node" --data "$TMPDIR/n3" --name n3 --processes 2 --log-segment 16M \
+    --{listen,peer,gossip,http,redis}=127.0.0.1:0 --port-file "$TMPDIR/ports3" 2>"$TMPDIR/n3.log" &
+node_pids[3]=$!
+node_ready 3 || exit 1
+QUORATE_ENDPOINTS=$(sed -n 's/^client=//p' "$TMPDIR/ports3")
+soon 0 cluster init --nodes 1 --replicas 1 --shards 16 --if-absent
+soon 0 cluster status
+read -r first second <"/proc/${node_pids[3]}/task/${node_pids[3]}/children"
+python3 -B tests/system/frontend/waits_clients.py "$TMPDIR/ports3" "$first" "$second" Closed ||
+    fail 'waits_clients.py with several processes'
 [ "$failures" = 0 ]
