@@ -102,7 +102,6 @@ func New(config Config) (*Client, error) {
 		IdleConnTimeout:     30 * time.Second,
 	}}
 	client.slots = make(chan struct{}, config.MaxConnections)
-	client.budget.add(10)
 	client.expiry = certificateExpiry(config.TLS)
 	for i, endpoint := range config.Endpoints {
 		base, ok := baseURL(endpoint, config.TLS != nil)

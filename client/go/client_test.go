@@ -144,6 +144,30 @@ func TestSearchPassesOverloadedNode(t *testing.T) {
 	equal(t, entry.FallbackOnly, false)
 }
 
+func TestRetriesContinueWithoutHoldingASlot(t *testing.T) {
+	var refusals atomic.Int32
+	var recovered atomic.Bool
+	retried := make(chan error)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodGet || recovered.Load() {
+			recovered.Store(true)
+			healthy(w, r)
+			return
+		}
+		if refusals.Add(1) == 8 {
+			retried <- nil
+		}
+		http.Error(w, "UNAVAILABLE no quorum", 503)
+	}))
+	t.Cleanup(server.Close)
+	client := open(t, Config{Endpoints: []string{server.URL}, Timeout: time.Minute, MaxConnections: 1})
+	go func() { retried <- writes["put"](client) }()
+	expect(t, <-retried, nil)
+	_, err := client.Bucket("b").Get(ctx, "k", nil) // The put succeeds only after this read.
+	expect(t, err, nil)
+	expect(t, <-retried, nil)
+}
+
 func TestRelease06GetsPutAndDelete(t *testing.T) {
 	client, requests := pair(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodPost {

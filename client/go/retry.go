@@ -5,59 +5,78 @@ package quorate
 import (
 	"context"
 	"hash/maphash"
+	"math"
 	"sync"
 	"time"
 )
 
-const maxRetries = 5 // of one call, beyond asking each node once
+const (
+	retriesPerSecond = 100
+	maxRetryBurst    = 50
+)
 
-// retryBudget allows a tenth of the calls to be retried, and a few more. When many calls fail at
-// once, the client therefore passes the failures on instead of multiplying them.
+// retryBudget is a token bucket that limits the rate of a client's retries, however many calls are
+// failing. A successful retry earns two more, so waiting calls finish quickly when a fault ends.
 type retryBudget struct {
-	mutex   sync.Mutex
-	retries float64
+	mutex      sync.Mutex
+	retries    float64
+	refilledAt time.Time
 }
 
-// add changes the budget, unless that would take it out of its range.
+// add changes the budget, unless that would make it negative.
 func (b *retryBudget) add(retries float64) bool {
 	b.mutex.Lock()
 	defer b.mutex.Unlock()
-	if retries += b.retries; retries < 0 || retries > 50 {
-		return false
+	now := time.Now()
+	retries += b.retries + now.Sub(b.refilledAt).Seconds()*retriesPerSecond
+	if retries >= 0 {
+		b.retries, b.refilledAt = math.Min(retries, maxRetryBurst), now
 	}
-	b.retries = retries
-	return true
+	return retries >= 0
 }
 
 // do sends the request to one node after another, for as long as that is safe and may help.
 func (c *Client) do(ctx context.Context, req request) (*response, error) {
-	queuedAt := time.Now()
-	select {
-	case c.slots <- struct{}{}:
-		defer func() { <-c.slots }()
-	case <-ctx.Done():
-		return nil, interrupted(ctx.Err(), nil)
-	}
-	if c.isStalledSince(queuedAt) {
-		return nil, &Error{Code: "TIMEOUT", Message: "no node answers the calls ahead of this one"}
+	if failure := c.acquireSlot(ctx, nil); failure != nil {
+		return nil, failure
 	}
 	c.budget.add(0.1)
 	giveUp := time.Now().Add(c.config.Timeout)
-	for retry := 1; ; retry++ {
-		res, failure := c.round(ctx, req)
-		if res != nil {
-			return res, nil
-		}
-		reachedNode := failure.Code != "CONNECT"
-		if failure.final(ctx) || failure.lasting || time.Now().After(giveUp) ||
-			reachedNode && (retry > maxRetries || !c.budget.add(-1)) {
+	res, failure := c.round(ctx, req)
+	req.first = nil
+	for retry := 1; res == nil; retry++ {
+		if failure.final(ctx) || failure.lasting || time.Now().After(giveUp) {
 			return nil, failure
 		}
 		if backOff(ctx, retry); ctx.Err() != nil {
 			return nil, interrupted(ctx.Err(), failure)
 		}
-		req.first = nil
+		if !c.budget.add(-1) {
+			continue
+		}
+		if failure := c.acquireSlot(ctx, failure); failure != nil {
+			return nil, failure
+		}
+		if res, failure = c.round(ctx, req); res != nil {
+			c.budget.add(2)
+		}
 	}
+	return res, nil
+}
+
+// acquireSlot waits for the call's turn. The call's previous failure, last, may be nil.
+func (c *Client) acquireSlot(ctx context.Context, last *Error) *Error {
+	queuedAt := time.Now()
+	select {
+	case c.slots <- struct{}{}:
+	case <-ctx.Done():
+		return interrupted(ctx.Err(), last)
+	}
+	if c.isStalledSince(queuedAt) {
+		<-c.slots
+		return &Error{Code: "TIMEOUT", Message: "no node answers the calls ahead of this one"}
+	}
+	return nil
 }
 
 // isStalledSince reports that a call has waited long enough to try every node, and none answered.
@@ -72,7 +91,9 @@ func (c *Client) isStalledSince(since time.Time) bool {
 
 // round asks each node at most once. A node that answers from fallback nodes alone may be cut off
 // from the key's owners, so its response counts only if no other node does better.
+// It releases the caller's slot, so that other calls can run during a backoff.
 func (c *Client) round(ctx context.Context, req request) (fallback *response, reported *Error) {
+	defer func() { <-c.slots }()
 	for _, n := range c.ranked(req.first) {
 		if err := ctx.Err(); err != nil {
 			return fallback, interrupted(err, reported)

@@ -22,6 +22,7 @@ const AVOID_MS = 250; // after a failure, doubled each time up to AVOID_MS_MAX
 const AVOID_MS_MAX = 8000;
 const WARM_UP_MS = 2000; // a restarted node delays reads, so it is not preferred for so long
 const BUSY = 8; // answers owed that make a connection to another node worth while
+const SECRETS_ADVICE = '; QUORATE_SECRETS enables TLS: if the node has no TLS, set QUORATE_TLS=no';
 const PING = pack('ping', [], {}, false); // its id is 0, which no question has
 
 class Link {
@@ -48,7 +49,10 @@ class Link {
         this.socket.unref(); // operations keep the process alive, see Cluster.sweep
         this.socket.on(secure ? 'secureConnect' : 'connect', () => this.greet());
         this.socket.on('data', (bytes) => this.take(bytes));
-        this.socket.on('error', (error) => this.broke(error.message || error.code));
+        this.socket.on('error', ({ code, message }) => {
+            const isHandshake = !this.socket.authorized && /^(ECONNRESET|ERR_SSL_)/.test(code);
+            this.broke((message || code).trim() + (isHandshake && secure?.advice || ''));
+        });
         this.socket.on('close', () => this.broke('closed by the node'));
     }
 
@@ -291,7 +295,7 @@ function secureNamed({ env } = process) {
         return path ? fs.readFileSync(path) : undefined;
     });
     if (!ca && !cert && env.QUORATE_TLS !== 'no' && env.QUORATE_SECRETS)
-        return tlsOfSecrets(env.QUORATE_SECRETS);
+        return { ...tlsOfSecrets(env.QUORATE_SECRETS), advice: SECRETS_ADVICE };
     const isWanted = ca || cert || !['', 'no', undefined].includes(env.QUORATE_TLS);
     return isWanted ? { ca, cert, key: key || cert } : undefined;
 }

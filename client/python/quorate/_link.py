@@ -17,6 +17,7 @@ CONNECT = 1.0   # for a new connection's first answer
 LOGIN = 10.0    # a node may have many to look at, and answers a wrong password late
 AVOID_MAX = 8.0
 WARM_UP = 2.0   # a node that has just restarted delays reads, so it is not preferred for so long
+SECRETS_ADVICE = "; QUORATE_SECRETS enables TLS: if the node has no TLS, set QUORATE_TLS=no"
 PING = b"\xa4ping\x90"
 
 # How a request ended: the error's text or None, the result, and `sent` as of judge.
@@ -179,12 +180,17 @@ def tls_of_secrets(directory: Folder) -> ssl.SSLContext:
     return context
 
 
+def secrets_named() -> str | None:
+    """QUORATE_SECRETS, unless another variable overrides it."""
+    get = os.environ.get
+    is_overridden = get("QUORATE_TLS_CA") or get("QUORATE_TLS_CERT") or get("QUORATE_TLS") == "no"
+    return None if is_overridden else get("QUORATE_SECRETS")
+
+
 def tls_named() -> ssl.SSLContext | None:
     """What the environment says, as to the command line."""
     ca, certificate, key, others = (os.environ.get(f"QUORATE_TLS{name}") or None
                                     for name in ("_CA", "_CERT", "_KEY", ""))
-    if not ca and not certificate and others != "no" and os.environ.get("QUORATE_SECRETS"):
-        return tls_of_secrets(os.environ["QUORATE_SECRETS"])
     if not ca and not certificate and others in (None, "no"):
         return None
     context = ssl.create_default_context(cafile=ca)
@@ -212,6 +218,9 @@ class Way:
                  secrets: Folder | None = None) -> None:
         if tls and secrets:
             raise Error("INVALID", "give either tls or secrets")
+        self.tls_advice = ""  # for a failed handshake
+        if not tls and not secrets and (secrets := secrets_named()):
+            self.tls_advice = SECRETS_ADVICE
         self.tls = tls_of_secrets(secrets) if secrets else tls or tls_named()
         self.losses = 0  # connections that have ended; each may signal a topology change
         login = login or login_named()
@@ -221,11 +230,13 @@ class Way:
             pack(self.login, [bytes_of("user name", login[0]), bytes_of("password", login[1])])
 
 
-def words_of(failure: OSError) -> str:
+def words_of(failure: OSError, tls_advice: str = "") -> str:
     if isinstance(failure, ssl.SSLCertVerificationError):
         return f"its certificate is refused: {failure.verify_message}"
     if isinstance(failure, ssl.SSLError):
-        return f"TLS: {failure.reason or failure}"
+        return f"TLS: {failure.reason or failure}{tls_advice}"
+    if isinstance(failure, ConnectionResetError):
+        return f"the node closed the connection during the handshake{tls_advice}"
     # asyncio puts words of its own before those of the system.
     known = os.strerror(failure.errno) if failure.errno and failure.errno > 0 else failure.strerror
     return known or str(failure) or "no answer in time"
@@ -319,7 +330,8 @@ class Node:
                 link.warm_at = loop.time() + WARM_UP if hello.get("starting") else 0
                 self.link, self.failures = link, 0
         except OSError as failure:
-            self.why = ("CONNECT", f"cannot connect to {self.address}: {words_of(failure)}")
+            text = words_of(failure, self.way.tls_advice)
+            self.why = ("CONNECT", f"cannot connect to {self.address}: {text}")
         finally:
             self.opening = None
             if not self.link:

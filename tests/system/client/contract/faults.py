@@ -1,11 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """The situations of cases.txt. Each fault finds a healthy cluster, and leaves one."""
 import asyncio
+import copy
 import shutil
 import signal
+import time
 from types import SimpleNamespace
 
 import calls
+from clients import Adapter
 from cluster import BIN, IS_ISOLATED, WORK, Node, Proxy, eventually, free_port, run, spawn
 from guide import guide
 from table import Table
@@ -30,6 +33,12 @@ async def none(table):
     ports = table.nodes[0].addresses
     swapped = SimpleNamespace(addresses={"listen": ports["http"], "http": ports["listen"]})
     await table.check("wrong_port", [swapped])
+    await run(BIN / "quorate", "secrets", "unused", "u1=127.0.0.1")
+    other = copy.copy(table)
+    other.clients = [Adapter(one.name, "env", "QUORATE_SECRETS=unused/admin", *one.program)
+                     for one in table.clients if one.name in ("python", "node")]
+    await other.check("secrets_variable", table.nodes)
+    await asyncio.gather(*(client.close() for client in other.clients))
 
 
 async def lost_reply(table):
@@ -60,20 +69,35 @@ async def lost_reply(table):
 
 
 async def overload(table):
-    async def summarize(ask, call, key):
-        """The worst outcome of a burst."""
-        outcomes = (await ask()).split(";")[:-1]
-        requests = proxy.requests.count(key.encode())
-        if requests > 1.2 * len(outcomes) or proxy.connections > 300:
-            return f"{requests} requests on {proxy.connections} connections"
-        return max(map(str.strip, outcomes))
+    async def check(situation, without, retries_per_second=0, **options):
+        async def summarize(ask, call, key):
+            """The worst outcome of a burst."""
+            started = time.monotonic()
+            outcomes = [outcome.strip() for outcome in (await ask()).split(";")[:-1]]
+            requests, limit = proxy.requests.count(key.encode()), 1.2 * len(outcomes)
+            if retries_per_second:
+                limit += retries_per_second * (time.monotonic() - started)
+                limit += 2 * outcomes.count("ok")
+            if requests > limit or proxy.connections > 300:
+                return f"{requests} requests on {proxy.connections} connections"
+            return max(outcomes)
+
+        proxy = await Proxy().start(node)
+        await table.check(situation, [proxy], summarize, discover=0, **options,
+                          without=f"python cli {without}", placed=lambda owners: owners[0] is node)
 
     bucket, node = table.admin.bucket("$redis.crowded"), table.nodes[0]
-    for situation, rate in ("crowd", 1), ("over_quota", 0):
-        proxy = await Proxy().start(node)
-        await table.check(situation, [proxy], summarize, discover=0, without="python cli",
-                          placed=lambda owners: owners[0] is node)
-        await eventually(bucket.set_properties, max_rate=rate)
+    await check("crowd", "")
+    await eventually(bucket.set_properties, max_rate=1)
+    await asyncio.gather(check("over_quota", "go"),
+                         check("over_quota", "c asyncio node", 100, timeout=2000))
+    if shutil.which("go"):
+        throttled = asyncio.create_task(check("throttled", "", 100))
+        await asyncio.wait([throttled], timeout=2)  # The quota ends long before the timeout.
+        await asyncio.gather(throttled, eventually(bucket.set_properties, max_rate=0))
+    else:
+        skip("Go is not installed", "throttled")
+        await eventually(bucket.set_properties, max_rate=0)
 
 
 async def pause(table):
