@@ -159,6 +159,7 @@ int node_new(const struct node_settings *settings, struct store *store, uint64_t
     node->started_us = now_us;
     node->next_upkeep_us = now_us;
     node->self = -1;
+    node->counts.slow_cause = slice_of_text(slow_reason_words[SLOW_NOT]);
     rng_init(&node->rng, settings->seed);
     hedge_init(&node->get_hedge, HEDGE_OF_READS, settings->hedge_us_min);
     hedge_init(&node->put_hedge, HEDGE_OF_WRITES, HEDGE_WRITE_US_MIN);
@@ -399,6 +400,7 @@ static void upkeep(struct node *node)
     retract_upkeep(node);
     returning_upkeep(node);
     shutdown_upkeep(node);
+    node->counts.avoid = node_is_cut_off(node) ? AVOID_CUT_OFF : AVOID_NONE;
     shares_upkeep(node);
     quotas_upkeep(node);
     compaction_upkeep(node);
@@ -581,6 +583,11 @@ int node_refusal_in(struct node *node, const struct identity *who, unsigned righ
 int node_quota_refusal(struct node *node, struct slice bucket, bool stores, const char **out_text)
 {
     return quota_check(node, bucket, stores, out_text);
+}
+
+enum avoid node_avoid(const struct node *node)
+{
+    return (enum avoid)node->counts.avoid;
 }
 
 bool node_is_starting(const struct node *node)

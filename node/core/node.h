@@ -13,6 +13,7 @@
 #include "node/core/event.h"
 #include "node/core/store.h"
 #include "node/data/latencies.h"
+#include "node/data/status.h"
 
 struct figures;
 struct execution;
@@ -71,6 +72,8 @@ struct node_settings {
     void *watch_data;
     updater *update; // runs the updates of buckets whose class is_led; NULL: they are declined
     void (*execute)(struct execution *execution); // the same for programs (node/data/program.h)
+    bool steps_aside;                             // while it is much slower than its peers
+    uint64_t (*cpu_us)(void); // the CPU time of the thread that steps the node; may be NULL
 };
 
 // Sensible values for everything but self and seed.
@@ -196,6 +199,9 @@ bool node_is_starting(const struct node *node);
 // Whether this node reaches neither half of all members nor a majority of those in its region, so
 // that clients should use another node.
 bool node_is_cut_off(const struct node *node);
+
+// Why clients should prefer another node, as of the last upkeep.
+enum avoid node_avoid(const struct node *node);
 
 // Whether this node's disk is hung or very slow; whether those of most other members are.
 bool node_disk_is_stalled(const struct node *node);

@@ -7,3 +7,5 @@ const struct status_row status_rows[STATUS_ROWS] = {
     STATUS_MAP(X)
 #undef X
 };
+
+const char *const slow_reason_words[SLOW_REASONS] = {"none", "cpu", "disk", "network"};

@@ -22,6 +22,7 @@
     X(epoch, U64, "", NONE, "epoch of the node's topology; 0: none yet")                           \
     X(build, TEXT, "", NONE, "release of the node")                                                \
     X(starting, U32, "", NONE, "1 after a restart, until the other members have answered")         \
+    X(avoid, U32, "", NONE, "why clients should prefer another node: 1 slow, 2 cut off; or 0")     \
     X(actor, ID, "", NONE, "current actor; the node's dots end in the same ten digits")            \
     X(digest, ID, "", NONE, "digest of the topology")                                              \
     X(shards_owned, U32, "", NONE, "shards owned by the node")                                     \
@@ -99,9 +100,20 @@
     X(expiry_lag_cause, WORD, "", NODE, "cause of an expiry lag of 30 seconds or more, or none")   \
     X(pass_lag_ms, U64, "ms", NODE, "by which the slowest background pass is behind schedule")     \
     X(lagging_pass, WORD, "", NODE, "background pass that is 5 minutes or more behind, or none")   \
-    X(certificate_end_ms, U64, "ms", NONE, "Unix time at which its certificate expires; 0: no TLS")
+    X(certificate_end_ms, U64, "ms", NONE,                                                         \
+      "Unix time at which its certificate expires; 0: no TLS")                                     \
+    X(slow_cause, WORD, "", NODE, "why it is slower than its peers: disk, cpu, network or none")   \
+    X(slow_verdicts, TOTAL, "", NONE, "times that the node has become much slower than its peers")
 
-enum { STATUS_PING = 6 };
+enum { STATUS_PING = 7 };
+
+// The values of `avoid`. Clients treat an unknown one like the last.
+enum avoid { AVOID_NONE, AVOID_SLOW, AVOID_CUT_OFF };
+
+// Why a node is much slower than its peers. Peer messages and gossip carry these numbers.
+enum slow_reason { SLOW_NOT, SLOW_BY_CPU, SLOW_BY_DISK, SLOW_BY_NETWORK, SLOW_REASONS };
+
+extern const char *const slow_reason_words[SLOW_REASONS]; // the values of `slow_cause`
 
 // Replicas always differ by the writes in flight. A difference is a backlog once it is this old.
 enum { BACKLOG_AGE_MS = 2000 };

@@ -399,6 +399,8 @@ void http_respond(const struct http_response *response, struct buffer *out)
                           response->body.size);
     if (response->date)
         buffer_add_format(out, "Date: %s\r\n", response->date);
+    if (response->avoid)
+        buffer_add_format(out, "Quorate-Avoid: %s\r\n", response->avoid);
     buffer_add_slice(out, response->headers);
     buffer_add_format(out,
                       "Cache-Control: no-store\r\nX-Content-Type-Options: nosniff\r\n"

@@ -38,6 +38,8 @@ static void set_busy(struct web_conn *conn, bool busy)
 
 void web_respond(struct web_conn *conn, struct http_response *response)
 {
+    static const char *const avoid[] = {[AVOID_SLOW] = "slow", [AVOID_CUT_OFF] = "cut-off"};
+    const struct node *node = conn->web->port.loop->turn.node;
     struct http_response scarce = {
         .status = HTTP_STATUS_SERVICE_UNAVAILABLE,
         .body = slice_of_text("OVERLOADED no memory for the response now: try again later\n")};
@@ -51,6 +53,7 @@ void web_respond(struct web_conn *conn, struct http_response *response)
         !port_conn_reserve(&conn->base, response->body.size))
         response = &scarce;
     response->date = date;
+    response->avoid = node ? avoid[node_avoid(node)] : NULL;
     response->head = conn->is_head;
     response->keep_alive = conn->keep_alive && !conn->web->port.is_stopping;
     http_respond(response, stream_output(&conn->base.stream));

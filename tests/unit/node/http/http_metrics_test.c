@@ -41,6 +41,7 @@ static const struct status full = {
     .clock_by = WORD("members"),
     .expiry_lag_cause = WORD("none"),
     .lagging_pass = WORD("none"),
+    .slow_cause = WORD("none"),
     .clock_ahead_ms = 5,
 };
 
