@@ -22,6 +22,7 @@ enum { WRITES = PUTS | DELETES, KEYED = GETS | WRITES | ADDS };
 struct reading {
     struct request request;
     bool collapse, has_tags, has_amount;
+    uint32_t fields; // in the body of an increment
     int method;
     struct arena *arena;
     const char **why;
@@ -249,9 +250,16 @@ static int field_read(struct reading *reading, struct slice name, struct slice v
 {
     bool negates = slice_is(name, "decrement");
 
+    reading->fields += 1;
     if (negates || slice_is(name, "add") || slice_is(name, "amount") || slice_is(name, "increment"))
         return amount_read(reading, text_trim(value), negates);
     return 0;
+}
+
+// An empty field of a form states no amount.
+static int form_field_read(struct reading *reading, struct slice name, struct slice value)
+{
+    return field_read(reading, value.size ? name : value, value);
 }
 
 // Like http_part(), with a separator of several bytes. Returns false if `rest` has no separator.
@@ -274,15 +282,16 @@ static int multipart_read(struct reading *reading, struct slice body)
 
     if (!cut_at(&body, slice_of_text("\r\n"), &boundary))
         return 0;
-    while (!err && cut_at(&body, boundary, &part)) {
+    while (cut_at(&body, boundary, &part)) {
         if (!cut_at(&part, slice_of_text("\r\n\r\n"), &headers) ||
             !cut_at(&headers, slice_of_text("; name="), &name) || !headers.size)
             continue;
         bool is_quoted = headers.data[0] == '"';
 
         headers = slice_of(headers.data + is_quoted, headers.size - is_quoted);
-        if (http_part(&headers, is_quoted ? '"' : '\r', &name) && text_trim(part).size)
-            err = field_read(reading, name, part);
+        if (http_part(&headers, is_quoted ? '"' : '\r', &name) &&
+            form_field_read(reading, name, text_trim(part)))
+            err = ERR_INVALID;
     }
     return err;
 }
@@ -304,10 +313,12 @@ static bool looks_numeric(struct slice text)
     return has_digit && points <= 1;
 }
 
-// A number, a form or a JSON object can state the amount. Any other body is ignored.
+// A number, a form or a JSON object can state the amount. Any other body is ignored. So is a
+// document with several fields if the query has an amount: it may be a webhook's own data.
 static int body_read(struct reading *reading, struct slice body)
 {
     enum { JSON_SIZE_MAX = 64 << 10 }; // a tree takes up to 30 times the memory of its text
+    bool query_has_amount = reading->has_amount;
     struct slice name, value;
     struct json *json;
     int err = 0;
@@ -319,15 +330,18 @@ static int body_read(struct reading *reading, struct slice body)
     } else if (body.size <= JSON_SIZE_MAX && json_read(reading->arena, body, &json) == 0) {
         if (!json->first && looks_numeric(json->text)) // a number in quotes
             err = amount_read(reading, json->text, false);
-        for (const struct json *field = json->first; field && !err; field = field->next)
-            err = field_read(reading, field->name, field->text);
+        for (const struct json *field = json->first; field; field = field->next)
+            err = field_read(reading, field->name, field->text) ? ERR_INVALID : err;
     } else if (body.size > 2 && memcmp(body.data, "--", 2) == 0) {
         err = multipart_read(reading, body);
     } else {
-        while (!err && http_part(&body, '&', &value))
-            err =
-                http_part(&value, '=', &name) && value.size ? field_read(reading, name, value) : 0;
+        while (http_part(&body, '&', &value)) {
+            if (http_part(&value, '=', &name) && form_field_read(reading, name, value))
+                err = ERR_INVALID;
+        }
     }
+    if (query_has_amount && reading->fields > 1)
+        return 0;
     if (err)
         *reading->why = "the amount in the body must be a 64-bit integer, and equal to ?add if "
                         "both are given: nothing was added";

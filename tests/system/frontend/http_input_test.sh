@@ -97,11 +97,19 @@ none & 1.5
 none & 99999999999999999999
 none & {"add": null}
 none & add=five
+2500 & {"order": 17, "amount": 2500}
+1 &add=1 {"order": 17, "amount": 2500}
+1 &add=1 {"amount": 19.99, "order": 17}
+2 &add=2 amount=9.99&currency=
+none &add=1 {"amount": 2500}
+none & amount=9.99&currency=EUR
 END
 path='/counters/c/multipart?timeout=30s'
 answers 400 -F add=five
 answers 200 -F note=x -F add=5
 [ "$out" = 5 ] || fail "a multipart form with add=5 adds $out"
+path+='&add=1' answers 200 -F amount=9.99 -F currency=EUR
+[ "$out" = 6 ] || fail "?add=1 with a multipart form takes 5 to $out"
 path=/counters/c/1
 answers 200
 before=$tag
