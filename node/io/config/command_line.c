@@ -23,6 +23,9 @@ enum { FILE_SIZE_MAX = 16 << 20 };
 
 #define PROGRAM "quorate-node"
 #define PREFIX  "QUORATE_NODE_"
+#define ODD_SPACE                                                                                  \
+    "the line has a no-break space or another Unicode space: use an ordinary one, or quote the "   \
+    "value if it belongs there"
 
 // --- The configuration file ----------------------------------------------------------------------
 
@@ -31,6 +34,7 @@ struct file {
     struct buffer *why;
     const struct option_row *last; // the setting of the line before
     bool seen[SETTINGS_MAX];
+    int line;
 };
 
 void command_line_add_unknown(const char *name, struct buffer *why)
@@ -93,17 +97,28 @@ static char *comment_of(char *value)
 
 // Text that was pasted from a web page can have Unicode spaces. Earlier releases took them for a
 // part of the value, so reading them as blanks could rename a node or its data directory.
-static int spaces_check(struct file *file, const char *text)
+static bool has_odd_space(const char *text)
 {
     static const char *const spaces[] = {"\u00a0", "\u2002", "\u2003", "\u2007", "\u2009",
                                          "\u200b", "\u202f", "\u2060", "\u3000", "\ufeff"};
 
     for (size_t i = 0; i < sizeof spaces / sizeof *spaces; i++) {
         if (strstr(text, spaces[i]) && access(text, F_OK) != 0)
-            return option_refuse(file->why,
-                                 "the line has a no-break space or another Unicode space: use an "
-                                 "ordinary one, or quote the value if it belongs there");
+            return true;
     }
+    return false;
+}
+
+// A node that already has a data directory may have run with such a value, so it keeps it.
+static int odd_space_check(const struct settings *settings, struct buffer *why)
+{
+    if (!settings->odd_space_line)
+        return 0;
+    if (!settings->data || access(settings->data, F_OK) != 0)
+        return option_refuse(why, "%s:%d: " ODD_SPACE, settings->config, settings->odd_space_line);
+    log_warning("%s:%d: the value includes a no-break space or another Unicode space; quote it if "
+                "that is intended",
+                settings->config, settings->odd_space_line);
     return 0;
 }
 
@@ -124,7 +139,9 @@ static int read_value(struct file *file, char **value)
                              *value);
     *end = 0;
     *value = quote ? *value + 1 : trimmed(*value);
-    return quote ? 0 : spaces_check(file, *value);
+    if (!quote && has_odd_space(*value))
+        file->settings->odd_space_line = file->line;
+    return 0;
 }
 
 // An indented line may be a further value of a setting that can have several: "host:7401" is one.
@@ -154,21 +171,26 @@ static int take_line(struct file *file, char *line)
     normalize(name);
     if (goes_on(file, line, trimmed(name)))
         return read_value(file, &text) ? ERR_INVALID : set_from_file(file, file->last->name, text);
-    if (spaces_check(file, name))
-        return ERR_INVALID;
+    if (has_odd_space(name))
+        return option_refuse(file->why, ODD_SPACE);
     if (!*value)
         return option_refuse(file->why, "expected name = value");
     value = trimmed(value + 1);
     return read_value(file, &value) ? ERR_INVALID : set_from_file(file, trimmed(name), value);
 }
 
-// *number is that of the last line taken.
-static int take_lines(struct file *file, char *text, int *number)
+static int take_lines(struct file *file, char *text)
 {
     int err = 0;
 
-    for (; !err && text; *number += 1)
+    while (!err && text) {
+        file->line += 1;
         err = take_line(file, strsep(&text, "\n"));
+    }
+    if (err && file->settings->odd_space_line == file->line) { // the likely cause
+        file->why->size = 0;
+        return option_refuse(file->why, ODD_SPACE);
+    }
     return err;
 }
 
@@ -176,13 +198,12 @@ int command_line_read_file(const char *path, struct settings *settings, struct b
 {
     struct buffer line_why = {0}, bytes = {0};
     struct file file = {.settings = settings, .why = &line_why};
-    int number = 0;
     int err = text_file_read(path, FILE_SIZE_MAX, &bytes, &line_why);
 
     if (!err)
-        err = take_lines(&file, (char *)bytes.data, &number);
-    if (err && number)
-        buffer_add_format(why, "%s:%d: ", path, number);
+        err = take_lines(&file, (char *)bytes.data);
+    if (err && file.line)
+        buffer_add_format(why, "%s:%d: ", path, file.line);
     else if (err)
         buffer_add_format(why, "%s: ", path);
     buffer_add_slice(why, buffer_slice(&line_why));
@@ -482,7 +503,8 @@ void command_line_read(int argc, char **argv, struct settings *settings)
     settings_digest(settings);
     settings->argc = argc;
     settings->argv = argv;
-    if (processes_resolve(settings, machine_processors(), &why) ||
+    if (odd_space_check(settings, &why) ||
+        processes_resolve(settings, machine_processors(), &why) ||
         (settings->dev && dev_prepare(settings, &why)))
         option_fail(PROGRAM, &why);
     settings_share_memory(settings, machine_memory());
