@@ -37,9 +37,12 @@ static void survey_make(struct survey *survey, const struct options *options, st
     bool may_widen = !waits && options->format == FORMAT_TABLE;
     bool hurries = !(options->given & (GIVEN_WAIT | GIVEN_TIMEOUT));
 
-    if (hurries && (asks_all || (may_widen && options->is_terminal)))
+    if (hurries && options->is_terminal && (asks_all || may_widen))
         how.ask.after_first_ms = FURTHER_MS;
     survey_ask(survey, options->addresses, options->count, &how);
+    // A script's exit code depends on the members that are alive, so they get the whole timeout.
+    if (hurries && asks_all && !options->is_terminal)
+        survey_ask_rest(survey, SURVEY_LIVE, &how);
     if (hurries)
         how.ask.timeout_ms = FURTHER_MS;
     if (how.ask.aside && !how.ask.aside->ready(how.ask.aside->data))

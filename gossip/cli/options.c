@@ -109,7 +109,8 @@ static const struct option_row rows[] = {
      option_number, AT(wait), NULL, 0, OBSERVER_ROWS_MAX, .mark = GIVEN_WAIT,
      .repeat = OPTION_LAST},
     {"timeout", "TIME",
-     "Timeout per address (3s; 1s for further members), or in total with --wait (30s): 500ms, 10s, "
+     "Timeout per address (3s; on a terminal, 1s for further members), or in total with --wait "
+     "(30s): 500ms, 10s, "
      "5m, or seconds",
      option_seconds, AT(timeout_ms), NULL, 1, TIME_MAX_MS, .letter = 't', .mark = GIVEN_TIMEOUT,
      .repeat = OPTION_LAST},

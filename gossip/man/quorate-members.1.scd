@@ -97,7 +97,7 @@ dropped from the end of this list. Without a terminal, the width is COLUMNS, or
 	the filters. Then print the table and exit with status 0.
 
 *-t*, *--timeout*=TIME
-	Timeout per address, from 1ms to 1h (default: 3s, but when all members are queried, 1s after
+	Timeout per address, from 1ms to 1h (default: 3s, but on a terminal, 1s after
 	the first answer). With *--wait*, the total time
 	to wait (default: 30s). Write it as 500ms, 3s, 5m, or a number of seconds.
 

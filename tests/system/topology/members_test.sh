@@ -84,6 +84,15 @@ check_ring() {
     awk 'NR > 1 && length > 40 { exit 1 }' "$out" || fail "wider than 40: $(cat "$out")"
 }
 
+# A script waits for a member that is alive but takes over a second to answer.
+late_member_counts() {
+    kill -STOP "${ring_pids[n3]}"
+    (sleep 1.4 && kill -CONT "${ring_pids[n3]}") &
+    "$asker" --all --format json "$(address 1)" >"$out" 2>"$err"
+    wait $!
+    grep -qF '"asked":3,"answered":3' "$out"
+}
+
 check_trouble() {
     run 5 127.0.0.1:1 "127.0.0.1:$("$ring_port")"
     has "$err" '0 of 2 queried members answered' 'cannot connect'
@@ -183,6 +192,8 @@ start_node 1
 start_node 2
 start_node 3
 check_ring
+wait_for 'a late answer counts' late_member_counts
+run 0 --wait 3 --timeout 50s "$(address 1)" "$(address 2)" "$(address 3)"
 check_trouble
 check_strangers
 ring_kill n1
