@@ -406,6 +406,8 @@ key text, 2^32 - 1 requests and 1000 windows. For a longer trace, pipe in a pref
 	replay all windows, and other questions up to 24 before each window. With one window,
 	a scheme plans from the load that it is measured on, which is a best case. So is the first
 	window for ranges that split, because they start out fitted to its keys.
+	From the second window on, *drift* also has the rows _window-peak_ and _window-moved_,
+	with the start of the window in the column _at_.
 
 The trace determines each key's reads, writes and value size. *--read-share* and
 *--value-bytes* override it. *cluster* first writes every key, and then samples keys by

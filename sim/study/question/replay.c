@@ -240,8 +240,17 @@ static double stored_peak(const struct replay *replay)
     return peak / total;
 }
 
+static struct finding at_window(struct finding like, const struct workload *window,
+                                const struct workload *first)
+{
+    like.curve = true;
+    like.at = workload_setup(window)->trace->from - workload_setup(first)->trace->from;
+    return like;
+}
+
+// `out_windows` gets the findings of each window, unless it is NULL.
 static void replay_all(struct replay *replay, const struct trial *trial, uint64_t seed,
-                       struct findings *out)
+                       struct findings *out, struct findings *out_windows)
 {
     const struct workload *windows[TRACES_MAX] = {trial->workload}; // the latest first
     double peaks = 0, worst = 0, hindsight = 0, moved = 0, planned;
@@ -259,6 +268,12 @@ static void replay_all(struct replay *replay, const struct trial *trial, uint64_
         peaks += peak;
         worst = peak > worst ? peak : worst;
         moved += planned;
+        if (out_windows) {
+            finding_add(out_windows, at_window(of_load, windows[i], windows[measured]),
+                        "window-peak", peak);
+            finding_add(out_windows, at_window(of_keys, windows[i], windows[measured]),
+                        "window-moved", planned);
+        }
         planned = replay_plan(replay);
         hindsight += load_peak(replay);
     }
@@ -273,9 +288,13 @@ static void replay_all(struct replay *replay, const struct trial *trial, uint64_
 
 void question_replay(const struct trial *trial, uint64_t seed, struct findings *out)
 {
+    struct findings windows = {0};
     struct replay replay;
 
-    replay_all(&replay, trial, seed, out);
+    replay_all(&replay, trial, seed, out, &windows);
+    for (size_t i = 0; i < windows.count; i++) // after the means, whose positions are released
+        finding_add(out, windows.list[i], windows.list[i].metric, windows.list[i].value);
+    findings_done(&windows);
     scheme_free(replay_end(&replay));
 }
 
@@ -310,7 +329,7 @@ void question_ranges(const struct trial *trial, uint64_t seed, struct findings *
     uint16_t *owners;
     int err;
 
-    replay_all(&replay, trial, seed, out);
+    replay_all(&replay, trial, seed, out, NULL);
     qsort(replay.keys, replay.count, sizeof *replay.keys, by_rank);
     owners = owners_new(&replay);
     finding_add(out, (struct finding){.subject = "keys", .copies = "1"}, "scan-nodes",

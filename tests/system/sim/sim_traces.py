@@ -67,6 +67,11 @@ class Windows(unittest.TestCase):
         for scheme in self.PLANNERS:
             for *windows, replayed in peaks(find, scheme), find(scheme=scheme, metric="moved"):
                 self.assertAlmostEqual(sum(windows[1:]) / 5, replayed, places=6, msg=scheme)
+            for hour in range(1, 6):
+                self.assertAlmostEqual(*find(scheme=scheme, metric="window-peak", at=3600 * hour),
+                                       peaks(find, scheme)[hour], places=6)
+                self.assertAlmostEqual(*find(scheme=scheme, metric="window-moved", at=3600 * hour),
+                                       find(scheme=scheme, metric="moved")[hour], places=6)
         self.assertEqual(peaks(find, "static-balanced")[0], peaks(find, "static")[0])
 
     def test_a_short_last_window_is_left_out(self):
