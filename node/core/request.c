@@ -24,6 +24,7 @@
 #include "node/core/prepare/behind.h"
 #include "node/core/relay/relay.h"
 #include "node/core/route/forward.h"
+#include "node/core/route/owners_first.h"
 #include "node/core/route/returning.h"
 #include "node/core/route/succession.h"
 #include "node/core/runtime/operation.h"
@@ -255,16 +256,19 @@ static void data_request(struct node *node, const struct origin *origin,
                          const struct request *request)
 {
     const char *text = NULL;
+    bool is_put_check = request->method == METHOD_PUT && request->owners == OWNERS_CHECK;
     struct key key;
     int err = data_refusal(node, request, &text);
 
-    if (!err && is_typed(request))
+    if (!err && is_typed(request) && !is_put_check) // which needs no valid value
         err = request_is_commit(request) ? commit_refusal(node, request, &text)
                                          : typed_refusal(node, request, &text);
     if (!err) {
         err = request_locate(node, request, &key);
         text = err ? key_refusal(node, request) : NULL;
     }
+    if (!err && request->owners && !owners_first_admit(node, origin, request, key.shard))
+        return;
     if (!err && slice_is(request->bucket, PREMISES_BUCKET) && method_writes(request->method))
         err = premises_protect(node, &request, node->uncounted && !node->uncounted->who.is_node,
                                &text);

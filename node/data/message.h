@@ -61,6 +61,14 @@ enum condition {
 };
 extern const char *const condition_names[]; // "none", "absent", ... as above, then NULL
 
+// What a node does if it reaches fewer owners than a request's level needs.
+enum owners_rule {
+    OWNERS_ANY,   // it uses fallback nodes
+    OWNERS_FIRST, // it only reports how many it reaches
+    OWNERS_CHECK  // it only reports that, even if they are enough
+};
+extern const char *const owners_rule_names[]; // "any", "first", "check", then NULL
+
 enum conflict_rule {
     CONFLICT_SIBLINGS, // a read shows all concurrent versions
     CONFLICT_LWW       // a read shows the one with the highest stamp
@@ -253,7 +261,8 @@ struct request {
     bool is_led;        // a plain write that goes through the leader; each node decides that itself
     bool is_global;     // its Redis connection reads and writes a majority of all regions' owners
     uint8_t removes;    // REMOVES_*, or 0; it is not sent
-    uint64_t about;     // the member that is to answer; 0: the node that receives the request
+    enum owners_rule owners; // it is not forwarded
+    uint64_t about;          // the member that is to answer; 0: the node that receives the request
     struct lock_use lock;
     struct premise premise;
     union { // selected by method_row.params; the largest is first, so that initializers clear all
@@ -457,6 +466,11 @@ struct access_result {
     uint32_t row_count, key_count;
 };
 
+struct owner_counts {
+    uint32_t reachable; // at most `needed`
+    uint32_t needed;
+};
+
 struct reply {
     enum method method;
     int err;            // 0 or ERR_*; with an error, the union is zero unless it is `kv`
@@ -465,7 +479,12 @@ struct reply {
     bool more;          // a listing has another page
     bool is_over_quota; // the cause of the error, for front ends; it is not sent
     bool fallback_only; // get, group: no owner answered, so stored values may be missing
+    bool owners_option; // ping: the node accepts request.owners
+    bool degraded;      // ping: the node cannot reach some member
     struct slice after; // the cursor for that page
+    struct owner_counts owners; // with ERR_UNAVAILABLE: the report for request.owners, or zero
+    uint64_t fallbacks;         // fallback nodes among the replicas that answered
+    struct slice region;        // of a report, or a read with fallbacks, if the level is `local`
     struct kept_requester *slow_client; // an entry of the slow log, for the driver to complete
     union { // selected by method_row.result; the largest is first, so that initializers clear all
         struct kv_result kv;

@@ -27,6 +27,7 @@ enum {
     X(HEADER_TARGET, "x-amz-target")                                                               \
     X(HEADER_AMZ_DATE, "x-amz-date")                                                               \
     X(HEADER_CONTEXT, "quorate-context")                                                           \
+    X(HEADER_OWNERS, "quorate-owners")                                                             \
     X(HEADER_LAST_EVENT_ID, "last-event-id")                                                       \
     X(HEADER_IF_MATCH, "if-match")                                                                 \
     X(HEADER_IF_NONE_MATCH, "if-none-match")                                                       \

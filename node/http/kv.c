@@ -102,6 +102,14 @@ static int read_blind(const char *text, void *out)
     return *blind == BLIND_SIBLINGS || strcmp(text, "overwrite") == 0 ? 0 : ERR_INVALID;
 }
 
+static int read_owners(const char *text, void *out)
+{
+    enum owners_rule *rule = out;
+
+    *rule = strcmp(text, "first") == 0 ? OWNERS_FIRST : OWNERS_CHECK;
+    return *rule == OWNERS_FIRST || strcmp(text, "check") == 0 ? 0 : ERR_INVALID;
+}
+
 // The body may repeat an amount, but not contradict it.
 static int amount_read(struct reading *reading, struct slice text, bool negates)
 {
@@ -156,6 +164,7 @@ static const struct param params[] = {
     {"timeout", KEYED | LISTS | SHOWS, read_timeout,
      "a duration with a unit, up to 60s, such as 500ms", AT(request.timeout_ms)},
     {"method", WRITES | ADDS, read_method, "either put or delete, with POST", AT(method)},
+    {"owners", KEYED, read_owners, "first or check", AT(request.owners)},
     {0},
 };
 
@@ -563,6 +572,9 @@ static int request_read(struct reading *reading, const struct http_request *http
     }
     if (status == 0 && writes)
         status = restrictions_check(http, reading->why);
+    // Older nodes ignore this header, but refuse the parameter.
+    if (status == 0 && reading->method & KEYED && http->headers[HEADER_OWNERS].size)
+        status = param_read(reading, slice_of_text("owners"), http->headers[HEADER_OWNERS]);
     if (status == 0)
         status = query_read(reading, http->query);
     if (status == 0 && writes)
@@ -692,6 +704,17 @@ static void add_headers(const struct reply *reply, struct buffer *out)
 
     if (reply->fallback_only)
         buffer_add_format(out, "Quorate-Fallback-Only: true\r\n");
+    if (kv->acks || kv->replies)
+        buffer_add_format(out, "Quorate-Replicas: %" PRIu32 "\r\n",
+                          kv->acks ? kv->acks : kv->replies);
+    if (reply->fallbacks)
+        buffer_add_format(out, "Quorate-Fallbacks: %" PRIu64 "\r\n", reply->fallbacks);
+    if (reply->owners.needed)
+        buffer_add_format(out, "Quorate-Owners: %" PRIu32 "/%" PRIu32 "\r\n",
+                          reply->owners.reachable, reply->owners.needed);
+    if (reply->region.size)
+        buffer_add_format(out, "Quorate-Region: %.*s\r\n", (int)reply->region.size,
+                          (const char *)reply->region.data);
     if (!kv->token.size)
         return;
     buffer_add_format(out, "Quorate-Context: ");

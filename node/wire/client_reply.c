@@ -31,7 +31,7 @@ void reply_encode(uint32_t id, const struct reply *reply, struct buffer *out)
 {
     if (quick_got_write(id, reply, out) || quick_stored_write(id, reply, out))
         return;
-    if (reply->err && !anything_known(reply)) {
+    if (reply->err && !reply->owners.needed && !anything_known(reply)) {
         reply_encode_error(id, reply->err, reply->text, out);
         return;
     }
@@ -98,8 +98,7 @@ int reply_decode_more(struct slice frame, enum method method, struct wire_decode
             return ERR_PROTOCOL;
         error_read(error, &reply.err, &reply.text);
     }
-    if (!reply.err ||
-        (method_is(method, M_COUNTS) && envelope.result->type != MSGPACK_OBJECT_NIL)) {
+    if (!reply.err || (method_has_key(method) && envelope.result->type != MSGPACK_OBJECT_NIL)) {
         fields = pack_fields_of(envelope.result);
         result_read(&fields, decoder, &reply);
         if (fields.failed)

@@ -62,7 +62,7 @@ static bool is_quick(const struct request *request)
 {
     return request->method == METHOD_GET && request->r >= LEVEL_DEFAULT &&
            request->pr == LEVEL_DEFAULT && !request->strict && !request->latest &&
-           !request->explain;
+           !request->explain && !request->owners;
 }
 
 void request_encode(uint32_t id, const struct request *request, struct buffer *out)

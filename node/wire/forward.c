@@ -199,16 +199,15 @@ static uint64_t lease_read(struct reader *reader)
 
 void forward_encode(const struct message *message, struct buffer *out)
 {
-    const struct request *request = message->request;
-    struct request bare;
+    struct request bare = *message->request;
+    const struct request *request = &bare;
 
+    bare.owners = OWNERS_ANY; // the forwarding node has applied it, and release 0.7 would refuse it
     if (message->lease_end_us)
         lease_write(message->lease_end_us, out);
     if (request_is_program(request)) {
         attachment_write(PROGRAM, request->write.value, out);
-        bare = *request;
         bare.write.value.size = 0;
-        request = &bare;
     } else if (request_is_commit(request)) {
         attachment_write(OTHERS, request->write.others, out);
     }

@@ -56,6 +56,8 @@ static const struct option options[] = {
     OPTION("node", ID, about, 0, RELAYED),
     OPTION("timeout_ms", U32, timeout_ms, TIMEOUT_MS_MAX, RELAYED),
     OPTION("explain", BOOL, explain, 0, M(GET) | STORES | M(EXPIRE) | M(ADD)),
+    {FIELD_WORDS("owners", ENUM, request, owners, owners_rule_names),
+     M(GET) | STORES | M(EXPIRE) | M(ADD) | M(GROUP), 0},
     OPTION("amount", I64, write.amount, 0, M(ADD)),
     OPTION("bucket", BIN, bucket, 0, M(SCAN)),
     OPTION("after", BIN, list.after, 0, M(SCAN) | M(HELD) | M(KEYS) | M(GROUP)),
@@ -206,6 +208,7 @@ static const char *wanted(const struct field *field, struct arena *arena)
     case FIELD_ENUM:
         return field->more == blind_names         ? "siblings or overwrite"
                : field->more == condition_names   ? "absent, present, unchanged or any"
+               : field->more == owners_rule_names ? "any, first or check"
                : field->more == feed_start_names  ? "now or snapshot"
                : field->more == plan_action_names ? "show, add, commit or abort"
                : field->more == access_action_names

@@ -192,7 +192,7 @@ void quick_get_answer(const struct quick_get *get, struct buffer *out)
 bool quick_got_write(uint32_t id, const struct reply *reply, struct buffer *out)
 {
     if (reply->method != METHOD_GET || reply->err || reply->epoch || reply->kv.has_explain ||
-        reply->fallback_only)
+        reply->fallback_only || reply->fallbacks)
         return false;
     values_write(id, reply->kv.found, reply->kv.versions, reply->kv.version_count, out);
     rest_write(reply->kv.token, reply->kv.replies, reply->kv.r, reply->kv.unanimous, out);

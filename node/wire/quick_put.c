@@ -14,7 +14,8 @@ static bool is_quick(const struct request *request)
 {
     return request->method == METHOD_PUT && request->w >= LEVEL_DEFAULT &&
            request->pw == LEVEL_DEFAULT && !request->strict && !request->write.condition &&
-           request->write.ttl_ms <= UINT32_MAX && !request->set && !request->explain;
+           request->write.ttl_ms <= UINT32_MAX && !request->set && !request->explain &&
+           request->owners != OWNERS_CHECK;
 }
 
 static uint8_t *options_write(uint8_t *at, const struct request *request)
@@ -31,6 +32,8 @@ static uint8_t *options_write(uint8_t *at, const struct request *request)
         at = flat_number(flat_text(at, "ttl_ms"), request->write.ttl_ms);
     if (request->timeout_ms)
         at = flat_number(flat_text(at, "timeout_ms"), request->timeout_ms);
+    if (request->owners)
+        at = flat_text(flat_text(at, "owners"), "first");
     return at;
 }
 
@@ -43,7 +46,7 @@ bool quick_put_ask(uint32_t id, const struct request *request, struct buffer *ou
         return false;
     options = (request->w != LEVEL_DEFAULT) + request->write.has_token +
               (request->write.blind != BLIND_DEFAULT) + (request->write.ttl_ms != 0) +
-              (request->timeout_ms != 0);
+              (request->timeout_ms != 0) + (request->owners != OWNERS_ANY);
     at = buffer_reserve(out, FRAME_SIZE + request->bucket.size + request->key.size +
                                  request->write.value.size + request->write.token.size);
     *at++ = 0x94;
@@ -92,6 +95,11 @@ static void options_read(struct reader *reader, struct quick_put *out)
         reader->failed |= out->timeout_ms > TIMEOUT_MS_MAX;
         left -= 1;
     }
+    if (left > 0 && flat_pass_text(reader, "owners")) {
+        flat_expect_text(reader, "first");
+        out->owners = OWNERS_FIRST;
+        left -= 1;
+    }
     reader->failed |= left != 0;
 }
 
@@ -136,6 +144,7 @@ void quick_put_request(const struct quick_put *put, struct request *out)
     out->write.blind = put->blind;
     out->write.ttl_ms = put->ttl_ms;
     out->timeout_ms = put->timeout_ms;
+    out->owners = put->owners;
 }
 
 // ---- replies ------------------------------------------------------------------------------------
@@ -145,7 +154,7 @@ bool quick_stored_write(uint32_t id, const struct reply *reply, struct buffer *o
     uint8_t *at;
 
     if (reply->method != METHOD_PUT || reply->err || reply->epoch || reply->kv.has_explain ||
-        reply->kv.replaced || !reply->kv.dot.counter || !reply->kv.token.size)
+        reply->fallbacks || reply->kv.replaced || !reply->kv.dot.counter || !reply->kv.token.size)
         return false;
     at = buffer_reserve(out, FRAME_SIZE + reply->kv.token.size);
     *at++ = 0x94;

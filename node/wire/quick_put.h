@@ -14,6 +14,7 @@ struct quick_put {
     int w;               // level
     uint32_t timeout_ms; // 0: the default
     uint32_t ttl_ms;     // 0: none
+    enum owners_rule owners;
     enum blind blind;
     bool has_token;
     struct slice token;

@@ -56,6 +56,8 @@ static const struct field get_fields[] = {
     RESULT(U32, kv, r),
     RESULT(BOOL, kv, unanimous),
     FIELD(TRUE, reply, fallback_only),
+    FIELD(NAME, reply, region),
+    FIELD(SOME, reply, fallbacks),
     FIELD(SOME, reply, epoch),
     FIELD_ITEMS("explain", MAYBE, reply, kv.explain, kv.has_explain, &explain, 0),
 };
@@ -66,6 +68,7 @@ static const struct field put_fields[] = {
     RESULT(U32, kv, acks),
     RESULT(U32, kv, w),
     RESULT(TRUE, kv, replaced),
+    FIELD(SOME, reply, fallbacks),
     FIELD(SOME, reply, epoch),
     FIELD_ITEMS("explain", MAYBE, reply, kv.explain, kv.has_explain, &explain, 0),
 };
@@ -76,6 +79,7 @@ static const struct field add_fields[] = {
     FIELD_AS("context", TOKEN, reply, kv.token),
     RESULT(U32, kv, acks),
     RESULT(U32, kv, w),
+    FIELD(SOME, reply, fallbacks),
     FIELD(SOME, reply, epoch),
     FIELD_ITEMS("explain", MAYBE, reply, kv.explain, kv.has_explain, &explain, 0),
 };
@@ -87,6 +91,7 @@ static const struct field expire_fields[] = {
     RESULT(U32, kv, acks),
     RESULT(U32, kv, w),
     RESULT(TIME, kv, expires_ms),
+    FIELD(SOME, reply, fallbacks),
     FIELD(SOME, reply, epoch),
     FIELD_ITEMS("explain", MAYBE, reply, kv.explain, kv.has_explain, &explain, 0),
 };
@@ -113,6 +118,8 @@ static const struct field group_fields[] = {
     FIELD(BOOL, reply, more),
     FIELD(BIN, reply, after),
     FIELD(TRUE, reply, fallback_only),
+    FIELD(NAME, reply, region),
+    FIELD(SOME, reply, fallbacks),
     FIELD(SOME, reply, epoch),
     FIELD_ITEMS("count", MAYBE, reply, scan.count, scan.has_count, &counts, 0),
 };
@@ -517,6 +524,20 @@ static const struct shape shapes[METHOD_COUNT] = {
     [METHOD_CHANGES] = SHAPE(changes_fields, reply),
 };
 
+static const struct field owners_fields[] = {
+    FIELD_AS("owners_reachable", U32, reply, owners.reachable),
+    FIELD_AS("owners_needed", U32, reply, owners.needed),
+    FIELD(NAME, reply, region),
+};
+static const struct shape owners_report = SHAPE(owners_fields, reply);
+
+// These follow the fields that a ping shares with the status.
+static const struct field ping_fields[] = {
+    FIELD(TRUE, reply, owners_option),
+    FIELD(TRUE, reply, degraded),
+};
+static const struct shape ping_flags = SHAPE(ping_fields, reply);
+
 // A write whose condition does not hold is told what is there, as by a get.
 static const struct shape *shape_of(const struct reply *reply)
 {
@@ -528,11 +549,17 @@ static const struct shape *shape_of(const struct reply *reply)
 
 void result_write(const struct reply *reply, struct buffer *out)
 {
-    const struct shape *shape = shape_of(reply);
+    const struct shape *shape = reply->owners.needed ? &owners_report : shape_of(reply);
     enum method_result result = method_rows[reply->method].result;
 
     if (result == RESULT_FEED) {
         changes_write(reply, out);
+        return;
+    }
+    if (reply->method == METHOD_PING) {
+        pack_map(out, shape_count(shape, reply->status) + shape_count(&ping_flags, reply));
+        shape_write_fields(shape, reply->status, out);
+        shape_write_fields(&ping_flags, reply, out);
         return;
     }
     if (result != RESULT_CLUSTER) {
@@ -561,4 +588,8 @@ void result_read(struct pack_fields *fields, struct wire_decoder *decoder, struc
     if (method_rows[out->method].result == RESULT_CLUSTER)
         record_read(fields, decoder, out);
     shape_read(shape_of(out), fields, &decoder->arena, into);
+    if (out->method == METHOD_PING)
+        shape_read(&ping_flags, fields, &decoder->arena, out);
+    if (out->err == ERR_UNAVAILABLE)
+        shape_read(&owners_report, fields, &decoder->arena, out);
 }

@@ -52,7 +52,7 @@ static void err_write(int err, struct buffer *out)
 
 static void bytes_write(enum field_type type, struct slice bytes, struct buffer *out)
 {
-    if (type == FIELD_TEXT)
+    if (type == FIELD_TEXT || type == FIELD_NAME)
         write_text(out, bytes);
     else if (type == FIELD_TOKEN && !bytes.size)
         pack_nil(out);
@@ -98,6 +98,7 @@ void field_write(const struct field *field, const void *from, struct buffer *out
     case FIELD_TOKEN:
     case FIELD_HASH:
     case FIELD_TEXT:
+    case FIELD_NAME:
         bytes_write(field->type, *(const struct slice *)at, out);
         break;
     case FIELD_CHARS:
@@ -121,6 +122,8 @@ static bool is_there(const struct field *field, const void *from)
         return *((const bool *)from + field->place);
     if (field->type == FIELD_SOME)
         return *(const uint64_t *)((const char *)from + field->place);
+    if (field->type == FIELD_NAME)
+        return ((const struct slice *)((const char *)from + field->place))->size;
     return field->type != FIELD_MAYBE || *((const bool *)from + field->count);
 }
 
@@ -146,17 +149,22 @@ void shape_write_fields(const struct shape *shape, const void *from, struct buff
     }
 }
 
-void shape_write(const struct shape *shape, const void *from, struct buffer *out)
+uint32_t shape_count(const struct shape *shape, const void *from)
 {
     uint32_t count = 0;
 
+    for (uint32_t i = 0; i < shape->count; i++)
+        count += is_there(&shape->fields[i], from);
+    return count;
+}
+
+void shape_write(const struct shape *shape, const void *from, struct buffer *out)
+{
     if (!shape->fields->name_size) {
         field_write(shape->fields, from, out);
         return;
     }
-    for (uint32_t i = 0; i < shape->count; i++)
-        count += is_there(&shape->fields[i], from);
-    pack_map(out, count);
+    pack_map(out, shape_count(shape, from));
     shape_write_fields(shape, from, out);
 }
 
@@ -293,6 +301,7 @@ int field_read(const struct field *field, const msgpack_object *value, struct ar
     case FIELD_BIN:
     case FIELD_TOKEN:
     case FIELD_TEXT:
+    case FIELD_NAME:
         return pack_take_raw(value, at);
     case FIELD_HASH:
         return pack_take_raw(value, at) || ((struct slice *)at)->size != TREE_KEY_SIZE ? ERR_INVALID

@@ -31,6 +31,7 @@ enum field_type {
     FIELD_TOKEN, // the same; nil for none
     FIELD_HASH,  // the same, of a tree key
     FIELD_TEXT,  // struct slice
+    FIELD_NAME,  // the same; left out when it is empty
     FIELD_CHARS, // an array of `max` characters, terminated
     FIELD_CLOCK,
     FIELD_LIST,  // a pointer to `items`; `count` says where their number stands; at most `max`
@@ -78,7 +79,8 @@ struct shape {
 // A map of all fields.
 void shape_write(const struct shape *shape, const void *from, struct buffer *out);
 
-// The fields alone, for a map that has others too.
+// The fields alone, for a map that has others too, and how many of them are written.
+uint32_t shape_count(const struct shape *shape, const void *from);
 void shape_write_fields(const struct shape *shape, const void *from, struct buffer *out);
 
 // What is read points into the bytes, or lives in the arena. Sets fields->failed on anything that

@@ -277,6 +277,7 @@ struct reply *reply_failure(struct node *node, struct poll *poll, int err, const
     reply->text = slice_of_text(text);
     if (method_rows[reply->method].result != RESULT_KV)
         return reply;
+    reply->fallbacks = quorum_count(&poll->quorum) - quorum_owner_count(&poll->quorum);
     if (poll_reads(poll)) {
         reply->kv.r = poll->quorum.needed;
         reply->kv.replies = quorum_count(&poll->quorum);

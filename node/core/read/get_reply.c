@@ -74,6 +74,9 @@ void get_reply_error(struct node *node, struct get *get, int err)
 void get_mark_fallback_only(struct node *node, const struct poll *poll, struct reply *reply)
 {
     reply->fallback_only = quorum_owner_count(&poll->quorum) == 0;
+    reply->fallbacks = quorum_count(&poll->quorum) - quorum_owner_count(&poll->quorum);
+    if (reply->fallbacks && poll->quorum.remote)
+        reply->region = slice_of_text(region_own(node));
     node->counts.fallback_reads += reply->fallback_only;
 }
 

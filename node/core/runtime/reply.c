@@ -63,7 +63,8 @@ static const struct reply *reply_bare(struct node *node, const struct reply *rep
 // An unverified premise is a step of a protocol, and no client sees it.
 static bool is_failure(const struct reply *reply)
 {
-    return reply->err && (reply->err != ERR_UNVERIFIED || reply->method == METHOD_CHANGES);
+    return reply->err && !reply->owners.needed &&
+           (reply->err != ERR_UNVERIFIED || reply->method == METHOD_CHANGES);
 }
 
 void reply_send(struct node *node, const struct origin *origin, const struct reply *reply)

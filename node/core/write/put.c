@@ -242,6 +242,7 @@ static void put_succeed(struct node *node, struct put *put)
     check(put->state == PUT_REPLICATING && put->dot.actor && put->dot.counter);
     if (method_rows[reply->method].result == RESULT_KV) {
         reply->kv.acks = quorum_count(&poll->quorum);
+        reply->fallbacks = reply->kv.acks - quorum_owner_count(&poll->quorum);
         reply->kv.w = poll->quorum.needed;
         reply->kv.dot = put->dot;
         reply->kv.token = arena_copy(&node->arena, buffer_slice(&put->token));

@@ -191,6 +191,11 @@ static void outcome_say(struct stage *stage, const struct asked *asked, const st
     } else {
         buffer_add_format(out, "ok");
     }
+    if (asked->shows_fallbacks && reply->fallbacks)
+        buffer_add_format(out, "; fallback nodes: %" PRIu64, reply->fallbacks);
+    if (asked->shows_fallbacks && reply->region.size)
+        buffer_add_format(out, "; in %.*s", (int)reply->region.size,
+                          (const char *)reply->region.data);
     buffer_add_format(out, "\n");
     if (reply_kv(reply)->has_explain)
         explain_say(stage, asked, &reply->kv.explain, out);
@@ -295,6 +300,16 @@ static enum condition condition_read(struct stage *stage, const char *word)
     return CONDITION_NONE;
 }
 
+static enum owners_rule owners_read(struct stage *stage, const char *word)
+{
+    for (int i = 0; owners_rule_names[i]; i++) {
+        if (strcmp(word, owners_rule_names[i]) == 0)
+            return (enum owners_rule)i;
+    }
+    stage_wrong(stage, "owners=any, first or check, not %s", word);
+    return OWNERS_ANY;
+}
+
 static void token_take(struct stage *stage, struct phrase *words, struct request *out)
 {
     const char *name = phrase_value(words, "token", NULL);
@@ -327,6 +342,7 @@ void request_make(struct stage *stage, struct phrase *words, enum method method,
     stage_name(stage, words, &out->bucket, &out->key);
     out->timeout_ms = (uint32_t)ms_read(stage, words, "timeout", "2s", TIMEOUT_MS_MAX);
     out->strict = phrase_flag(words, "strict");
+    out->owners = owners_read(stage, phrase_value(words, "owners", "any"));
     out->explain = phrase_flag(words, "explain");
     if (method != METHOD_GROUP)
         token_take(stage, words, out);
@@ -385,6 +401,7 @@ static struct asked *ask(struct stage *stage, struct phrase *words, const struct
     asked = stage_asked_new(stage, words, node, request->method);
     if (!asked)
         return NULL;
+    asked->shows_fallbacks = phrase_value(words, "owners", NULL) != NULL;
     capture_request(stage, asked, request);
     if (request->lock.mode && host_node(stage->sim, node)) // the client protocol has no locks
         host_step(

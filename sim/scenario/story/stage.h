@@ -53,6 +53,7 @@ struct asked {
     uint64_t ticket;
     uint64_t began_us;
     uint32_t node;
+    bool shows_fallbacks;
     bool answered;
     struct phrase words; // of the command
     struct buffer text;  // how it ended

@@ -207,6 +207,8 @@ static void assert_response(const struct reply *reply, unsigned form, int status
 
 static void test_responses(void **state)
 {
+    static const char counted[] =
+        "Quorate-Replicas: 2\r\nQuorate-Context: YWJj\r\nETag: \"YWJj\"\r\n";
     struct version versions[] = {
         {.dot = {1, 2}, .stamp = 7 << 16, .value = slice_of_text("x")},
         {.dot = {3, 4}, .stamp = 8 << 16, .expires_ms = 9, .value = slice_of("\xff", 1)}};
@@ -218,9 +220,9 @@ static void test_responses(void **state)
                           .kv.r = 2};
 
     (void)state;
-    assert_response(&reply, 0, 200, tagged, "x");
+    assert_response(&reply, 0, 200, counted, "x");
     reply.kv.version_count = 2;
-    assert_response(&reply, 0, 300, tagged,
+    assert_response(&reply, 0, 300, counted,
                     "{\"found\":true,\"values\":[{\"value\":\"x\",\"encoding\":\"utf8\","
                     "\"stamp_ms\":7,\"dot\":\"0000000000000001:2\",\"expires_ms\":null},"
                     "{\"value\":\"/w==\",\"encoding\":\"base64\",\"stamp_ms\":8,"
@@ -228,10 +230,19 @@ static void test_responses(void **state)
                     "\"replies\":2,\"r\":2,\"unanimous\":false}\n");
     reply.kv.version_count = 0;
     reply.kv.token = (struct slice){0};
-    assert_response(&reply, 0, 404, "", "NOT_FOUND there is no value\n");
-    assert_response(&reply, KV_JSON, 404, "",
+    assert_response(&reply, 0, 404, "Quorate-Replicas: 2\r\n", "NOT_FOUND there is no value\n");
+    assert_response(&reply, KV_JSON, 404, "Quorate-Replicas: 2\r\n",
                     "{\"found\":false,\"values\":[],\"context\":null,\"replies\":2,\"r\":2,"
                     "\"unanimous\":false}\n");
+    reply = (struct reply){.method = METHOD_PUT, .kv.acks = 3, .fallbacks = 1};
+    assert_response(&reply, 0, 204, "Quorate-Replicas: 3\r\nQuorate-Fallbacks: 1\r\n", "");
+    reply = (struct reply){.method = METHOD_PUT,
+                           .err = ERR_UNAVAILABLE,
+                           .owners = {1, 2},
+                           .region = slice_of_text("eu")};
+    assert_response(&reply, 0, 503,
+                    "Quorate-Owners: 1/2\r\nQuorate-Region: eu\r\nRetry-After: 1\r\n",
+                    "UNAVAILABLE \n");
     reply = (struct reply){.method = METHOD_PUT, .kv.token = slice_of_text("abc")};
     assert_response(&reply, KV_JSON, 204, tagged, "");
     reply = (struct reply){

@@ -285,13 +285,13 @@ static void unknown_options(void **state)
     pack_key_u64(&bytes, "r", 2);
     pack_key_u64(&bytes, "rr", 2);
     expect_refusal(&bytes, ERR_INVALID,
-                   "get: no option rr; it has r, pr, strict, latest, timeout_ms, explain");
+                   "get: no option rr; it has r, pr, strict, latest, timeout_ms, explain, owners");
     // an option of another method, even when nil
     begin_get(&bytes, 1);
     pack_text(&bytes, "w");
     pack_nil(&bytes);
     expect_refusal(&bytes, ERR_INVALID,
-                   "get: no option w; it has r, pr, strict, latest, timeout_ms, explain");
+                   "get: no option w; it has r, pr, strict, latest, timeout_ms, explain, owners");
     begin(&bytes, "ping", 1);
     pack_map(&bytes, 1);
     pack_key_u64(&bytes, "r", 1);

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+// Only the node that the client has contacted decides, before it forwards or stores anything. An
+// admitted request is an ordinary one, and uses fallback nodes if owners fail later.
+#include "node/core/route/owners_first.h"
+
+#include "node/core/bucket/bucket.h"
+#include "node/core/quorum/guest.h"
+#include "node/core/quorum/levels.h"
+#include "node/core/runtime/owners.h"
+#include "node/core/runtime/park.h"
+#include "node/core/runtime/peers.h"
+#include "node/core/runtime/reply.h"
+#include "node/data/region.h"
+
+#include <inttypes.h>
+
+// At `each`, a surplus in one region does not make up for another region.
+static struct owner_counts owners_count(const struct node *node, uint32_t shard, int level)
+{
+    uint8_t groups[REGIONS_MAX] = {(uint8_t)((1u << replicas_count(node)) - 1)};
+    struct owner_counts counts = {0};
+    uint32_t group_count = 1;
+
+    if (cluster_has_regions(node) && level == LEVEL_LOCAL)
+        groups[0] = (uint8_t)owners_local(node, shard);
+    else if (cluster_has_regions(node) && level == LEVEL_EACH)
+        group_count = topology_region_groups(node->topology, shard, groups);
+    for (uint32_t i = 0; i < group_count; i++) {
+        int resolved = level_resolve(level, (uint32_t)__builtin_popcount(groups[i]));
+        uint32_t needed = resolved > 0 ? (uint32_t)resolved : 1; // a bad level is refused later
+        uint32_t reachable = owners_reachable_among(node, shard, groups[i]);
+
+        counts.needed += needed;
+        counts.reachable += reachable < needed ? reachable : needed;
+    }
+    return counts;
+}
+
+bool owners_first_admit(struct node *node, const struct origin *origin,
+                        const struct request *request, uint32_t shard)
+{
+    bool is_check = request->owners == OWNERS_CHECK;
+    struct bucket_properties bucket;
+    struct owner_counts counts;
+    struct reply *reply;
+    uint64_t waits_for;
+    int level;
+
+    if (!is_check && (!guests_allowed(node, request->strict) || request_is_led(request) ||
+                      owners_reachable(node, shard) == replicas_count(node)))
+        return true;
+    // The bucket's level may be `local`. Other requests wait in locality_admit, and return here.
+    if (cluster_has_regions(node) &&
+        bucket_lookup(node, request->bucket, &bucket, &waits_for) == ERR_AGAIN) {
+        if (is_check)
+            park_request(node, origin, request, waits_for);
+        return !is_check;
+    }
+    bucket = *bucket_last_known(node, request->bucket);
+    level = method_writes(request->method) ? level_pick(request->w, bucket.w, LEVEL_QUORUM)
+                                           : level_pick(request->r, bucket.r, LEVEL_QUORUM);
+    counts = owners_count(node, shard, level);
+    if (!is_check && (bucket.strict || counts.reachable == counts.needed))
+        return true;
+    reply = reply_new(node, request->method);
+    reply->err = ERR_UNAVAILABLE;
+    reply->owners = counts;
+    if (cluster_has_regions(node) && level == LEVEL_LOCAL)
+        reply->region = slice_of_text(region_own(node));
+    reply->text = slice_of_text(arena_text(
+        &node->arena,
+        "%s: %s reaches %" PRIu32 " of the %" PRIu32 " owners that are needed: nothing was done",
+        method_title(request->method), node->settings.self.name, counts.reachable, counts.needed));
+    reply_send(node, origin, reply);
+    return false;
+}
