@@ -2,6 +2,7 @@
 // quorate: the client program. One command per row; common options may also stand before the
 // command.
 #include "base/err.h"
+#include "base/signals.h"
 #include "base/version.h"
 #include "client/bench/options.h"
 #include "client/cli/backup/cli_backup.h"
@@ -532,6 +533,7 @@ int main(int argc, char **argv)
     int leading, words;
 
     streams_hold();
+    signals_init();
     (void)signal(SIGPIPE, SIG_IGN);
     (void)atexit(stdio_end);
     if (argc > 2 && !strcmp(argv[1], "help") && argv[2][0] != '-') {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // quorate-sim: experiments on clusters that are not there.
 #include "base/err.h"
+#include "base/signals.h"
 #include "base/version.h"
 #include "sim/cluster/experiment/cluster.h"
 #include "sim/cluster/experiment/detection.h"
@@ -29,6 +30,7 @@ static const char help[] =
 
 int main(int argc, char **argv)
 {
+    signals_init();
     if (argc > 1 && strcmp(argv[1], "placement") == 0)
         return placement_main(argc - 1, argv + 1);
     if (argc > 1 && strcmp(argv[1], "cluster") == 0)

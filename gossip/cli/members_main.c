@@ -3,6 +3,7 @@
 // other side nothing and leaves no trace there. Answers are laid side by side and printed once.
 #include "base/err.h"
 #include "base/sheet.h"
+#include "base/signals.h"
 #include "gossip/cli/column.h"
 #include "gossip/cli/diff.h"
 #include "gossip/cli/options.h"
@@ -500,6 +501,7 @@ int main(int argc, char **argv)
     struct options options;
     int code;
 
+    signals_init();
     setlocale(LC_CTYPE, "C.UTF-8");
     members_options_read(argc, argv, &options);
     code = run(&options);

@@ -3,6 +3,7 @@
 #include "gossip/cli/terminal.h"
 
 #include "base/err.h"
+#include "base/signals.h"
 #include "base/text.h"
 
 #include <errno.h>
@@ -81,10 +82,8 @@ void terminal_close(void)
 
 static void on_end(int number)
 {
-    struct sigaction usual = {.sa_handler = SIG_DFL};
-
     terminal_close();
-    sigaction(number, &usual, NULL);
+    signal_restore(number);
     raise(number);
 }
 

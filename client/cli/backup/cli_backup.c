@@ -7,6 +7,7 @@
 // changed, the last round asks for a mark that divides no commit.
 #include "client/cli/backup/cli_backup.h"
 
+#include "base/signals.h"
 #include "client/cli/backup/backup_chain.h"
 #include "client/cli/backup/backup_compare.h"
 #include "client/cli/backup/backup_lines.h"
@@ -95,7 +96,7 @@ static uint64_t now_ms(void)
 static void on_signal(int number)
 {
     is_signalled = 1;
-    (void)signal(number, SIG_DFL);
+    signal_restore(number);
 }
 
 // ---- files --------------------------------------------------------------------------------------
