@@ -126,7 +126,7 @@ _quorate() {
         cluster:status) words="--moves $common" ;;
         verify:) words="--shard --wait --keys $common" ;;
         bench:) words="$bench $common" ;;
-        secrets:*) words='--days --shared --help' ;;
+        secrets:*) words='--days --shared --renew --help' ;;
         cert:) words='init node client revoke --dir --days' ;;
         cert:*) words='--dir --days --help' ;;
         user:) words="list add password remove grant revoke key keys remove-key $common" ;;

@@ -451,9 +451,10 @@ context, which tables label _token_ and options call TOKEN. Colour and progress 
 	(default 365). The CA is valid for ten years, and no certificate outlasts it. NODE alone renews a
 	certificate with the same hosts. A renewal that drops a host warns.
 
-*secrets* *--shared*=CA-DIR DIR HOST...
+*secrets* *--shared*=CA-DIR [*--renew*] DIR HOST...
 	Creates one directory for all nodes and the admin, with one certificate for all HOSTs. Existing files
-	are kept, with a warning if they are expired or outdated; delete such a file to have it written again.
+	are kept, with a warning if they are expired or outdated, or if the CA is missing. *--renew* replaces each
+	certificate atomically. If it cannot issue both, it replaces neither.
 	The container image also has this command as *quorate-secrets* DIR CA-DIR HOST...
 
 *cert init*, *cert node* NAME HOST..., *cert client* NAME

@@ -15,16 +15,19 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #define ADMIN "admin"
 
-enum { KEY_SIZE = 32 };
+enum { KEY_SIZE = 32, SHARED_CERTIFICATES = 2 };
 
 static struct secrets_options {
     const char *shared;
     uint32_t days;
+    bool renews;
 } options;
 
 #define AT(field) OPTION_AT(struct secrets_options, field)
@@ -36,6 +39,8 @@ static const struct option_row rows[] = {
      "For containers: fill DIR itself for all nodes and the admin, with one certificate for the "
      "HOSTs that follow DIR. Existing files are kept, and the CA goes to CA-DIR",
      option_text, AT(shared), .repeat = OPTION_ONCE},
+    {"renew", NULL, "With --shared: replace the existing certificates", option_on, AT(renews),
+     .later = 8},
     {0},
 };
 
@@ -69,11 +74,12 @@ static int directory_make(const char *path)
 
 static int file_copy(const char *from, const char *to, const char *name)
 {
+    bool is_public = strcmp(name, SECRETS_CA) == 0 || strcmp(name, SECRETS_CRL) == 0;
     struct buffer bytes = {0};
     int code = ca_file_read(ca_path(from, name).text, &bytes);
 
     if (!code)
-        code = ca_file_write(ca_path(to, name).text, buffer_slice(&bytes), 0600);
+        code = ca_file_write(ca_path(to, name).text, buffer_slice(&bytes), is_public ? 0644 : 0600);
     secret_forget(&bytes);
     return code;
 }
@@ -137,7 +143,7 @@ static int issue(struct cli *cli, const char *ca, const char *directory,
 // ---- one directory for all ----------------------------------------------------------------------
 
 // The copy may contain further CAs or lists that the operator has added, so it is not overwritten.
-static int shared_compare(const char *top, const char *name)
+static int shared_compare(const char *top, const char *name, bool must_match)
 {
     struct ca_path from = ca_path(options.shared, name), to = ca_path(top, name);
     struct buffer original = {0}, copy = {0};
@@ -148,12 +154,64 @@ static int shared_compare(const char *top, const char *name)
     code = ca_file_read(from.text, &original);
     if (!code)
         code = ca_file_read(to.text, &copy);
-    if (!code && !strstr((const char *)copy.data, (const char *)original.data))
-        complain("warning: kept %s, which differs from %s; to update it, delete it and repeat this "
-                 "command",
-                 to.text, from.text);
+    if (!code && !strstr((const char *)copy.data, (const char *)original.data)) {
+        if (must_match)
+            code = refuse(ERR_PRECONDITION, from.text, "the cluster does not trust this CA");
+        else
+            complain(
+                "warning: kept %s, which differs from %s; to update it, copy that file over it",
+                to.text, from.text);
+    }
     buffer_done(&original);
     buffer_done(&copy);
+    return code;
+}
+
+// A cluster runs without its CA, so only a renewal fails.
+static int shared_require_ca(void)
+{
+    if (ca_file_exists(options.shared, SECRETS_CA) && ca_file_exists(options.shared, CA_KEY))
+        return 0;
+    complain(
+        "%s: the CA is missing from %s, so the certificates cannot be renewed; restore " SECRETS_CA
+        " and " CA_KEY " there",
+        options.renews ? "secrets" : "warning", options.shared);
+    return options.renews ? err_exit(ERR_PRECONDITION) : 0;
+}
+
+static int shared_replace(struct cli *cli, const char *staged, const char *path)
+{
+    struct arena arena = {0};
+    struct certificate_wish old = ca_inspect(path, &arena), issued = ca_inspect(staged, &arena);
+    int error = rename(staged, path) ? errno : file_sync_parent(path);
+
+    if (!error) {
+        ca_warn_of_hosts(path, &issued, &old);
+        output_format(&cli->output, "renewed %s, valid for %u days\n", path, issued.days);
+    }
+    arena_done(&arena);
+    return error ? refuse(ERR_IO, path, strerror(error)) : 0;
+}
+
+// All new certificates are on disk before the first one replaces its predecessor.
+static int shared_renew(struct cli *cli, const char *top, const struct certificate_wish *wishes)
+{
+    const struct ca_path staged[SHARED_CERTIFICATES] = {ca_path(top, SECRETS_NODE_CERT ".new"),
+                                                        ca_path(top, SECRETS_ADMIN_CERT ".new")};
+    int code = shared_require_ca();
+
+    if (!code)
+        code = shared_compare(top, SECRETS_CA, true);
+    for (size_t i = 0; !code && i < SHARED_CERTIFICATES; i++)
+        code = ca_issue(options.shared, &wishes[i], staged[i].text, &(uint32_t){0});
+    if (code)
+        complain("secrets: no certificate was replaced");
+    for (size_t i = 0; i < SHARED_CERTIFICATES; i++) {
+        if (!code)
+            code = shared_replace(cli, staged[i].text,
+                                  ca_path(top, certificate_file(&wishes[i])).text);
+        (void)unlink(staged[i].text);
+    }
     return code;
 }
 
@@ -166,8 +224,8 @@ static void shared_keep(struct cli *cli, const char *top, const struct certifica
     if (kept.days)
         output_format(&cli->output, "kept %s, valid for %u days\n", path.text, kept.days);
     else
-        complain("warning: kept %s, which is expired or unreadable; to renew it, delete it and "
-                 "repeat this command",
+        complain("warning: kept %s, which is expired or unreadable; to renew it, repeat this "
+                 "command with --renew",
                  path.text);
     ca_warn_of_hosts(path.text, &kept, wish);
     arena_done(&arena);
@@ -181,19 +239,23 @@ static int shared_run(struct cli *cli, const char *top)
     int code = wishes[0].host_count ? ca_check_wish(&wishes[0])
                                     : refuse(ERR_INVALID, "--shared", "give at least one HOST");
 
+    if (!code && options.renews)
+        return shared_renew(cli, top, wishes);
     if (!code)
         code = directory_make(top);
     if (!code)
         code = originals_create(options.shared, top);
-    for (size_t i = 0; !code && i < sizeof wishes / sizeof *wishes; i++) {
+    if (!code)
+        code = shared_require_ca();
+    for (size_t i = 0; !code && i < SHARED_CERTIFICATES; i++) {
         if (!ca_file_exists(top, certificate_file(&wishes[i])))
             code = issue(cli, options.shared, top, &wishes[i]);
         else
             shared_keep(cli, top, &wishes[i]);
     }
     if (!code)
-        code = shared_compare(top, SECRETS_CA);
-    return code ? code : shared_compare(top, SECRETS_CRL);
+        code = shared_compare(top, SECRETS_CA, false);
+    return code ? code : shared_compare(top, SECRETS_CRL, false);
 }
 
 // ---- a directory for each -----------------------------------------------------------------------
@@ -329,6 +391,8 @@ int command_secrets(struct cli *cli)
         return refuse(ERR_INVALID, top, "the first argument must be a directory");
     if (options.shared)
         return shared_run(cli, top);
+    if (options.renews)
+        return refuse(ERR_INVALID, "--renew", "needs --shared; otherwise name the nodes to renew");
     wishes = arena_new(&arena, ((size_t)cli->argument_count + 1) * sizeof *wishes);
     code = wishes_read(cli, &arena, wishes);
     if (!code)
