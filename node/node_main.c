@@ -33,7 +33,7 @@ static void act_as_init(void)
 static int run(struct settings *settings)
 {
     struct buffer why = {0};
-    int code, err = places_await_names(settings, &why);
+    int code, err = places_await(settings, &why);
 
     if (err == ERR_CONNECT)
         log_alarm("%.*s", (int)why.size, (const char *)why.data);

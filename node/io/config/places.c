@@ -4,16 +4,29 @@
 #include "base/err.h"
 #include "node/io/config/log_text.h"
 
+#include <errno.h>
 #include <signal.h>
 #include <unistd.h>
 #include <uv.h>
 
+// An advertised address need not belong to this machine, because NAT may translate it.
+static bool is_usable(const char *host, bool is_bound, struct buffer *why)
+{
+    struct sockaddr_storage address;
+
+    if (address_resolve(host, 0, AF_UNSPEC, &address, why))
+        return false;
+    if (!is_bound || address_probe((struct sockaddr *)&address, SOCK_DGRAM) != EADDRNOTAVAIL)
+        return true;
+    buffer_add_format(why, "cannot listen on %s: address not available on this machine", host);
+    return false;
+}
+
 // The signals are blocked and waited for, because process 1 of a container ignores those for which
 // it has no handler yet.
-static int await_name(const char *host, uint64_t until_ms, struct buffer *why)
+static int await_host(const char *host, bool is_bound, uint64_t until_ms, struct buffer *why)
 {
     static const struct timespec pause = {.tv_nsec = 250000000};
-    struct sockaddr_storage address;
     sigset_t signals, before;
     int err = 0, number;
 
@@ -22,8 +35,7 @@ static int await_name(const char *host, uint64_t until_ms, struct buffer *why)
     sigaddset(&signals, SIGINT);
     sigaddset(&signals, SIGHUP);
     sigprocmask(SIG_BLOCK, &signals, &before);
-    for (bool first = true; !err && address_resolve(host, 0, AF_UNSPEC, &address, why);
-         first = false) {
+    for (bool first = true; !err && !is_usable(host, is_bound, why); first = false) {
         if (uv_hrtime() / 1000000 >= until_ms) {
             err = ERR_CONNECT;
             break;
@@ -39,8 +51,9 @@ static int await_name(const char *host, uint64_t until_ms, struct buffer *why)
     return err;
 }
 
-int places_await_names(const struct settings *settings, struct buffer *why)
+int places_await(const struct settings *settings, struct buffer *why)
 {
+    enum { BOUND = 5 }; // the node listens on the first five
     const struct endpoint *own[] = {&settings->listen,
                                     &settings->peer,
                                     &settings->gossip,
@@ -55,7 +68,7 @@ int places_await_names(const struct settings *settings, struct buffer *why)
     int err = 0;
 
     for (size_t i = 0; !err && i < sizeof own / sizeof own[0]; i++)
-        err = own[i]->given ? await_name(own[i]->host, until_ms, why) : 0;
+        err = own[i]->given ? await_host(own[i]->host, i < BOUND, until_ms, why) : 0;
     return err;
 }
 

@@ -22,9 +22,8 @@ struct places {
     int held;           // socket that keeps the usual port for `peer` until it is bound; -1: none
 };
 
-// Waits until the node's own host names resolve, at most for resolve-timeout. Call it before any
-// thread is started. ERR_CONNECT: `why` gets a sentence. ERR_SHUTDOWN: SIGTERM or SIGINT arrived.
-int places_await_names(const struct settings *settings, struct buffer *why);
+// Waits until the node's own host names resolve and the machine has the addresses to listen on, at most for resolve-timeout. Call it before any thread is started. ERR_CONNECT: `why` gets a sentence. ERR_SHUTDOWN: SIGTERM or SIGINT arrived.
+int places_await(const struct settings *settings, struct buffer *why);
 
 // Where to bind. Where any free port is wanted, it is the one of the last time if that is free; for
 // peers, where nothing is said, else PORT_PEER if that is free. Other nodes of this machine may

@@ -62,6 +62,12 @@ out=$(cat <&3)
 has ' fd00::1:6379@'
 stop 1
 
+launch 1 --listen 10.77.3.1:7400
+await 'the node waits for its address' logged 1 'address not available on this machine; retrying'
+ip address add 10.77.3.1/24 dev eth0
+await 'the node starts on its late address' test -s ports1
+stop 1
+
 # --dev with the variables of the container image. A published port arrives at the container's
 # interface, and the clients cannot reach the address that the node advertises.
 env "${image[@]}" QUORATE_NODE_DEV=yes "$QUORATE_BIN/quorate-node" --data n3 --port-file ports3 \
@@ -116,6 +122,18 @@ for processes in 1 2; do
     await 'the orphan is reaped' has_no_orphan
     kill "$init"
     ends 2 0
+done
+
+handles_sigterm() { ((0x$(sed -n 's/^SigCgt:\t//p' "/proc/$1/status") >> 14 & 1)); }
+for command in 'quorate-sim story release' 'quorate-members --wait 1 127.0.0.1:7401' 'quorate put k @release'; do
+    # shellcheck disable=SC2086
+    unshare --pid --fork --kill-child "$QUORATE_BIN"/$command &
+    supervisors[2]=$!
+    await "$command runs" pgrep -P $! quorate
+    init=$(pgrep -P $!)
+    await "$command handles SIGTERM" handles_sigterm "$init"
+    kill "$init"
+    ends 2 143
 done
 
 [ "$failures" = 0 ]
