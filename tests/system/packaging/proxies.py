@@ -133,7 +133,7 @@ assert all(block_result(link) for link in links), "a reply to EXEC was lost"
 
 clients = [Client(port) for port in HTTP * 9 + REDIS * 3]
 progress()
-while (step := input()) != "end":
+while (step := input()).split()[0] != "end":
     if step == "kill":  # n1 has sent writes to the others, and can never acknowledge them
         with paused(PIDS[1:]):
             time.sleep(0.3)
@@ -148,3 +148,12 @@ NAMES = "nginx HTTP", "HAProxy HTTP", "nginx Redis", "HAProxy Redis"
 for name, front in zip(NAMES, HTTP + REDIS):
     seen = Counter(outcome for one in clients if one.port == front for outcome in one.outcomes)
     print(f"note: {name}: {dict(seen)}", file=sys.stderr)
+
+# n1 stays up but is cut off, so HAProxy must close the connections to all three nodes.
+links = []
+while len(links) < 6:
+    links.append(socket.create_connection(("127.0.0.1", REDIS[1]), 90))
+    links[-1].sendall(b"PING\r\n")
+    assert links[-1].recv(16) == b"+PONG\r\n"
+with paused([int(pid) for pid in step.split()[1:]]):
+    assert not any(block_result(link) for link in links)

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Behind the proxies of deploy/proxy, replies stay true through a kill and a rolling restart.
+# HAProxy takes Redis clients off a node that is cut off.
 set -u
 cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=tests/lib/says.sh
@@ -57,7 +58,7 @@ for n in 2 3 1; do
     start "$n"
 done
 soon 0 cluster status
-echo end >&"${COPROC[1]}"
+echo end "${node_pids[@]:2:2}" >&"${COPROC[1]}"
 wait "${node_pids[6]}" || fail 'a reply was false'
 node_pids[6]=
 [ "$failures" = 0 ]
