@@ -175,6 +175,12 @@ part_siblings
 part_growth
 part_placement
 chapter 'What to try next'
+if [ "${0##*/}" = quorate-tour ]; then # the container's name for this script
+    note 'A cluster like this one, with your commands and faults:'
+    echo 'docker run --rm -it --entrypoint quorate localhost/quorate demo'
+    note 'deploy/README.md also starts a development node, and a cluster with Compose.'
+    exit 0
+fi
 printf '%s%-21s # %s\n' \
     "$prefix" 'quorate demo' 'a cluster like this one, with your commands and faults' \
     "$prefix" 'quorate-sim explore' 'follow each message in a browser' \

@@ -196,6 +196,10 @@ static int connect_failed(const struct crew *crew, struct buffer *why)
 
     buffer_add_format(why, "%s: %s: is it running? Choose other endpoints with -e HOST:PORT",
                       address->text, uv_strerror(uv_err ? uv_err : UV_ECONNREFUSED));
+    if (crew->runners[0].driver.job->servers->spread != SPREAD_FIRST)
+        buffer_add_format(why,
+                          ". If the nodes advertise addresses that you cannot reach, as behind "
+                          "a container's published port, use --spread first");
     return ERR_CONNECT;
 }
 

@@ -89,7 +89,8 @@ static int fail_plain(struct opening *opening, int err, const char *what)
     switch (err) {
     case ERR_READ_ONLY:
         return fail(opening, err,
-                    "%s: the directory is not writable: give this user write permission", what);
+                    "%s: the directory is not writable: give user %u write permission", what,
+                    (unsigned)geteuid());
     case ERR_DISK_FULL:
         return fail(opening, err, "%s: the disk is full: free some space", what);
     default:

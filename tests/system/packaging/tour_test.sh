@@ -14,6 +14,7 @@ env -u QUORATE_BIN "${image[@]}" PATH="$PWD/bin:$PATH" TMPDIR="$PWD/tmp" quorate
 set -x
 grep -q '^degraded: n5 ' output
 grep -q '^degraded: partitioned: n1, n2 | n3, n4, n5' output
+grep -q '^docker run ' output
 grep -q '^Zipfian load' output
 [ "$(wc -l <output)" -le 135 ]
 rmdir tmp
