@@ -125,7 +125,8 @@ static bool line_find(struct lines *lines, struct slice *out)
         end =
             csv_line_ends(&lines->scan, *out, lines->separator) ? out->data + lines->scan.at : NULL;
     else
-        end = memchr(out->data, '\n', out->size);
+        end = memchr(out->data + lines->searched, '\n', out->size - lines->searched);
+    lines->searched = end || out->size < HEAD_SIZE ? 0 : out->size; // a byte order mark moves `at`
     if (end)
         out->size = (size_t)(end - out->data);
     return end != NULL;
@@ -151,6 +152,7 @@ int lines_read(struct lines *lines, bool may_wait, struct slice *out)
     lines->last = lines->at;
     lines->at += out->size + ends;
     lines->scan = (struct csv_scan){0};
+    lines->searched = 0;
     lines->inner_feeds = 0;
     for (size_t i = 0; lines->separator && i < out->size; i++)
         lines->inner_feeds += out->data[i] == '\n';

@@ -25,6 +25,7 @@ struct lines {
     size_t last, at;      // in `bytes`: where the last line and the next one begin
     uint64_t inner_feeds; // within the last line
     struct csv_scan scan;
+    size_t searched;       // bytes from `at` on that have no line feed
     struct unpack *unpack; // NULL: the file is not compressed
     struct buffer packed;
     struct slice unread; // of `packed`

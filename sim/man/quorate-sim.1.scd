@@ -348,7 +348,8 @@ standard error. The following options need more explanation.
 *--charts* _FOLDER_
 	Write each chart as an SVG file.
 
-A _DELAY_ is in milliseconds: const:5, exp:RATE, pareto:XM,ALPHA,
+A _DELAY_ is in milliseconds: const:5 or 5ms; exp:10ms, which has a mean of 10 ms;
+exp:RATE, which has a mean of 1/RATE ms; pareto:XM,ALPHA,
 uniform:MIN,MAX, lognormal:MEDIAN,SIGMA, file:PATH (a number per line); a
 mixture 0.9\*exp:1+0.1\*const:20; or any of these after a constant, 40+exp:1.
 

@@ -137,6 +137,8 @@ static void request_fill(const struct play *play, const struct ask *ask, struct 
     request->write.value = slice_of(play->value, value_size(play, ask->key));
 }
 
+static void ask_timed_out(void *data, uint64_t ticket);
+
 static void ask_send(struct play *play, uint32_t slot)
 {
     struct ask *ask = &play->asks[slot];
@@ -161,6 +163,9 @@ static void ask_send(struct play *play, uint32_t slot)
     request.key = workload_key_name(play->trial->workload, ask->key, number);
     if (row_has(owners_of_key(play, ask->key), play->owners.replicas, (uint16_t)ask->node))
         play->work[ask->node].coordinated += 1;
+    if (ask->kind == ASK_LOAD)
+        sim_call(play->sim, ask->began_us + play->setup->timeout_ms * UINT64_C(1000), ask_timed_out,
+                 play, ticket_of(play, slot));
     sim_ask(play->sim, ask->node, ticket_of(play, slot), &request);
 }
 
@@ -198,6 +203,15 @@ static void ask_end(struct play *play, struct ask *ask, const struct reply *repl
     play->busy_count -= 1;
     gain_ended(play, &ended, reply, good);
     user_ended(play, &ended, good);
+}
+
+// The node's own timeout omits the time that a request waits in front of an overloaded node.
+static void ask_timed_out(void *data, uint64_t ticket)
+{
+    struct ask *ask = ask_of(data, ticket);
+
+    if (ask)
+        ask_end(data, ask, NULL);
 }
 
 static void ask_again(void *data, uint64_t ticket)

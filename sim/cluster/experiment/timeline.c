@@ -176,7 +176,9 @@ int timeline_command(const struct cluster_options *options, int argc, char **arg
 {
     struct timeline timeline = {0};
     struct buffer why = {0};
-    int code = deliver_check(&options->shared, PROGRAM);
+    int code = deliver_check_input(&options->shared, PROGRAM, options->script_path)
+                   ? err_exit(ERR_INVALID)
+                   : deliver_check(&options->shared, PROGRAM);
     int err = code ? 0 : script_read(options->script_path, &timeline.script, &why);
 
     if (!code && !err)

@@ -148,6 +148,9 @@ static int read_numbers(struct reading *reading, const struct form *form, struct
                                  form->numbers == 1 ? "a number" : "two numbers", form->text);
         }
     }
+    if (form->numbers == 1 && take(&reading->rest, "ms") && form->shape == DELAY_EXPONENTIAL &&
+        numbers[0] > 0)
+        numbers[0] = 1 / numbers[0]; // the mean was given instead of the rate
     for (unsigned i = 0; i < form->numbers && !err; i++)
         err = check_limit(reading, &form->limits[i], numbers[i]);
     if (!err && form->shape == DELAY_UNIFORM && numbers[0] > numbers[1]) {
@@ -162,6 +165,11 @@ static int read_numbers(struct reading *reading, const struct form *form, struct
 
 static int read_shape(struct reading *reading, struct delay_part *part)
 {
+    struct slice number = reading->rest;
+
+    part->shape = DELAY_CONSTANT;
+    if (decimal_read(&number, &(double){0}) && take(&number, "ms"))
+        return read_numbers(reading, &forms[0], part);
     for (unsigned i = 0; i < sizeof forms / sizeof forms[0]; i++) {
         struct slice rest = reading->rest;
 

@@ -201,6 +201,8 @@ static unsigned columns_of(const struct sample *sample, char separator)
 
     for (unsigned i = 0; i < sample->count; i++) {
         fields_split(&fields, sample->lines[i], separator);
+        if (separator == ' ' && fields.count == 2 && !fields.list[1].size) // a trailing space
+            fields.count = 1;
         if (i > 0 && fields.count != columns) {
             columns = 0;
             break;
@@ -288,6 +290,9 @@ static int columns_name(const char *columns, const struct sample *sample, struct
     while (!err && part_take(&rest, &word, &header)) {
         unsigned at = column_named(&fields, header);
 
+        if (at == LAYOUT_COLUMNS_MAX && fields.count > LAYOUT_COLUMNS_MAX)
+            buffer_add_format(why, "only the first %d columns are read, and among them ",
+                              LAYOUT_COLUMNS_MAX);
         if (at == LAYOUT_COLUMNS_MAX)
             err = refuse_name(header, first, why);
         else

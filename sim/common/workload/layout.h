@@ -7,7 +7,7 @@
 
 #include "base/buffer.h"
 
-enum { LAYOUT_COLUMNS_MAX = 32, LAYOUT_HEAD = 256 };
+enum { LAYOUT_COLUMNS_MAX = 128, LAYOUT_HEAD = 256 };
 
 // X(name, word in --columns, what it is)
 #define COLUMN_MAP(X)                                                                              \

@@ -2,13 +2,17 @@
 #include "sim/common/workload/order.h"
 
 #include "base/check.h"
+#include "base/text.h"
 
 #include <stdlib.h>
+
+enum { ODD_KEYS_MAX = 3, KEYS_PER_ODD_KEY = 20 };
 
 struct entry {
     struct slice text;
     uint64_t value; // the number, or the index of the first character in the alphabet
     struct key_place *place;
+    bool is_odd; // it lacks the form of the other keys, as a header line does
 };
 
 // In lower case; 0 after the end.
@@ -46,31 +50,103 @@ static bool is_digit(uint8_t byte)
     return byte >= '0' && byte <= '9';
 }
 
-// False if some key does not end in a number. The numbers may begin inside the common prefix.
-static bool numbers_read(struct entry *entries, size_t count, size_t prefix)
+// The longest prefix of a typical key that at most `odd_max` keys lack.
+static struct slice prefix_find(const struct entry *entries, size_t count, size_t odd_max)
 {
-    while (prefix > 0 && is_digit(entries->text.data[prefix - 1]))
-        prefix -= 1;
-    for (struct entry *entry = entries; entry < entries + count; entry++) {
-        for (size_t at = prefix; at < entry->text.size; at++) {
-            if (!is_digit(entry->text.data[at]) || entry->value > (UINT64_MAX - 9) / 10)
-                return false;
-            entry->value = 10 * entry->value + entry->text.data[at] - '0';
-        }
-    }
-    return true;
+    struct slice typical = text_trim(entries[count / 2].text);
+    size_t *sharing = memory_new((typical.size + 1) * sizeof *sharing), size = 0;
+
+    for (size_t i = 0; i < count; i++)
+        sharing[prefix_size(typical, text_trim(entries[i].text))] += 1;
+    for (size_t lacking = sharing[0]; lacking <= odd_max; lacking += sharing[size])
+        size += 1;
+    free(sharing);
+    while (size > 0 && (letter_at(typical, size) & 0xc0) == 0x80) // inside a UTF-8 character
+        size -= 1;
+    return slice_of(typical.data, size);
 }
 
-static void initials_read(struct entry *entries, size_t count, size_t prefix)
+// Returns how many keys are not the prefix and a number. The numbers may begin inside the prefix.
+static size_t numbers_read(struct entry *entries, size_t count, struct slice prefix)
 {
-    unsigned index[UINT8_MAX + 1] = {0};
+    size_t odd = 0;
+
+    while (prefix.size > 0 && is_digit(prefix.data[prefix.size - 1]))
+        prefix.size -= 1;
+    for (struct entry *entry = entries; entry < entries + count; entry++) {
+        struct slice text = text_trim(entry->text);
+
+        entry->is_odd = prefix_size(prefix, text) < prefix.size;
+        for (size_t at = prefix.size; at < text.size && !entry->is_odd; at++) {
+            entry->is_odd = !is_digit(text.data[at]) || entry->value > (UINT64_MAX - 9) / 10;
+            entry->value = 10 * entry->value + text.data[at] - '0';
+        }
+        odd += entry->is_odd;
+    }
+    return odd;
+}
+
+// Sets each value to the bytes of the character that follows the prefix.
+static void initials_read(struct entry *entries, size_t count, struct slice prefix)
+{
+    for (struct entry *entry = entries; entry < entries + count; entry++) {
+        struct slice text = text_trim(entry->text);
+        uint8_t first = letter_at(text, prefix.size);
+        size_t size = 1U + (first >= 0xc0) + (first >= 0xe0) + (first >= 0xf0);
+
+        entry->is_odd = prefix_size(prefix, text) < prefix.size;
+        entry->value = 0;
+        for (size_t i = 0; i < size; i++)
+            entry->value |= (uint64_t)letter_at(text, prefix.size + i) << (24 - 8 * i);
+    }
+}
+
+static void initials_number(struct entry *sorted, size_t count)
+{
+    uint64_t previous = sorted->value, index = 0;
+
+    for (struct entry *entry = sorted; entry < sorted + count; entry++) {
+        index += entry->value != previous;
+        previous = entry->value;
+        entry->value = index;
+    }
+}
+
+// Odd keys join the smallest key, so that they do not stretch the key space.
+static void odd_keys_place(struct entry *entries, size_t count, struct buffer *note)
+{
+    const char *before = "; these do not fit, and come first: ";
+    uint64_t least = UINT64_MAX;
 
     for (size_t i = 0; i < count; i++)
-        index[letter_at(entries[i].text, prefix)] = 1;
-    for (unsigned letter = 1; letter <= UINT8_MAX; letter++)
-        index[letter] += index[letter - 1];
-    for (size_t i = 0; i < count; i++)
-        entries[i].value = index[letter_at(entries[i].text, prefix)];
+        least = !entries[i].is_odd && entries[i].value < least ? entries[i].value : least;
+    for (size_t i = 0; i < count; i++) {
+        if (!entries[i].is_odd)
+            continue;
+        entries[i].value = least;
+        buffer_add_format(note, "%s", before);
+        text_add_shown(note, entries[i].text);
+        before = ", ";
+    }
+}
+
+static void entries_sort(struct entry *entries, size_t count, struct buffer *note)
+{
+    size_t odd_max =
+        count / KEYS_PER_ODD_KEY < ODD_KEYS_MAX ? count / KEYS_PER_ODD_KEY : ODD_KEYS_MAX;
+    struct slice prefix = prefix_find(entries, count, odd_max);
+    size_t odd = numbers_read(entries, count, prefix);
+
+    buffer_add_format(note, "the keys are in %s order", odd > odd_max ? "dictionary" : "numeric");
+    if (odd > odd_max && odd < count / 2)
+        buffer_add_format(note, ", because %zu of them lack a number", odd);
+    if (odd > odd_max)
+        initials_read(entries, count, prefix);
+    odd_keys_place(entries, count, note);
+    buffer_add_u8(note, '\n');
+    qsort(entries, count, sizeof *entries, entry_compare);
+    if (odd > odd_max)
+        initials_number(entries, count);
 }
 
 // The middle of one of the equal parts 0..last.
@@ -92,9 +168,9 @@ static void places_fill(const struct entry *sorted, size_t count)
                                            fraction_of(entry->value - sorted->value, span)};
 }
 
-void traces_order(struct traces *traces)
+void traces_order(struct traces *traces, struct buffer *note)
 {
-    struct slice prefix = trace_key(traces->list[0], 0);
+    struct buffer unused = {0};
     struct entry *entries;
     size_t room = 0, count = 0;
 
@@ -105,14 +181,11 @@ void traces_order(struct traces *traces)
         struct trace *trace = traces->list[i];
 
         trace->places = memory_new(trace->keys * sizeof *trace->places);
-        for (uint32_t key = 0; key < trace->keys; key++) {
-            entries[count++] = (struct entry){trace_key(trace, key), 0, &trace->places[key]};
-            prefix.size = prefix_size(prefix, trace_key(trace, key));
-        }
+        for (uint32_t key = 0; key < trace->keys; key++)
+            entries[count++] = (struct entry){trace_key(trace, key), 0, &trace->places[key], false};
     }
-    if (!numbers_read(entries, count, prefix.size))
-        initials_read(entries, count, prefix.size);
-    qsort(entries, count, sizeof *entries, entry_compare);
+    entries_sort(entries, count, note ? note : &unused);
+    buffer_done(&unused);
     places_fill(entries, count);
     free(entries);
 }

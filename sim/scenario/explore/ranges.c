@@ -115,7 +115,7 @@ static void scene_write(struct traces traces, uint32_t last, struct buffer *out)
     struct workload *windows[HOURS];
     uint64_t busy_from = 0;
 
-    traces_order(&traces);
+    traces_order(&traces, NULL);
     json_open(out, NULL, '{');
     json_open(out, "keys", '[');
     for (uint32_t i = 0; i <= last; i++) {

@@ -134,7 +134,7 @@ int forecast_main(int argc, char **argv)
         code = complain(wanted.path, arena_text(&arena, "%.*s", (int)cause.size, cause.data), code);
     else if ((why = export_read(buffer_slice(&text), &arena, export)))
         code = complain(wanted.path, why, ERR_INVALID);
-    else
+    else if (!(code = deliver_spares(PROGRAM, wanted.report_path, wanted.path)))
         code = forecast(&wanted, export, &arena);
     topology_free(export->topology);
     buffer_done(&text);

@@ -235,7 +235,7 @@ int choose_legs(const struct option_row *row, void *into, const char *text, stru
         legs->name = words[i];
         for (unsigned leg = 0; leg < LEGS; leg++)
             legs->text[leg] =
-                strchr(words[i], ':') ? words[i] : delay_fit(words[i], leg_letters[leg]);
+                strpbrk(words[i], ":0123456789") ? words[i] : delay_fit(words[i], leg_letters[leg]);
         if (!legs->text[0])
             return option_refuse(why,
                                  "unknown latency model '%s': use lnkd-ssd, lnkd-disk, ymmr, one "

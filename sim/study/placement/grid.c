@@ -128,7 +128,7 @@ static int workloads_of_trace(struct grid *grid, const struct options *options, 
     bool own = options_given(options, "read-share");
 
     if (!err && needs_key_order(options))
-        traces_order(&grid->traces);
+        traces_order(&grid->traces, &grid->notes);
     for (uint32_t i = 0; i < grid->traces.count && !err; i++) {
         const struct trace *trace = grid->traces.list[i];
         size_t shares = trace->writes && !own ? 1 : options->read_share.count;

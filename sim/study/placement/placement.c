@@ -95,11 +95,38 @@ static int complain(const char *program, const char *what, const char *path, int
     return err_exit(ERR_IO);
 }
 
+int deliver_spares(const char *program, const char *output, const char *input)
+{
+    struct stat from, to;
+
+    if (!input || !output || stat(output, &to) || !S_ISREG(to.st_mode) ||
+        (strcmp(input, "-") == 0 ? fstat(STDIN_FILENO, &from) : stat(input, &from)) ||
+        from.st_dev != to.st_dev || from.st_ino != to.st_ino)
+        return 0;
+    fprintf(stderr, "%s: %s is an input, and would be overwritten: choose another path\n", program,
+            output);
+    return err_exit(ERR_INVALID);
+}
+
+int deliver_check_input(const struct options *options, const char *program, const char *input)
+{
+    const char *outputs[] = {options->report_path, options->csv_path, options->each_path,
+                             options->table_path};
+    int code = 0;
+
+    for (size_t i = 0; !code && i < sizeof outputs / sizeof *outputs; i++)
+        code = deliver_spares(program, outputs[i], input);
+    return code;
+}
+
 int deliver_check(const struct options *options, const char *program)
 {
     struct stat is;
     int err = options->report_path ? file_savable(options->report_path) : 0;
 
+    if (deliver_check_input(options, program, options->trace_path) ||
+        deliver_check_input(options, program, options->owners_path))
+        return err_exit(ERR_INVALID);
     if (err)
         return complain(program, "cannot write the report", options->report_path, err);
     err = options->csv_path ? file_savable(options->csv_path) : 0;

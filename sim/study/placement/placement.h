@@ -18,6 +18,10 @@ int grid_command(const char *program, const struct options *options, grid_maker 
 // complaint in the name of `program`.
 int deliver_check(const struct options *options, const char *program);
 
+// These refuse an output that is the same file as `input`, under any name. A path may be NULL.
+int deliver_spares(const char *program, const char *output, const char *input);
+int deliver_check_input(const struct options *options, const char *program, const char *input);
+
 // Writes a file whole or not at all; nothing without a path. `what` begins the complaint: "cannot
 // write the report". The same codes.
 int deliver_file(const char *program, const char *what, const char *path, struct slice bytes);

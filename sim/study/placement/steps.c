@@ -58,16 +58,17 @@ static void ranges_suit(struct options *options)
 void steps_suit(struct options *options)
 {
     bool alone = options->asked_count == 1 && options->asked[0]->uses & QUESTION_USES_STEPS;
-    uint32_t fewest = fewest_nodes(options);
+    bool only_moves = options->asked_count == 1 && options->nodes.count == 1 &&
+                      strcmp(options->asked[0]->name, "movement") == 0;
+    uint32_t fewest = only_moves ? (uint32_t)options->nodes.values[0] : fewest_nodes(options);
 
     if (options->asked_count == 1 && options->asked[0]->uses & QUESTION_USES_CHANGES)
         drift_suit(options);
     if (options->asked_count == 1 && options->asked[0]->uses & QUESTION_USES_SCAN)
         ranges_suit(options);
-    if (!alone)
-        return;
-    if (!(options->given & GIVEN_REPLICAS) && fewest > 0 && fewest < options->replicas.values[0])
+    if ((alone || only_moves) && !(options->given & GIVEN_REPLICAS) && fewest > 0 &&
+        fewest < options->replicas.values[0])
         options->replicas.values[0] = fewest;
-    if (!(options->given & GIVEN_THETA))
+    if (alone && !(options->given & GIVEN_THETA))
         options->theta = (struct list){.count = 1, .values = {0.99}};
 }

@@ -243,6 +243,55 @@ class KeyRanges(unittest.TestCase):
         self.assertIn("hashes", run("cluster -s key-ranges --trace -", "a\nb\n", status=2))
 
 
+class Inputs(unittest.TestCase):
+    RANGES = "ranges --repetitions 1 -n 5 -N 1 -s key-ranges"
+
+    def peak(self, keys):
+        return peaks(study(self.RANGES, zip(keys)), "key-ranges")[0]
+
+    def test_a_stray_line_does_not_change_the_order(self):
+        for prefix in "", "user:":
+            keys = [f"{prefix}{number}" for number in range(1, 2001)]
+            for changed in ["id", *keys], [*keys, f"{prefix}2001 "], [key + " " for key in keys]:
+                self.assertAlmostEqual(self.peak(changed), 1, places=2)
+        self.assertIn("numeric order; these do not fit, and come first: id", run(
+            "placement --trace - " + self.RANGES, lines_of(zip(["id", *keys])), wants_notes=True))
+
+    def test_an_initial_is_a_whole_character(self):
+        keys = [f"name:{chr(initial)}{letter}" for initial in range(0x43c, 0x446)
+                for letter in string.ascii_lowercase]
+        self.assertAlmostEqual(self.peak(["customer", *keys]), 1, delta=0.02)
+
+    def test_no_output_replaces_an_input(self):
+        (FOLDER / "input").write_text("a\n")
+        for command in ("placement --trace input --table-csv", "cluster --trace input --csv",
+                        "cluster --script input --report"):
+            self.assertIn("is an input", run(command + " ./input", status=2))
+        self.assertEqual((FOLDER / "input").read_text(), "a\n")
+
+    def test_wide_tables(self):
+        text = lines_of([[f"c{number}" for number in range(200)]] * 2)
+        command = "placement --repetitions 1 --trace - --columns key="
+        self.assertIn("static", run(command + "c40", text))
+        self.assertIn("only the first 128 columns", run(command + "c150", text, status=2))
+
+    def test_two_nodes_can_grow_to_four(self):
+        self.assertIn("N=2", run("placement movement -n 2 --to 4 --keys 1k"))
+
+    def test_delays_with_a_unit(self):
+        def means(delay):
+            return [row["mean"] for row in json.loads(run(
+                "cluster -n 3 -r 1 -w 2 --keys 50 --rate 100 --seconds 1 --repetitions 1 -s static "
+                "-f json --latency " + delay))["rows"]]
+        self.assertEqual(means("exp:4ms"), means("exp:0.25"))
+        self.assertEqual(means("4ms"), means("const:4"))
+
+    def test_overloaded_requests_time_out(self):
+        rows = json.loads(run("cluster -n 3 --keys 50 --service-us 2000 --rate 1500 --seconds 2 "
+                              "--timeout 1000 --repetitions 1 -s static -f json"))["rows"]
+        self.assertLessEqual(max(row["mean"] or 0 for row in rows if row["metric"] == "p99"), 1000)
+
+
 class Files(unittest.TestCase):
     def test_untidy_traces_give_the_clean_result(self):
         clean = "ts,key,op\n" + lines_of((i, f"k{i * i % 37}", "get") for i in range(300))
