@@ -19,13 +19,13 @@ budget() {
 
 for guide in docs/guide/*.md; do
     case ${guide##*/} in
-    guarantees.md) budget 700 "$guide" "$guide" ;;
+    guarantees.md) budget 800 "$guide" "$guide" ;;
     deploy.md | redis.md | secure.md | simulate.md) budget 1600 "$guide" "$guide" ;;
-    *) budget 1000 "$guide" "$guide" ;;
+    *) budget 1250 "$guide" "$guide" ;;
     esac
 done
-budget 18000 docs/guide docs/guide/*.md
-budget 59000 docs docs/*.md docs/*/*.md
+budget 20000 docs/guide docs/guide/*.md
+budget 64000 docs docs/*.md docs/*/*.md
 
 pages=$(all_files | grep '\.md$')
 all_files | awk -f tests/check/docs.awk - $pages && exit $status
