@@ -22,7 +22,8 @@ system_tests_of() {
     node/core/auth/* | node/io/auth/* | net/*) echo auth ;;
     node/core/conditional/*) echo conditional ;;
     node/core/feed/* | node/store/feed/*) echo client/feed ;;
-    node/core/repair/* | node/core/shard/*) echo repair ;;
+    node/core/repair/* | node/core/shard/* | node/core/convergence.*) echo repair ;;
+    node/core/handoff/* | node/core/corruption/* | node/core/prune/*) echo repair ;;
     node/core/time/*) echo time ;;
     node/core/topology/* | gossip/*) echo topology ;;
     node/core/types/*) echo types ;;

@@ -15,6 +15,9 @@
 #include "node/core/conditional/leader.h"
 #include "node/core/conditional/leftover.h"
 #include "node/core/conditional/term.h"
+#include "node/core/convergence.h"
+#include "node/core/corruption/api.h"
+#include "node/core/corruption/damaged.h"
 #include "node/core/expiry/sweeper.h"
 #include "node/core/feed/api.h"
 #include "node/core/fetch/api.h"
@@ -25,13 +28,12 @@
 #include "node/core/observe/api.h"
 #include "node/core/page/page.h"
 #include "node/core/prepare/behind.h"
+#include "node/core/prune/horizon.h"
 #include "node/core/quorum/pool.h"
 #include "node/core/read/ask.h"
 #include "node/core/read/confirm.h"
 #include "node/core/relay/lease.h"
 #include "node/core/repair/api.h"
-#include "node/core/repair/damaged.h"
-#include "node/core/repair/horizon.h"
 #include "node/core/repair/repair.h"
 #include "node/core/replica/replica.h"
 #include "node/core/request.h"
@@ -103,7 +105,7 @@ static void subsystems_new(struct node *node)
     cluster_new(node);
     typed_new(node);
     terms_new(node);
-    repair_new(node);
+    convergence_new(node);
     observe_new(node);
     reads_new(node, (struct read_hooks){lock_awaits_local, page_recheck});
     buckets_new(node);
@@ -131,7 +133,7 @@ static void subsystems_done(struct node *node)
     cluster_done(node);
     typed_done(node);
     terms_done(node);
-    repair_done(node);
+    convergence_done(node);
     observe_done(node);
     reads_done(node);
     buckets_done(node);
@@ -473,7 +475,7 @@ const struct actions *node_step(struct node *node, const struct event *event)
         requests_resume(node);
         upkeep(node);
         succession_tick(node);
-        repair_tick(node);
+        convergence_tick(node);
         census_tick(node);
         sweeper_tick(node);
         break;
@@ -508,8 +510,8 @@ uint64_t node_deadline(const struct node *node)
     const struct heap_item *first = heap_first(&node->timers);
     uint64_t due = node->next_upkeep_us;
 
-    if (repair_deadline(node) < due)
-        due = repair_deadline(node);
+    if (convergence_deadline(node) < due)
+        due = convergence_deadline(node);
     if (census_deadline(node) < due)
         due = census_deadline(node);
     if (sweeper_deadline(node) < due)

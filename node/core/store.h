@@ -638,7 +638,7 @@ const struct store_lapsed *store_lapsed(const struct store *store);
 // What the removal of an expired record waits for.
 enum expiry_kind {
     EXPIRY_PLAIN,     // nothing
-    EXPIRY_RENEWABLE, // the shard's horizon (repair/horizon.c)
+    EXPIRY_RENEWABLE, // the shard's horizon (prune/horizon.c)
     EXPIRY_REAPED,    // a delete (expiry/reap.c)
     EXPIRY_RESET,     // likewise, but it is the unneeded reset of a counter (types/resets.c)
     EXPIRY_KINDS

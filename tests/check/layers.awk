@@ -40,9 +40,9 @@ BEGIN {
     # come last, except for its interface headers, which every subsystem may include.
     subsystems("node/data", ". security expiry pacing sorted planner feed",
                "feed/feed expiry/lifetime expiry/renewal security/access security/access_key")
-    subsystems("node/core", "runtime quorum time auth shard topology types overlay conditional repair " \
-               "observe read write bucket replica relay abandoned lock page prepare expiry route " \
-               "feed admin fetch .", "node event store")
+    subsystems("node/core", "runtime quorum time auth shard topology repair handoff corruption types " \
+               "overlay conditional prune observe read write bucket replica relay abandoned lock " \
+               "page prepare expiry route feed admin fetch .", "node event store")
     subsystems("node/store", "common tree wal memory read index feed write checkpoint .", "")
     subsystems("node/io", "config loop auth peer membership frontend .", "")
     subsystems("node/resp", ". listing sorted script locked", "listing/glob listing/scan locked/api script/api sorted/api")
@@ -55,9 +55,12 @@ BEGIN {
     subsystems("client", ". lib cli cli/data cli/security cli/cluster cli/transfer cli/backup cli/observe", "")
 
     # public(SUBSYSTEM, HEADERS): no other header of that subsystem may be included from outside.
-    split("time auth topology types overlay conditional repair observe feed admin fetch", with_api, " ")
+    split("time auth topology types overlay conditional repair corruption observe feed admin fetch",
+          with_api, " ")
     for (i in with_api)
         public("node/core/" with_api[i], "api")
+    public("node/core/handoff", "")
+    public("node/core/prune", "")
     public("node/core/read", "confirm get get_op get_reply internal")
     public("node/core/write", "put put_op")
     public("node/core/bucket", "bucket locality")
@@ -70,7 +73,8 @@ BEGIN {
 
     # A state.h in node/core is for the .c files of its own folder. These are the other headers
     # that define state, with the folders that may include them.
-    state_of["node/core/shard/table.h"] = "node/core/shard node/core/repair"
+    state_of["node/core/shard/table.h"] = "node/core node/core/shard node/core/repair " \
+        "node/core/handoff node/core/corruption node/core/prune"
     public("node/data/planner", "balance chain copysets labels next regional sample step")
     public("node/data/expiry", "backlog lifetime renewal")
     public("node/data/pacing", "passes")

@@ -143,7 +143,7 @@ static enum delivery lifetime_deliver(struct following *following, struct cursor
     return delivery;
 }
 
-// Dots of unknown keys are logged under the shard's last hash (repair/adopt.c). After a doubling,
+// Dots of unknown keys are logged under the shard's last hash (prune/adopt.c). After a doubling,
 // those keys can be in either half.
 static bool is_anywhere(const struct store_change *change)
 {

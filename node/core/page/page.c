@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/core/page/page.h"
 
+#include "node/core/corruption/api.h"
 #include "node/core/lock/lock.h"
 #include "node/core/page/removal.h"
 #include "node/core/quorum/deadlines.h"
@@ -8,7 +9,6 @@
 #include "node/core/quorum/pool.h"
 #include "node/core/read/get_reply.h"
 #include "node/core/relay/relay.h"
-#include "node/core/repair/api.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/core/read/ask.h"
 
+#include "node/core/corruption/api.h"
 #include "node/core/quorum/answer.h"
 #include "node/core/quorum/deadlines.h"
 #include "node/core/quorum/guest.h"
@@ -8,7 +9,6 @@
 #include "node/core/quorum/poll.h"
 #include "node/core/quorum/pool.h"
 #include "node/core/read/state.h"
-#include "node/core/repair/api.h"
 #include "node/core/runtime/memory.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"

@@ -1,42 +1,43 @@
 // SPDX-License-Identifier: Apache-2.0
-// The interface of repair for other subsystems.
+// The interface of anti-entropy for other subsystems.
 #ifndef NODE_CORE_REPAIR_API_H
 #define NODE_CORE_REPAIR_API_H
 
 #include "node/core/runtime/machine.h"
 
-// ---- backlog.c ----------------------------------------------------------------------------------
-
 // `status` has the store's totals already.
 void repair_status(struct node *node, struct status *status);
-
-// ---- damaged.c ----------------------------------------------------------------------------------
-
-// Starts to rebuild the first corrupt records of a group, without waiting for the next turn. For a
-// delete, it also removes those that no replica can read.
-void damaged_rebuild_group(struct node *node, uint64_t low, bool is_for_delete);
-
-// ---- pull.c -------------------------------------------------------------------------------------
 
 // The part of node->memory that is charged for pages that wait for room in the store.
 size_t repair_memory(const struct node *node);
 
-// ---- rebuild.c ----------------------------------------------------------------------------------
-
-// The id of the operation that rebuilds the key, a running one or a new one; 0 when no rebuild is
-// possible now.
-uint64_t rebuild_start(struct node *node, const struct key *key);
-
-// The same for a delete without a context, which also removes a key that no replica can read.
-uint64_t rebuild_for_delete(struct node *node, const struct key *key);
-
 // Loads what a SYNC, SYNCED, FILL or FILLED will read; see store_fetch_key.
 uint64_t repair_fetch(struct node *node, uint64_t from, const struct message *message);
-
-// ---- repair.c -----------------------------------------------------------------------------------
 
 // Whether periodic walks over all shards may be left out for now. A node with many shards rests for
 // up to 3.5 s at a time, while nothing has happened for ten seconds.
 bool repair_is_resting(const struct node *node);
+
+// ---- for corruption/, which also fetches pages --------------------------------------------------
+
+// Whether the version has expired by this node's time.
+bool version_over(const struct node *node, const struct key *key, const struct object *object,
+                  const struct version *version);
+
+// Asks for what the other holds behind a key (NULL: from the first on); it answers with FILLED.
+void keys_ask(struct node *node, uint64_t to, uint64_t op, uint32_t shard, const uint8_t *after);
+
+// The tree key and the store's key of an item; ERR_PROTOCOL when it is not of this shard.
+int page_item_key(const struct node *node, uint32_t shard, struct page_item *item, struct key *out);
+
+// Whether an answer that was due at `due_us` is lost, rather than queued on a slow link. Call it
+// repeatedly: it probes the source.
+bool answer_is_lost(struct node *node, uint64_t source, uint64_t due_us);
+
+// Doubles a backoff, from `least_us` up to AGAIN_US_MAX.
+uint64_t wait_longer(uint64_t wait_us, uint64_t least_us);
+
+// Whether a key that cannot be repaired may be logged now. One is, each minute.
+bool stall_may_name_key(struct node *node);
 
 #endif

@@ -119,10 +119,10 @@ static void own_copy_backlog(struct node *node, struct own_copy *own, struct sta
     if (!own->equal_us && reports_backlog(node, own->shard))
         status->repair_backlog += shard_backlog(node, own, shard.dots);
     if (!own->owned || (node_serves(node, own->shard) && !shard.filling))
-        own->unready_us = 0;
-    else if (!own->unready_us)
-        own->unready_us = node->now_us;
-    older(oldest, own->unready_us);
+        own->repair->unready_us = 0;
+    else if (!own->repair->unready_us)
+        own->repair->unready_us = node->now_us;
+    older(oldest, own->repair->unready_us);
 }
 
 // The writes of our replicas that no owner in the region has reported.
@@ -186,9 +186,9 @@ static const char *reason(const struct node *node, const struct status *status)
         !status->shards_waiting)
         return "level";
     for (uint32_t i = 0; i < PULLS_MAX; i++) {
-        if (repair->pulls[i].kind && repair->pulls[i].op)
+        if (repair->pulls[i].state == PULL_ASKING)
             return "pulling";
-        if (repair->pulls[i].kind)
+        if (repair->pulls[i].state != PULL_FREE)
             return "budget";
     }
     for (uint32_t i = 0; i < members_count(node); i++) {

@@ -8,8 +8,7 @@
 #include "node/core/repair/compare.h"
 
 #include "node/core/quorum/minted.h"
-#include "node/core/repair/page.h"
-#include "node/core/repair/pull.h"
+#include "node/core/repair/api.h"
 #include "node/core/repair/state.h"
 #include "node/core/runtime/action.h"
 #include "node/core/runtime/owners.h"
@@ -34,9 +33,15 @@ void keys_ask(struct node *node, uint64_t to, uint64_t op, uint32_t shard, const
     node_send(node, to, &message);
 }
 
+void compare_begin(struct node *node, const struct pull *pull)
+{
+    own_copy_find(node, pull->shard)->repair->compared_us = node->now_us;
+    store_recount(node->store, pull->shard); // the local digest may be the wrong one
+}
+
 void compare_ask(struct node *node, struct pull *pull)
 {
-    keys_ask(node, pull->node, pull->op, pull->shard, pull->has_after ? pull->after : NULL);
+    keys_ask(node, pull->source, pull->op, pull->shard, pull->has_after ? pull->after : NULL);
 }
 
 static bool holds(const struct object *object, struct dot dot)
@@ -129,22 +134,21 @@ static int page_compare(struct node *node, const struct page *page)
     return err;
 }
 
-void compare_taken(struct node *node, struct pull *pull, const struct page *page)
+struct page_result compare_taken(struct node *node, struct pull *pull, const struct page *page)
 {
     int err;
 
     if (!still_equal(node, page)) {
-        pull_over(node, pull, 0);
-        return;
+        return (struct page_result){NEXT_END, 0};
     }
     err = page_compare(node, page);
     if (err || !page->has_upto) {
         if (!err)
             node_log(node, LOG_WARNING, "shard %" PRIu32 ": compared with %s key by key",
-                     pull->shard, node_name_of(node, pull->node));
-        pull_over(node, pull, err);
-        return;
+                     pull->shard, node_name_of(node, pull->source));
+        return (struct page_result){NEXT_END, err};
     }
     pull->has_after = true;
     memcpy(pull->after, page->upto, TREE_KEY_SIZE);
+    return (struct page_result){NEXT_PAGE, 0};
 }

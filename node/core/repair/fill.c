@@ -16,10 +16,8 @@
 // fill from each other, and a copy whose sources are lost is not locked out.
 #include "node/core/repair/fill.h"
 
+#include "node/core/repair/api.h"
 #include "node/core/repair/gaps.h"
-#include "node/core/repair/page.h"
-#include "node/core/repair/pull.h"
-#include "node/core/repair/rebuild.h"
 #include "node/core/repair/stall.h"
 #include "node/core/repair/state.h"
 #include "node/core/runtime/action.h"
@@ -37,6 +35,47 @@ enum {
     ITEMS_MIN = 16
 };
 
+// Whether this one has seen all that our fill began with.
+static bool can_go_on(const struct peer_copy *other, const struct store_fill *fill)
+{
+    return fill->cursor && clock_covers(&other->offer.clock, fill->start);
+}
+
+// It gives no page while it has damage, and that may not be rebuilt before we have what third ones
+// hold (rebuild_is_last): each would wait for the other.
+static bool stays_damaged(const struct peer_copy *other)
+{
+    return other->offer.unknown && other->backoff_us >= AGAIN_US_MAX;
+}
+
+// Everybody who could be asked has refused to go on with our fill. Whoever has its start clock only
+// cannot name all that is gone: the fill goes on without that. Else all are older than it: a new
+// one begins, and what the old one has passed keeps its clock.
+void fill_renew_sources(const struct node *node, struct own_copy *own)
+{
+    struct store_fill fill = {0};
+    bool too_old = false;
+    bool gaps = false;
+
+    (void)store_fill(node->store, own->shard, &fill);
+    for (uint32_t i = 0; i < own->other_count; i++) {
+        const struct peer_copy *other = own->others[i];
+        bool can = (other->offer.flags & OFFER_SERVES) && other->actor &&
+                   node_reachable(node, other->node) && !stays_damaged(other);
+
+        if (can && !other->cannot_resume)
+            return;
+        too_old |= other->cannot_resume;
+        gaps |= can && can_go_on(other, &fill);
+    }
+    if (!too_old)
+        return;
+    own->repair->renew = own->repair->gaps || !gaps;
+    own->repair->gaps = !own->repair->renew;
+    for (uint32_t i = 0; i < own->other_count; i++)
+        own->others[i]->cannot_resume = false;
+}
+
 void fill_ask(struct node *node, struct pull *pull)
 {
     const struct own_copy *own = own_copy_find(node, pull->shard);
@@ -47,8 +86,8 @@ void fill_ask(struct node *node, struct pull *pull)
     need->shard = shard_name(node, pull->shard);
     need->mode = FILL_WHOLE;
     need->start = clock_in(&node->arena);
-    if (!own->renew && store_fill(node->store, pull->shard, &fill)) {
-        if (!own->gaps)
+    if (!own->repair->renew && store_fill(node->store, pull->shard, &fill)) {
+        if (!own->repair->gaps)
             clock_copy(&need->start, fill.start);
         need->has_after = fill.cursor;
         if (fill.cursor)
@@ -61,7 +100,7 @@ void fill_ask(struct node *node, struct pull *pull)
         clock_copy(&need->have, store_clock(node->store, pull->shard));
     pull->has_after = need->has_after;
     memcpy(pull->after, need->after, TREE_KEY_SIZE);
-    node_send(node, pull->node, &message);
+    node_send(node, pull->source, &message);
 }
 
 // ---- giving -------------------------------------------------------------------------------------
@@ -263,10 +302,10 @@ static int page_begin(struct taking *taking, const struct own_copy *own)
     struct node *node = taking->node;
     uint32_t shard = taking->page->shard;
     struct store_fill fill;
-    bool goes_on = !own->renew && store_fill(node->store, shard, &fill);
+    bool goes_on = !own->repair->renew && store_fill(node->store, shard, &fill);
     int err;
 
-    if (goes_on && own->gaps)
+    if (goes_on && own->repair->gaps)
         return gaps_note(node, fill.start);
     err = goes_on ? 0 : gaps_forget(node);
     return err ? err
@@ -299,12 +338,12 @@ static bool page_fits(const struct node *node, const struct own_copy *own, const
 
     // Our copy may have been erased since, or its fill begin anew: then this is a middle without a
     // beginning.
-    if (own->renew || !store_fill(node->store, own->shard, &fill))
+    if (own->repair->renew || !store_fill(node->store, own->shard, &fill))
         return !pull->has_after;
     if (pull->has_after && (!fill.cursor || memcmp(fill.cursor, pull->after, TREE_KEY_SIZE) < 0))
         return false;
-    return own->gaps ? clock_covers(&page->context, fill.start)
-                     : clock_equal(fill.start, &page->start);
+    return own->repair->gaps ? clock_covers(&page->context, fill.start)
+                             : clock_equal(fill.start, &page->start);
 }
 
 // It was begun by a source that had seen nothing, and an empty clock names no fill: whoever has
@@ -318,10 +357,10 @@ static bool start_is_empty(const struct node *node, uint32_t shard)
 
 static void fill_ended(struct node *node, struct own_copy *own)
 {
-    own->gaps = false;
-    own->stall = (struct stall){0};
+    own->repair->gaps = false;
+    own->repair->stall = (struct stall){0};
     for (uint32_t i = 0; i < own->other_count; i++)
-        own->others[i]->below = own->others[i]->too_old = false;
+        own->others[i]->cannot_sync = own->others[i]->cannot_resume = false;
     node->replicas->offers_due = true;
 }
 
@@ -331,42 +370,42 @@ static bool cursor_is_further(const struct node *node, struct own_copy *own)
     struct store_fill fill;
 
     if (!store_fill(node->store, own->shard, &fill) || !fill.cursor ||
-        memcmp(fill.cursor, own->stall.reached, TREE_KEY_SIZE) <= 0)
+        memcmp(fill.cursor, own->repair->stall.reached, TREE_KEY_SIZE) <= 0)
         return false;
-    memcpy(own->stall.reached, fill.cursor, TREE_KEY_SIZE);
+    memcpy(own->repair->stall.reached, fill.cursor, TREE_KEY_SIZE);
     return true;
 }
 
-void fill_taken(struct node *node, struct pull *pull, const struct page *page)
+struct page_result fill_taken(struct node *node, struct pull *pull, struct page *page)
 {
     struct own_copy *own = own_copy_find(node, pull->shard);
-    struct peer_copy *other = peer_copy_find(own, pull->node);
-    struct page rest = *page;
+    struct peer_copy *other = peer_copy_find(own, pull->source);
+    uint32_t count = page->count;
     int err;
 
     if (!page_fits(node, own, pull, page)) {
-        own->renew = start_is_empty(node, pull->shard);
-        if (own->gaps && other)
-            other->too_old = true;
-        pull_over(node, pull, ERR_AGAIN);
-        return;
+        own->repair->renew = start_is_empty(node, pull->shard);
+        if (own->repair->gaps && other)
+            other->cannot_resume = true;
+        return (struct page_result){NEXT_END, ERR_AGAIN};
     }
-    own->gaps &= !own->renew; // a new fill has none yet
-    err = page_take(node, own, pull, &rest);
-    rebuilds_claim_more(node, pull->shard);
+    own->repair->gaps &= !own->repair->renew; // a new fill has none yet
+    err = page_take(node, own, pull, page);
+    node->repair->hooks.passed_corrupt(node, pull->shard);
     if (!err)
         node->repair->progress_us = node->now_us;
     if (cursor_is_further(node, own))
-        stall_note(node, own, pull->node, 0);
+        stall_note(node, own, pull->source, 0);
     // The giver has seen too much since our fill began: with its clock of now a new one has it all.
-    own->renew = err == ERR_TOO_LARGE;
+    own->repair->renew = err == ERR_TOO_LARGE;
     if (err && err != ERR_AGAIN) {
         // The store was full in the middle: the rest follows as soon as it has room again.
-        if (rest.count < page->count && other)
-            other->pull_wait_us = 0;
-        pull_page_refused(node, pull, &rest, err);
+        if (page->count < count && other)
+            other->backoff_us = 0;
+        return (struct page_result){err == ERR_OVERLOADED ? NEXT_RETRY : NEXT_END, err};
     } else if (!err && !page->has_upto) {
         fill_ended(node, own);
-        pull_over(node, pull, 0);
+        return (struct page_result){NEXT_END, 0};
     }
+    return (struct page_result){NEXT_PAGE, 0};
 }

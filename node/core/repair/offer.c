@@ -7,9 +7,7 @@
 // repeated as long as its receiver is not known to be equal; when both know, nothing is sent.
 #include "node/core/repair/offer.h"
 
-#include "node/core/conditional/api.h"
-#include "node/core/repair/adopt.h"
-#include "node/core/repair/pull.h"
+#include "node/core/repair/api.h"
 #include "node/core/repair/state.h"
 #include "node/core/runtime/action.h"
 #include "node/core/runtime/owners.h"
@@ -64,9 +62,9 @@ static void offer_now(struct node *node, const struct own_copy *own, struct offe
         out->flags |= OFFER_WAITS;
     if (shard.rests || replica_is_ahead(node, own->shard))
         out->flags |= OFFER_RESTS;
-    if (acceptor_promised(node, own->shard))
+    if (node->repair->hooks.promised_term(node, own->shard))
         out->flags |= OFFER_TERMS;
-    if (leftover_needs_reset(node, own->shard))
+    if (node->repair->hooks.has_open_write(node, own->shard))
         out->flags |= OFFER_OPEN;
 }
 
@@ -82,7 +80,7 @@ static void offer_take_now(struct node *node, struct own_copy *own)
     offer_copy(&own->next, &now);
     own->next_taken = node->replicas->turn;
     own->has_next = true;
-    own->prune = true;
+    own->has_new_offers = true;
 }
 
 static void completeness_log(struct node *node, uint32_t incomplete)
@@ -111,10 +109,13 @@ static bool is_stored(const struct node *node, uint32_t shard)
             (replica_born(node, shard) || replica_is_part(node, shard)));
 }
 
-// A whole copy that needs but the word of who had the place before: that takes a moment.
-static bool is_taking(const struct node *node, uint32_t shard)
+// In rebalancing, a watermark takes only a moment, so the wait for it is not reported.
+static bool is_incomplete(const struct node *node, uint32_t shard)
 {
-    return owner_since(node, shard) > 1 && replica_born(node, shard);
+    enum local_replica_state state = replica_state(node, shard);
+
+    return state == REPLICA_INCOMPLETE ||
+           (state == REPLICA_AWAITING_WATERMARK && owner_since(node, shard) <= 1);
 }
 
 // A shard that is not ours and of which we hold something makes us a guest.
@@ -136,10 +137,9 @@ static void offers_take_now(struct node *node)
             continue;
         table->guests += stored && !own->owned;
         offer_take_now(node, own);
-        adopt_look(node, own);
+        node->repair->hooks.offering(node, own);
         any |= own->has_next;
-        incomplete +=
-            owner_is_self(node, shard) && !node_serves(node, shard) && !is_taking(node, shard);
+        incomplete += is_incomplete(node, shard);
     }
     completeness_log(node, incomplete);
     if (any)
@@ -160,12 +160,12 @@ static void digests_judge(struct node *node, struct own_copy *own)
             other->offer.digest != own->ours.digest)
             against = other;
     }
-    if (!against || own->differs) {
-        own->differs = against;
+    if (!against || own->repair->differs) {
+        own->repair->differs = against;
         return;
     }
-    own->differs = true;
-    own->work = true;
+    own->repair->differs = true;
+    own->repair->may_be_behind = true;
     repair->alarms += 1;
     if (node_once_in(node, &repair->alarm_us, ALARM_US))
         node_log(node, LOG_ALARM,
@@ -384,8 +384,9 @@ static void offers_settle(struct node *node)
         own->version += 1;
         own->taken = own->next_taken;
         offer_copy(&own->ours, &own->next);
-        own->prune = true; // where nobody else owns the shard this is all that lets dots go
-        own->work |= own->ours.unknown > 0;
+        own->has_new_offers =
+            true; // where nobody else owns the shard this is all that lets dots go
+        own->repair->may_be_behind |= own->ours.unknown > 0;
         own_copy_judge(node, own);
     }
 }
@@ -470,8 +471,8 @@ static void life_ended(struct node *node, uint64_t from)
             other->actor = 0;
             other->offered_version = 0;
             other->settled = false;
-            other->below = other->too_old = false;
-            other->pull_us = 0;
+            other->cannot_sync = other->cannot_resume = false;
+            other->retry_us = 0;
             own->equal_us = 0;
         }
     }
@@ -520,8 +521,8 @@ static void peer_copy_set(struct node *node, struct own_copy *own, struct peer_c
     offer_copy(&other->offer, offer);
     other->offer.flags &= ~(uint32_t)(OFFER_ASK | OFFER_WORD | OFFER_ENTERED);
     own_copy_doubt(node, own);
-    own->prune = true;
-    own->work = true;
+    own->has_new_offers = true;
+    own->repair->may_be_behind = true;
     own_copy_judge(node, own);
 }
 
@@ -577,7 +578,7 @@ static void offer_of_owner(struct node *node, uint64_t from, const struct offers
         // It believes us to be a guest still, or needs our word, since we had the place before it.
         if (nothing_is_here(node, offer->shard))
             none.flags |= OFFER_WORD | OFFER_ENTERED;
-        if (acceptor_promised(node, offer->shard))
+        if (node->repair->hooks.promised_term(node, offer->shard))
             none.flags |= OFFER_TERMS;
         batch_add(node, from, answers, &none);
     }

@@ -2,6 +2,7 @@
 // Pages of records, as they are given to other replicas and as they come from them.
 #include "node/core/repair/page.h"
 
+#include "node/core/repair/api.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/wait.h"
@@ -18,7 +19,7 @@ int giver_allows(struct node *node, uint64_t from, uint32_t shard, bool whole)
         return ERR_INVALID;
     if (!replica_born(node, shard) && (whole || owner_is_self(node, shard)))
         return ERR_NOT_SERVING;
-    // Requests wait for the little that a new owner lacks (catch_up.c).
+    // Requests wait for the little that a new owner lacks (anti_entropy.c).
     if (!budget_allows(&node->replicas->budget) && !owner_takes_over(node, shard, from))
         return ERR_OVERLOADED;
     if (node->wait_count >= WAITS_MAX || node->memory >= node->settings.memory_max)
@@ -58,7 +59,7 @@ void page_answer(struct node *node, uint64_t to, const struct message *answer,
     if (node->settings.feeds)
         ahead_join(node, page->shard, &named.ahead);
     page_encode(&named, &bytes);
-    if (budget_allows(&node->replicas->budget)) // an urgent page adds no debt (catch_up.c)
+    if (budget_allows(&node->replicas->budget)) // an urgent page adds no debt (anti_entropy.c)
         budget_spend(&node->replicas->budget, bytes.size, page->count);
     message.payload = arena_copy(&node->arena, buffer_slice(&bytes));
     answer_when_durable(node, to, &message, position);

@@ -5,11 +5,20 @@
 
 #include "node/core/runtime/machine.h"
 
+// How a pull continues after a page.
+struct page_result {
+    enum {
+        NEXT_PAGE,         // the source has more
+        NEXT_RETRY,        // the store has no room for the page now
+        NEXT_OTHER_METHOD, // this method cannot succeed with this source
+        NEXT_END,          // the pull is complete, or has failed with `err`
+    } next;
+    int err;
+};
+
 void page_answer(struct node *node, uint64_t to, const struct message *answer,
                  const struct page *page, uint64_t position);
 
-// The tree key and the store's key of an item; ERR_PROTOCOL when it is not of this shard.
-int page_item_key(const struct node *node, uint32_t shard, struct page_item *item, struct key *out);
 int giver_allows(struct node *node, uint64_t from, uint32_t shard, bool whole);
 void page_of_effects(struct node *node, const struct store_effects *effects, struct page *page);
 

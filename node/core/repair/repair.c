@@ -1,19 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// Repair: which shards concern us and what is known of their other replicas; what is given to those
-// that ask; and the turn, in which all parts of repair do what is due. Replicas that differ find
-// out by offers (offer.c) and pull what they lack (pull.c). No session has a state anywhere:
-// whatever is lost is asked for again as long as clocks differ.
+// The timer and the messages of anti-entropy. Replicas find their differences by offers (offer.c)
+// and pull what they lack (anti_entropy.c).
 #include "node/core/repair/repair.h"
 
+#include "node/core/repair/anti_entropy.h"
 #include "node/core/repair/api.h"
-#include "node/core/repair/broken.h"
-#include "node/core/repair/catch_up.h"
-#include "node/core/repair/damaged.h"
-#include "node/core/repair/drain.h"
 #include "node/core/repair/fill.h"
-#include "node/core/repair/inquiry.h"
 #include "node/core/repair/offer.h"
-#include "node/core/repair/pull.h"
 #include "node/core/repair/state.h"
 #include "node/core/repair/sync.h"
 #include "node/core/runtime/owners.h"
@@ -28,45 +21,31 @@ enum { QUIET_TURNS = 20, SHARDS_PER_TURN = 512, REST_TURNS_MAX = 8 };
 
 // ---- the states ---------------------------------------------------------------------------------
 
-static void blocks_reset(struct repair *repair)
+void repair_added(struct own_copy *own)
 {
-    clock_done(&repair->blocks.part);
-    clock_done(&repair->blocks.seen);
-    buffer_done(&repair->blocks.named);
-    repair->blocks = (struct blocks){0};
+    own->repair = memory_new(sizeof *own->repair);
 }
 
-static void transfers_reset(struct node *node)
+void repair_dropped(struct node *node, uint32_t shard)
 {
-    for (uint32_t i = 0; i < PULLS_MAX; i++)
-        pull_clear(node, &node->repair->pulls[i]);
-    blocks_reset(node->repair);
-    for (uint32_t shard = 0; node->repair->inquiries.count; shard++)
-        inquiry_free(node, shard);
-}
-
-static void replica_dropped(struct node *node, uint32_t shard)
-{
-    struct repair *repair = node->repair;
-
-    for (uint32_t i = 0; i < PULLS_MAX; i++) {
-        if (repair->pulls[i].kind && repair->pulls[i].shard == shard)
-            pull_clear(node, &repair->pulls[i]);
+    for (each_pull(node, pull)) {
+        if (pull->state != PULL_FREE && pull->shard == shard)
+            pull_release(node, pull);
     }
-    if (repair->blocks.count && repair->blocks.shard == shard)
-        blocks_reset(repair);
-    inquiry_free(node, shard);
 }
 
-static void table_renewed(struct node *node, bool is_resized)
+void repair_renewed(struct node *node)
 {
-    struct repair *repair = node->repair;
+    node->repair->progress_us = node->now_us;
+}
 
-    repair->damaged_count = 0; // who was asked was an owner then
-    repair->progress_us = node->now_us;
-    if (!is_resized)
-        return;
-    transfers_reset(node);
+size_t repair_memory(const struct node *node)
+{
+    size_t bytes = 0;
+
+    for (each_pull(node, pull))
+        bytes += pull->held.bytes.size;
+    return bytes;
 }
 
 void repair_link(struct node *node, uint64_t peer, bool up)
@@ -77,10 +56,8 @@ void repair_link(struct node *node, uint64_t peer, bool up)
     repair->quiet_turns = 0;
     if (!repair_ready(node))
         return;
-    for (uint32_t i = 0; i < PULLS_MAX && !up; i++) {
-        if (repair->pulls[i].kind && repair->pulls[i].node == peer)
-            pull_over(node, &repair->pulls[i], ERR_CLOSED);
-    }
+    if (!up)
+        anti_entropy_link_down(node, peer);
     for (uint32_t shard = 0; shard < table->shards && up; shard++) {
         struct peer_copy *other =
             table->copies[shard] ? peer_copy_find(table->copies[shard], peer) : NULL;
@@ -89,9 +66,9 @@ void repair_link(struct node *node, uint64_t peer, bool up)
             continue;
         other->offered_version = 0;
         other->settled = false;
-        other->pull_us = 0;
-        other->pull_wait_us = 0;
-        table->copies[shard]->work = true;
+        other->retry_us = 0;
+        other->backoff_us = 0;
+        table->copies[shard]->repair->may_be_behind = true;
     }
     table->offers_due |= up;
     if (up)
@@ -108,14 +85,14 @@ static bool anything_waits(const struct node *node)
     for (uint32_t shard = 0; shard < table->shards; shard++) {
         const struct own_copy *own = table->copies[shard];
 
-        if (own && own->owned && own->work)
+        if (own && own->owned && own->repair->may_be_behind)
             return true;
     }
     for (uint32_t i = 0; i < PULLS_MAX; i++) {
-        if (repair->pulls[i].kind)
+        if (repair->pulls[i].state != PULL_FREE)
             return true;
     }
-    return repair->blocks.count > 0 || repair->damaged_extra;
+    return false;
 }
 
 static void budget_follow(struct node *node)
@@ -139,15 +116,17 @@ static void budget_follow(struct node *node)
 // Each of many shards that change hands gets a page of its own. A whole turn compares the clocks of
 // all shards; this one passes over those that do not wait. The others hear of it when the last is
 // ours, or with the next whole turn.
-static void taking_turn(struct node *node)
+void repair_urgent_turn(struct node *node)
 {
     struct repair *repair = node->repair;
     struct replica_table *table = node->replicas;
 
+    if (!repair->taking_due)
+        return;
     repair->taking_due = false;
     if (node->now_us >= table->next_us || !repair_ready(node))
         return;
-    words_pull(node);
+    anti_entropy_begin_urgent(node);
     takeover_turn(node);
     if (!table->taking)
         table->next_us = node->now_us;
@@ -174,33 +153,31 @@ static void quiet_count(struct node *node)
     repair->activity = activity;
 }
 
-void repair_tick(struct node *node)
+bool repair_turn_begin(struct node *node)
 {
-    struct repair *repair = node->repair;
     struct replica_table *table = node->replicas;
 
-    if (repair->taking_due)
-        taking_turn(node);
-    if (repair->damaged_due)
-        damaged_continue(node);
     if (node->now_us < table->next_us)
-        return;
+        return false;
     table->next_us = node->now_us + OFFER_US;
     budget_follow(node);
     quiet_count(node);
     if (!repair_ready(node) || repair_is_resting(node))
-        return;
+        return false;
     if (table->offers_due || node->now_us >= table->next_offer_us)
         offers_turn(node);
-    pulls_turn(node);
-    work_turn(node);
-    takeover_turn(node);
-    damaged_turn(node);
-    broken_turn(node);
-    drain_turn(node);
-    if (anything_waits(node)) {
+    anti_entropy_continue(node);
+    anti_entropy_begin(node);
+    return true;
+}
+
+void repair_turn_end(struct node *node, bool is_busy)
+{
+    struct replica_table *table = node->replicas;
+
+    if (is_busy || anything_waits(node)) {
         table->next_us = node->now_us + BUSY_US;
-        repair->quiet_turns = 0;
+        node->repair->quiet_turns = 0;
     }
     if (table->next_offer_us > node->now_us && table->next_us > table->next_offer_us)
         table->next_us = table->next_offer_us;
@@ -208,8 +185,7 @@ void repair_tick(struct node *node)
 
 uint64_t repair_deadline(const struct node *node)
 {
-    return node->repair->taking_due || node->repair->damaged_due ? node->now_us
-                                                                 : node->replicas->next_us;
+    return node->repair->taking_due ? node->now_us : node->replicas->next_us;
 }
 
 // The same with the number that the shard has here.
@@ -253,8 +229,8 @@ void repair_message(struct node *node, uint64_t from, const struct message *rece
         return;
     else if (message->kind == MESSAGE_OFFER)
         offers_taken(node, from, message->offers);
-    else if (!broken_answered(node, from, message))
-        pull_answered(node, from, message);
+    else if (!node->repair->hooks.takes_page(node, from, message))
+        anti_entropy_answered(node, from, message);
     // Requests wait for a place that is changing hands: what has come may be all that was lacking.
     if (node->replicas->taking && message->kind == MESSAGE_OFFER)
         node->replicas->next_us = node->now_us;
@@ -262,19 +238,17 @@ void repair_message(struct node *node, uint64_t from, const struct message *rece
         node->repair->taking_due = true;
 }
 
-void repair_new(struct node *node)
+void repair_new(struct node *node, struct repair_hooks hooks)
 {
-    static const struct replica_listener listener = {replica_dropped, table_renewed};
-
     node->repair = memory_new(sizeof *node->repair);
     node->repair->progress_us = node->now_us;
-    node->replicas->listener = &listener;
+    node->repair->hooks = hooks;
     budget_init(&node->repair->wan, node->settings.wan_bytes_per_s, UINT64_MAX, node->now_us);
 }
 
 void repair_done(struct node *node)
 {
-    transfers_reset(node);
-    table_done(&node->repair->inquiries);
+    for (each_pull(node, pull))
+        check(pull->state == PULL_FREE); // the replica table has dropped every replica
     free(node->repair);
 }

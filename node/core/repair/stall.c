@@ -3,6 +3,7 @@
 // turn, for the rate limit or for a slow page is not stalled, however long that takes.
 #include "node/core/repair/stall.h"
 
+#include "node/core/repair/api.h"
 #include "node/core/repair/state.h"
 #include "node/core/runtime/action.h"
 #include "node/core/runtime/owners.h"
@@ -20,18 +21,18 @@ static bool is_stalled(const struct stall *stall)
 
 static const char *stall_text(struct node *node, const struct own_copy *own)
 {
-    int err = own->stall.err;
+    int err = own->repair->stall.err;
     bool is_key = err == ERR_TOO_LARGE || err == ERR_DAMAGED || err == ERR_COLLISION;
 
     return arena_text(&node->arena, "shard %" PRIu32 " cannot be fetched from %s: %s%s", own->shard,
-                      node_name_of(node, own->stall.source),
+                      node_name_of(node, own->repair->stall.source),
                       err == ERR_AGAIN ? "it does not supply the missing writes" : err_text(err),
                       is_key ? "; see the logs of both nodes for the key" : "");
 }
 
 void stall_note(struct node *node, struct own_copy *own, uint64_t source, int err)
 {
-    struct stall *stall = &own->stall;
+    struct stall *stall = &own->repair->stall;
 
     if (!err) {
         stall->failures = 0;
@@ -50,9 +51,14 @@ void stall_note(struct node *node, struct own_copy *own, uint64_t source, int er
         node_log(node, LOG_WARNING, "repair has stalled: %s", stall_text(node, own));
 }
 
+bool stall_may_name_key(struct node *node)
+{
+    return node_once_in(node, &node->repair->key_warned_us, ALARM_US);
+}
+
 void stall_name_key(struct node *node, const struct key *key, int err)
 {
-    if (key_is_named(key) && node_once_in(node, &node->repair->key_warned_us, ALARM_US))
+    if (key_is_named(key) && stall_may_name_key(node))
         node_log(node, LOG_WARNING,
                  "shard %" PRIu32 ": %s cannot be replicated: %s; overwrite or delete it",
                  key->shard, key_title(node, key), err_text(err));
@@ -63,8 +69,9 @@ static bool is_fetching(const struct node *node)
     for (uint32_t i = 0; i < PULLS_MAX; i++) {
         const struct pull *pull = &node->repair->pulls[i];
 
-        if (pull->kind &&
-            (pull->op ? peer_is_sending(node, pull->node, AGAIN_US_MAX) : pull->refusals == 0))
+        if (pull->state != PULL_FREE &&
+            (pull->state == PULL_ASKING ? peer_is_sending(node, pull->source, AGAIN_US_MAX)
+                                        : pull->refusals == 0))
             return true;
     }
     return false;
@@ -75,7 +82,7 @@ void stall_status(struct node *node, struct status *status)
     for (uint32_t shard = 0; shard < node->replicas->shards; shard++) {
         const struct own_copy *own = node->replicas->copies[shard];
 
-        if (own && own->owned && is_stalled(&own->stall) && status->shards_stalled++ == 0)
+        if (own && own->owned && is_stalled(&own->repair->stall) && status->shards_stalled++ == 0)
             status->stalled_why = slice_of_text(stall_text(node, own));
     }
     if ((node->topology->handover_count || node->topology->rows) && !is_fetching(node))

@@ -11,9 +11,6 @@
 #include "node/core/repair/sync.h"
 
 #include "node/core/repair/api.h"
-#include "node/core/repair/page.h"
-#include "node/core/repair/pull.h"
-#include "node/core/repair/rebuild.h"
 #include "node/core/repair/stall.h"
 #include "node/core/repair/state.h"
 #include "node/core/runtime/action.h"
@@ -34,7 +31,7 @@ void sync_ask(struct node *node, struct pull *pull, struct peer_copy *other)
     need->want = clock_in(&node->arena);
     clock_copy(&need->want, &other->offer.clock);
     clock_subtract(&need->want, &pull->skipped);
-    node_send(node, pull->node, &message);
+    node_send(node, pull->source, &message);
 }
 
 void sync_asked(struct node *node, uint64_t from, const struct message *message)
@@ -90,7 +87,7 @@ static int corrupt_apply(struct node *node, const struct key *key, const struct 
     if (!is_safe || !takeover_waits(node, key->shard) ||
         store_apply_corrupt(node->store, key, delta, &node->arena))
         return ERR_DAMAGED;
-    rebuilds_claim_more(node, key->shard);
+    node->repair->hooks.passed_corrupt(node, key->shard);
     return 0;
 }
 
@@ -109,7 +106,7 @@ static int item_apply(struct node *node, const struct page *page, struct page_it
     err = store_apply(node->store, &key, &delta, &node->arena, &position);
     check_slow(err || clock_covers(store_clock(node->store, key.shard), &delta.dots));
     if (err == ERR_DAMAGED && item->bucket.size)
-        rebuild_start(node, &key);
+        node->repair->hooks.found_corrupt(node, &key);
     if (err == ERR_COLLISION)
         stall_name_key(node, &key, err);
     return err == ERR_DAMAGED ? corrupt_apply(node, &key, &delta) : err;
@@ -134,7 +131,7 @@ static int page_apply(struct node *node, struct pull *pull, const struct page *p
     return err;
 }
 
-void sync_taken(struct node *node, struct pull *pull, const struct page *page)
+struct page_result sync_taken(struct node *node, struct pull *pull, const struct page *page)
 {
     uint64_t before = clock_size(store_clock(node->store, pull->shard));
     struct peer_copy *other = pull_source(node, pull);
@@ -146,19 +143,20 @@ void sync_taken(struct node *node, struct pull *pull, const struct page *page)
     if (other && !page->is_part)
         other->has_synced = true;
     if (!pull->skipped_why && (some || (!err && page->count)))
-        stall_note(node, own_copy_find(node, pull->shard), pull->node, 0);
+        stall_note(node, own_copy_find(node, pull->shard), pull->source, 0);
     if (err == ERR_TOO_LARGE) {
         // Our clock would get too many runs, as it can while a great deal is missing.
-        pull_refused(node, pull, ERR_STALE);
+        return (struct page_result){NEXT_OTHER_METHOD, 0};
     } else if (err) {
         // The store was full in the middle: the rest follows as soon as it has room again.
         if (some && other)
-            other->pull_wait_us = 0;
-        pull_page_refused(node, pull, page, err);
+            other->backoff_us = 0;
+        return (struct page_result){err == ERR_OVERLOADED ? NEXT_RETRY : NEXT_END, err};
     } else if ((!some && !skips) || pull->skipped.count > CLOCK_RUNS_MAX / 4) {
         // The missing keys are corrupt, here or at the source.
-        pull_over(node, pull, pull->skipped_why ? pull->skipped_why : ERR_AGAIN);
+        return (struct page_result){NEXT_END, pull->skipped_why ? pull->skipped_why : ERR_AGAIN};
     } else if (!page->more) {
-        pull_over(node, pull, 0);
+        return (struct page_result){NEXT_END, 0};
     }
+    return (struct page_result){NEXT_PAGE, 0};
 }

@@ -3,12 +3,13 @@
 #ifndef NODE_CORE_REPAIR_SYNC_H
 #define NODE_CORE_REPAIR_SYNC_H
 
+#include "node/core/repair/page.h"
 #include "node/core/shard/repair_state.h"
 
 struct pull;
 
 void sync_ask(struct node *node, struct pull *pull, struct peer_copy *other);
 void sync_asked(struct node *node, uint64_t from, const struct message *message);
-void sync_taken(struct node *node, struct pull *pull, const struct page *page);
+struct page_result sync_taken(struct node *node, struct pull *pull, const struct page *page);
 
 #endif

@@ -7,6 +7,8 @@
 // link delivers in order, however, so an answer is lost once a later probe has been answered.
 #include "node/core/repair/window.h"
 
+#include "base/backoff.h"
+#include "node/core/repair/api.h"
 #include "node/core/repair/state.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/time/api.h"
@@ -32,7 +34,7 @@ static uint32_t pulls_from(const struct repair *repair, uint64_t source)
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < PULLS_PLAIN + PULLS_WAN; i++)
-        count += repair->pulls[i].node == source;
+        count += repair->pulls[i].source == source;
     return count;
 }
 
@@ -44,30 +46,35 @@ int window_room(const struct node *node, uint64_t source)
 void window_asked(const struct node *node, struct pull *pull)
 {
     pull->asked_us = node->now_us;
-    pull->queued = pulls_from(node->repair, pull->node);
+    pull->queued = pulls_from(node->repair, pull->source);
     pull->bytes = 0;
 }
 
 void window_answered(struct node *node, const struct pull *pull, size_t bytes)
 {
-    struct peer *peer = peer_find(node, pull->node);
+    struct peer *peer = peer_find(node, pull->source);
     uint64_t took_us = node->now_us - pull->asked_us;
-    uint64_t target_us = QUEUE_US + peer_round_trip_us(node, pull->node);
+    uint64_t target_us = QUEUE_US + peer_round_trip_us(node, pull->source);
     uint32_t window = window_of(node, peer);
 
-    for (struct pull *at = node->repair->pulls; at < node->repair->pulls + PULLS_MAX; at++)
-        at->bytes += at->node == pull->node ? bytes : 0;
-    if (!peer || pull->urgent)
+    for (each_pull(node, at))
+        at->bytes += at->source == pull->source ? bytes : 0;
+    if (!peer || pull->is_urgent)
         return;
     if (took_us > target_us && pull->bytes >= QUEUE_BYTES_MIN) {
         uint32_t fitting = (uint32_t)(pull->queued * target_us / took_us);
 
         window = fitting < window ? fitting : window;
-    } else if (took_us <= target_us && window < PULLS_WAN && window_room(node, pull->node) <= 0) {
+    } else if (took_us <= target_us && window < PULLS_WAN && window_room(node, pull->source) <= 0) {
         window += 1;
     }
     peer->window = window ? window : 1;
     peer->window_us = node->now_us;
+}
+
+uint64_t wait_longer(uint64_t wait_us, uint64_t least_us)
+{
+    return backoff_double(wait_us, least_us, AGAIN_US_MAX);
 }
 
 bool answer_is_lost(struct node *node, uint64_t source, uint64_t due_us)

@@ -13,8 +13,4 @@ int window_room(const struct node *node, uint64_t source);
 void window_asked(const struct node *node, struct pull *pull);
 void window_answered(struct node *node, const struct pull *pull, size_t bytes);
 
-// Whether an answer that was due at `due_us` is lost, rather than queued on a slow link. Call it
-// repeatedly: it probes the source.
-bool answer_is_lost(struct node *node, uint64_t source, uint64_t due_us);
-
 #endif

@@ -317,7 +317,7 @@ struct node {
     struct time_state *time;
     struct auth_state *auth;
     struct shard_state *shards;
-    struct replica_table *replicas; // shard/, shared with repair/
+    struct replica_table *replicas; // shard/table.h
     struct cluster_state *cluster;  // topology/
     struct types_state *types;
     struct conditional_state *conditional;
@@ -341,6 +341,7 @@ struct node {
     // Set by abandoned/: gets the reply to a watched request. Returns true if it sends that itself.
     bool (*on_watched)(struct node *node, const struct origin *origin, const struct reply *reply);
     void (*encode)(const struct message *message, struct buffer *out); // see node_set_encoder
+    struct corruption *corruption;                                     // the state of corruption/
 };
 
 enum {

@@ -115,6 +115,7 @@ struct own_copy *own_copy_take(struct node *node, uint32_t shard)
     for (uint32_t i = 0; i < own->word_count; i++)
         (void)peer_copy_take(own, own->words[i].node);
     node->replicas->copies[shard] = own;
+    node->replicas->listener->added(own);
     return own;
 }
 
@@ -131,6 +132,11 @@ void own_copy_free(struct node *node, struct own_copy *own)
         peer_copy_free(own->others[i]);
     free(own->others);
     free(own->words);
+    free(own->repair);
+    free(own->handoff);
+    free(own->corruption);
+    free(own->adoption);
+    free(own->horizon);
     clock_done(&own->ours.clock);
     clock_done(&own->next.clock);
     free(own);
@@ -353,14 +359,30 @@ void repair_spend(struct node *node, uint64_t bytes, uint64_t keys)
     budget_spend(&node->replicas->budget, bytes, keys);
 }
 
+enum local_replica_state replica_state(const struct node *node, uint32_t shard)
+{
+    if (!owner_is_self(node, shard))
+        return node->self >= 0 && heir_is_self(node, shard) ? REPLICA_PENDING : REPLICA_FALLBACK;
+    if (!replica_born(node, shard))
+        return REPLICA_INCOMPLETE;
+    return takeover_waits(node, shard) ? REPLICA_AWAITING_WATERMARK : REPLICA_SERVING;
+}
+
+bool replica_is_transferring(const struct node *node, uint32_t shard)
+{
+    struct store_fill fill;
+
+    return store_fill(node->store, shard, &fill);
+}
+
 bool copy_is_owned(const struct node *node, uint32_t shard)
 {
-    return owner_is_self(node, shard) || heir_is_self(node, shard);
+    return replica_state(node, shard) != REPLICA_FALLBACK;
 }
 
 bool copy_is_rebuilt(const struct node *node, uint32_t shard)
 {
-    return copy_is_owned(node, shard) || replica_born(node, shard);
+    return replica_born(node, shard) || copy_is_owned(node, shard);
 }
 
 bool copy_is_alone(const struct node *node, uint32_t shard)
@@ -388,18 +410,39 @@ bool replica_born(const struct node *node, uint32_t shard)
 
 bool node_holds(const struct node *node, uint32_t shard)
 {
-    return owner_is_self(node, shard) && replica_born(node, shard);
+    return replica_state(node, shard) >= REPLICA_AWAITING_WATERMARK;
 }
 
 bool node_serves(const struct node *node, uint32_t shard)
 {
-    return node_holds(node, shard) && !takeover_waits(node, shard);
+    return replica_state(node, shard) == REPLICA_SERVING;
 }
 
 bool takeover_waits(const struct node *node, uint32_t shard)
 {
     return shard / 8 < node->shards->waiting.size &&
            (node->shards->waiting.data[shard / 8] >> shard % 8 & 1);
+}
+
+bool owners_common_clock(const struct own_copy *own, struct clock *out)
+{
+    bool first = true;
+
+    clock_copy(out, &own->ours.clock);
+    for (uint32_t i = 0; i < own->other_count; i++) {
+        const struct peer_copy *other = own->others[i];
+
+        if (!other->owner || (other->heir && !own->owned))
+            continue;
+        if (!other->actor)
+            return false;
+        if (first)
+            clock_copy(out, &other->offer.clock);
+        else
+            clock_intersect(out, &other->offer.clock);
+        first = false;
+    }
+    return true;
 }
 
 bool offers_settled(const struct offer *a, const struct offer *b)

@@ -5,6 +5,21 @@
 
 #include "node/core/shard/repair_state.h"
 
+// The states of a local replica, in the order in which a new owner passes through them.
+enum local_replica_state {
+    REPLICA_FALLBACK,   // not an owner: it keeps any data only until the owners have it
+    REPLICA_PENDING,    // a future owner: it receives all writes, but counts towards no quorum
+    REPLICA_INCOMPLETE, // an owner whose first full transfer has not ended
+    REPLICA_AWAITING_WATERMARK, // it coordinates requests, but may lack acknowledged writes
+    REPLICA_SERVING,            // it also answers reads
+};
+
+// Derives the state from the topology and the store. A stored copy would go stale.
+enum local_replica_state replica_state(const struct node *node, uint32_t shard);
+
+// Whether a full transfer to this replica has begun and not ended. That can be so in any state.
+bool replica_is_transferring(const struct node *node, uint32_t shard);
+
 // It has records that fills brought, and may know of no write for itself.
 bool replica_is_part(const struct node *node, uint32_t shard);
 
@@ -56,6 +71,10 @@ void peer_copy_forget(struct own_copy *own, struct peer_copy *other);     // a g
 
 // After a change of what the others have said of their copies.
 void own_copy_doubt(struct node *node, struct own_copy *own);
+
+// The dots that all other owners have offered, and the pending replicas too unless this is a
+// fallback replica. Returns false if one of them has made no offer yet.
+bool owners_common_clock(const struct own_copy *own, struct clock *out);
 
 // Equal in all that is offered but the digests, and these can be compared: a rest is of something
 // that the clock does not have, and what the key holds shows it already.

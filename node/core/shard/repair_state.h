@@ -21,7 +21,7 @@ enum {
     RESTS_PAGE = 64,
 };
 
-// What the horizon (repair/horizon.c) awaits from another replica.
+// What the horizon (prune/horizon.c) awaits from another replica.
 enum horizon_step { HORIZON_PING, HORIZON_OFFER, HORIZON_WRITES, HORIZON_DONE };
 
 // What another node is known to have of a shard durably, and how things stand with it.
@@ -38,12 +38,12 @@ struct peer_copy {
     bool asked;   // it wants to know
     bool settled; // nothing is to be said before something changes
     // what we ask of it
-    uint64_t pull_us; // not before then
-    uint64_t pull_wait_us;
+    uint64_t retry_us; // not before then
+    uint64_t backoff_us;
     uint64_t pulled_us; // when it was last asked
-    bool below;         // it has let go of dots that we lack (ERR_STALE): only a fill helps
+    bool cannot_sync;   // it has let go of dots that we lack (ERR_STALE): only a fill helps
     bool has_synced;    // it has answered a sync, so its dot log had all that we lacked then
-    bool too_old;       // it does not cover the start clock of our fill
+    bool cannot_resume; // it does not cover the start clock of our fill
     // backlog; 0: none
     uint64_t it_lacks_us; // since when it lacks something of ours
     uint64_t we_lack_us;  // since when we lack something of its
@@ -58,15 +58,6 @@ struct word {
     bool covered; // ... and we have had all of that; true as long as this life lasts
     bool led;     // it has promised something to leaders of the shard,
     bool told;    // and we remember that too
-};
-
-// The fetches of a shard that have failed since it last made progress (repair/stall.c).
-struct stall {
-    uint32_t failures;
-    int err; // of the last one
-    uint64_t source;
-    uint64_t first_us, last_us;
-    uint8_t reached[TREE_KEY_SIZE]; // the furthest cursor of a transfer that had to begin again
 };
 
 // One shard that we own or are a guest of.
@@ -84,41 +75,23 @@ struct own_copy {
     uint64_t next_taken;       // the same of `next`
     struct peer_copy **others; // heap: the other owners in order, then guests
     uint32_t other_count;
-    bool doubts; // one of them has said that it does not serve, and may have gone since
-    bool prune;  // something was learnt since the last look
-    bool work;   // there may be something to pull
-    bool renew;  // nobody can go on with our fill: begin another one
-    bool gaps;   // nobody can name all that is gone: the fill goes on, with gaps
-    struct stall stall;
-    uint64_t compared_us; // when the last comparison began
-    bool differs;         // equal clocks, unequal digests
-    uint64_t equal_us;    // since when all owners are known to be equal; 0: they are not
-    uint64_t unready_us;  // since when the status has found it incomplete; 0: it is complete
-    // since when nobody can be offered or asked more, and it is not enough; 0: not so. A guest: the
-    // owners lack nothing but damaged records. An owner: nobody knows all that its tree may hide.
-    uint64_t stuck_us;
-    uint64_t stuck_at;  // a guest: our version then
-    bool owes_gap;      // an owner: hidden records are lost, and the change feed does not know yet
-    bool was_last;      // an owner: rebuild_is_last held when the others were last asked
-    bool lost_said;     // an owner: the alarm that followed from it
-    uint64_t blocks_us; // others are not asked for its broken blocks before; see broken.c
-    uint64_t blocks_wait_us;
-    uint64_t claimed_us; // when a fill last brought writes that our damaged records may have held
+    bool doubts;         // one of them has said that it does not serve, and may have gone since
+    bool has_new_offers; // its own or another's, since handoff/ or prune/ last compared them
+    uint64_t equal_us;   // since when all owners are known to be equal; 0: they are not
     bool settles;        // earlier lives of this node are to be (settled.c)
     uint64_t agree_us;   // since when all owners know the same of ended lives; 0: they do not
     uint64_t settled;    // from which of our dots on that is so; 0: it is not
     struct {
         uint64_t term, number;
-    } open;              // the newest conditional write that was open at the last look (leftover.c)
-    uint64_t adopt_us;   // when rests are looked at again
-    bool adopt_versions; // rests have been: those that fills brought are next
-    bool has_adopt_after;
-    uint8_t adopt_after[TREE_KEY_SIZE];
-    struct {
-        uint64_t reached_ms; // this replica has the writes that were acknowledged before
-        uint64_t next_ms;    // the time that the current round is to prove; 0: no round
-        uint64_t begun_us;   // of the last round
-    } horizon;
+    } open; // the newest conditional write that was open at the last look (leftover.c)
+
+    // Each subsystem's private state. They are freed with this entry, so a change of owners or a
+    // doubling resets them all. All but the first are NULL until they are needed.
+    struct replica_repair *repair;
+    struct handoff_wait *handoff;
+    struct replica_corruption *corruption;
+    struct adoption *adoption; // prune/
+    struct horizon *horizon;   // prune/
 };
 
 // What members say about themselves beside their offers.

@@ -18,7 +18,7 @@ bool repair_no_other_guest(const struct node *node);
 // ... and nobody is a guest: what the owners do not know is known nowhere.
 bool repair_all_well(const struct node *node);
 
-// A lost fill is a fill clock with dots that no owner has (repair/adopt.c).
+// A lost fill is a fill clock with dots that no owner has (prune/adopt.c).
 bool repair_reports_lost_fill(const struct node *node);
 bool repair_owner_has_lost_fill(const struct node *node, uint32_t shard); // another owner
 

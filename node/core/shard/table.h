@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 // The replica table. shard/ keeps it in step with the topology, and repair/ enters what the other
-// members offer. No other subsystem may include this header; they use copies.h and reports.h.
+// members offer. Only convergence.c and the subsystems that it drives may also include this header.
+// The others use copies.h and reports.h.
 #ifndef NODE_CORE_SHARD_TABLE_H
 #define NODE_CORE_SHARD_TABLE_H
 
 #include "node/core/runtime/budget.h"
 #include "node/core/shard/repair_state.h"
 
-// Lets repair/ cancel work that has become obsolete.
+// Lets those subsystems set up their state, and cancel work that has become obsolete.
 struct replica_listener {
+    void (*added)(struct own_copy *own);
     void (*dropped)(struct node *node, uint32_t shard);  // the table has forgotten this replica
     void (*renewed)(struct node *node, bool is_resized); // the table follows a new topology
 };
@@ -20,7 +22,7 @@ struct replica_table {
     uint32_t shards;
     struct member_report *reports; // by member index
     uint32_t report_count;
-    uint64_t next_us;          // when repair_tick looks again
+    uint64_t next_us;          // when convergence_tick looks again
     uint64_t next_offer_us;    // when changes are offered again
     uint64_t next_position;    // 0: nothing waits to become durable
     uint64_t settled_position; // what is offered is durable up to here

@@ -281,7 +281,7 @@ void takeover_look(struct node *node, struct takeover *out)
     for (uint32_t shard = 0; shard < table->shards; shard++) {
         const struct own_copy *own = table->copies[shard];
 
-        if (!own || !takeover_waits(node, shard) || !replica_born(node, shard))
+        if (!own || replica_state(node, shard) != REPLICA_AWAITING_WATERMARK)
             continue;
         out->shards += 1;
         for (uint32_t i = 0; i < own->word_count; i++) {

@@ -40,7 +40,7 @@ static bool lacks_little(struct node *node, uint32_t shard, const struct peer_co
     clock_copy(&missing, &other->offer.clock);
     clock_subtract(&missing, store_clock(node->store, shard));
     return !missing.count || (clock_size(&missing) < DOTS_LEFT && other->has_synced &&
-                              !other->below && !other->offer.unknown);
+                              !other->cannot_sync && !other->offer.unknown);
 }
 
 static bool is_there(const struct node *node, const struct peer_copy *other)

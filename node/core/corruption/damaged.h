@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Damaged keys are rebuilt without anybody asking for them. Of some not even the name is known.
-#ifndef NODE_CORE_REPAIR_DAMAGED_H
-#define NODE_CORE_REPAIR_DAMAGED_H
+#ifndef NODE_CORE_CORRUPTION_DAMAGED_H
+#define NODE_CORE_CORRUPTION_DAMAGED_H
 
 #include "node/core/runtime/machine.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Finds the writes and keys of a corrupt replica that no other member has.
-#ifndef NODE_CORE_REPAIR_INQUIRY_H
-#define NODE_CORE_REPAIR_INQUIRY_H
+#ifndef NODE_CORE_CORRUPTION_INQUIRY_H
+#define NODE_CORE_CORRUPTION_INQUIRY_H
 
 #include "node/core/runtime/machine.h"
 

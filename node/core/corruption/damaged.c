@@ -9,13 +9,14 @@
 //
 // The keys pass through a window, which each finished rebuild refills within the repair budget.
 // Once a second the window is emptied, so that stuck keys do not block the others.
-#include "node/core/repair/damaged.h"
+#include "node/core/corruption/damaged.h"
 
+#include "node/core/corruption/api.h"
+#include "node/core/corruption/broken.h"
+#include "node/core/corruption/inquiry.h"
+#include "node/core/corruption/rebuild.h"
+#include "node/core/corruption/state.h"
 #include "node/core/repair/api.h"
-#include "node/core/repair/broken.h"
-#include "node/core/repair/inquiry.h"
-#include "node/core/repair/rebuild.h"
-#include "node/core/repair/state.h"
 #include "node/core/runtime/action.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
@@ -34,11 +35,11 @@ static void members_ask(struct node *node, struct damaged *damaged, bool owner_i
 
 // ---- asking -------------------------------------------------------------------------------------
 
-static struct damaged *damaged_find(struct repair *repair, struct slice tree_key)
+static struct damaged *damaged_find(struct corruption *corruption, struct slice tree_key)
 {
-    for (uint32_t i = 0; i < repair->damaged_count && tree_key.size == TREE_KEY_SIZE; i++) {
-        if (memcmp(repair->damaged[i].tree_key, tree_key.data, TREE_KEY_SIZE) == 0)
-            return &repair->damaged[i];
+    for (uint32_t i = 0; i < corruption->damaged_count && tree_key.size == TREE_KEY_SIZE; i++) {
+        if (memcmp(corruption->damaged[i].tree_key, tree_key.data, TREE_KEY_SIZE) == 0)
+            return &corruption->damaged[i];
     }
     return NULL;
 }
@@ -102,47 +103,47 @@ static const char *corrupt_title(struct node *node, const uint8_t *tree_key)
 // other replica may be left to supply the name.
 static void key_take(struct node *node, const struct damaged *damaged)
 {
-    struct repair *repair = node->repair;
+    struct corruption *corruption = node->corruption;
     bool is_alone = copy_is_alone(node, damaged->shard);
-    struct damaged *entry = &repair->damaged[repair->damaged_count++];
+    struct damaged *entry = &corruption->damaged[corruption->damaged_count++];
     struct key key;
 
     *entry = *damaged;
-    if (is_alone && node_once_in(node, &repair->key_warned_us, ALARM_US))
+    if (is_alone && stall_may_name_key(node))
         node_log(node, LOG_ALARM,
                  "shard %" PRIu32 ": %s is corrupt and has no other replica; check the disk, "
                  "then delete the key or restore a backup",
                  damaged->shard, corrupt_title(node, damaged->tree_key));
-    if ((repair->damaged_extra || rebuild_is_awaited(node, damaged->shard)) &&
+    if ((corruption->damaged_extra || rebuild_is_awaited(node, damaged->shard)) &&
         name_recover(node, damaged->tree_key, &key) && rebuild_start(node, &key) &&
-        repair->damaged_extra)
+        corruption->damaged_extra)
         return;
     name_ask(node, damaged);
     if (!nothing_judge(node, damaged, NULL)) // there may be no other owner to answer
         members_ask(node, entry, false);
 }
 
-static bool window_is_full(const struct repair *repair)
+static bool window_is_full(const struct corruption *corruption)
 {
-    return repair->damaged_count >= DAMAGED_MIN + repair->damaged_extra;
+    return corruption->damaged_count >= DAMAGED_MIN + corruption->damaged_extra;
 }
 
 // The damaged keys of one shard behind the last one asked for, as many as there is room for.
 static void shard_take(struct node *node, uint32_t shard)
 {
-    struct repair *repair = node->repair;
-    const uint8_t *after = repair->has_damaged_after ? repair->damaged_after : NULL;
+    struct corruption *corruption = node->corruption;
+    const uint8_t *after = corruption->has_damaged_after ? corruption->damaged_after : NULL;
     struct damaged damaged = {.shard = shard, .asked_us = node->now_us};
     struct store_shard replica;
 
     store_shard(node->store, shard, &replica);
     if (replica.unknown)
         store_recount(node->store, shard); // finds the keys that the store had no room to list
-    while (!window_is_full(repair) &&
+    while (!window_is_full(corruption) &&
            store_unknown_next(node->store, shard, after, damaged.tree_key)) {
-        after = memcpy(repair->damaged_after, damaged.tree_key, TREE_KEY_SIZE);
-        repair->has_damaged_after = true;
-        if (!damaged_find(repair, slice_of(after, TREE_KEY_SIZE)))
+        after = memcpy(corruption->damaged_after, damaged.tree_key, TREE_KEY_SIZE);
+        corruption->has_damaged_after = true;
+        if (!damaged_find(corruption, slice_of(after, TREE_KEY_SIZE)))
             key_take(node, &damaged);
     }
 }
@@ -150,43 +151,45 @@ static void shard_take(struct node *node, uint32_t shard)
 // Once round, and the shard that was begun last to its end.
 static void window_fill(struct node *node)
 {
-    struct repair *repair = node->repair;
+    struct corruption *corruption = node->corruption;
 
     for (uint32_t i = 0; i <= node->replicas->shards; i++) {
-        const struct own_copy *own = own_copy_find(node, repair->damaged_shard);
+        const struct own_copy *own = own_copy_find(node, corruption->damaged_shard);
 
         if (own && copy_is_rebuilt(node, own->shard))
-            shard_take(node, repair->damaged_shard);
-        repair->has_more_damaged = window_is_full(repair);
-        if (repair->has_more_damaged)
+            shard_take(node, corruption->damaged_shard);
+        corruption->has_more_damaged = window_is_full(corruption);
+        if (corruption->has_more_damaged)
             return;
-        repair->damaged_shard = (repair->damaged_shard + 1) % node->replicas->shards;
-        repair->has_damaged_after = false;
+        corruption->damaged_shard = (corruption->damaged_shard + 1) % node->replicas->shards;
+        corruption->has_damaged_after = false;
     }
 }
 
 void damaged_continue(struct node *node)
 {
-    struct repair *repair = node->repair;
+    struct corruption *corruption = node->corruption;
     uint32_t left = 0;
 
-    repair->damaged_due = false;
+    corruption->damaged_due = false;
     budget_fill(&node->replicas->budget, node->now_us);
-    if (!repair->has_more_damaged || !repair_ready(node) || !budget_allows(&node->replicas->budget))
+    if (!corruption->has_more_damaged || !repair_ready(node) ||
+        !budget_allows(&node->replicas->budget))
         return;
-    for (uint32_t i = 0; i < repair->damaged_count; i++) {
-        if (key_is_corrupt(node, repair->damaged[i].shard, repair->damaged[i].tree_key))
-            repair->damaged[left++] = repair->damaged[i];
+    for (uint32_t i = 0; i < corruption->damaged_count; i++) {
+        if (key_is_corrupt(node, corruption->damaged[i].shard, corruption->damaged[i].tree_key))
+            corruption->damaged[left++] = corruption->damaged[i];
     }
-    repair->damaged_count = left;
+    corruption->damaged_count = left;
     window_fill(node);
 }
 
 static void nameless_take(struct node *node, const struct damaged *damaged)
 {
-    struct damaged *entry = damaged_find(node->repair, slice_of(damaged->tree_key, TREE_KEY_SIZE));
+    struct damaged *entry =
+        damaged_find(node->corruption, slice_of(damaged->tree_key, TREE_KEY_SIZE));
 
-    if (!entry && !window_is_full(node->repair)) {
+    if (!entry && !window_is_full(node->corruption)) {
         key_take(node, damaged);
     } else if (entry && damaged->is_deleted && !entry->is_deleted) {
         entry->is_deleted = true;
@@ -221,9 +224,9 @@ void damaged_rebuild_group(struct node *node, uint64_t low, bool is_for_delete)
 
 static void dictionaries_report(struct node *node, const struct store_totals *totals)
 {
-    struct repair *repair = node->repair;
+    struct corruption *corruption = node->corruption;
 
-    for (uint32_t lost = totals->dictionaries_lost & ~repair->dictionaries_lost; lost;
+    for (uint32_t lost = totals->dictionaries_lost & ~corruption->dictionaries_lost; lost;
          lost &= lost - 1)
         node_log(node, LOG_ALARM,
                  "both copies of compression dictionary %d in the data file are corrupt, so its "
@@ -231,39 +234,40 @@ static void dictionaries_report(struct node *node, const struct store_totals *to
                  __builtin_ctz(lost),
                  replicas_count(node) > 1 ? "the records are being rebuilt from the other replicas"
                                           : "there is no other replica, so restore a backup");
-    if (totals->dictionary_repairs > repair->dictionary_repairs)
+    if (totals->dictionary_repairs > corruption->dictionary_repairs)
         node_log(node, LOG_WARNING,
                  "a compression dictionary in the data file is corrupt and is being rewritten; no "
                  "data was lost; check the disk");
-    repair->dictionaries_lost = totals->dictionaries_lost;
-    repair->dictionary_repairs = totals->dictionary_repairs;
+    corruption->dictionaries_lost = totals->dictionaries_lost;
+    corruption->dictionary_repairs = totals->dictionary_repairs;
 }
 
 // An older program had kept no sums for the tree: what it had lost by then is met once.
 static void lacking_report(struct node *node, uint64_t lacking)
 {
-    if (lacking > node->repair->lacking)
+    if (lacking > node->corruption->lacking)
         node_log(node, LOG_ALARM,
                  "%" PRIu64
                  " shards have lost records on this disk; comparing them with the other replicas",
-                 lacking - node->repair->lacking);
-    node->repair->lacking = lacking;
+                 lacking - node->corruption->lacking);
+    node->corruption->lacking = lacking;
 }
 
 void damaged_turn(struct node *node)
 {
-    struct repair *repair = node->repair;
+    struct corruption *corruption = node->corruption;
     struct store_totals totals;
 
-    if (node->now_us < repair->damaged_us) {
+    if (node->now_us < corruption->damaged_us) {
         damaged_continue(node);
         return;
     }
-    repair->damaged_us = node->now_us + DAMAGED_US;
-    repair->damaged_count = 0;
-    repair->has_more_damaged = false;
-    if (node->now_us > repair->rebuilt_us + DAMAGED_US || !budget_allows(&node->replicas->budget))
-        repair->damaged_extra = 0;
+    corruption->damaged_us = node->now_us + DAMAGED_US;
+    corruption->damaged_count = 0;
+    corruption->has_more_damaged = false;
+    if (node->now_us > corruption->rebuilt_us + DAMAGED_US ||
+        !budget_allows(&node->replicas->budget))
+        corruption->damaged_extra = 0;
     store_totals(node->store, &totals);
     lacking_report(node, totals.lacking);
     dictionaries_report(node, &totals);
@@ -391,7 +395,7 @@ static bool nothing_judge(struct node *node, const struct damaged *damaged,
 static void corruption_warn(struct node *node, uint64_t from, const struct key *hashed,
                             const uint8_t *tree_key)
 {
-    if (!node_once_in(node, &node->repair->key_warned_us, ALARM_US))
+    if (!stall_may_name_key(node))
         return;
     node_log(node, LOG_WARNING, "shard %" PRIu32 ": %s is corrupt both on this node and on %s",
              hashed->shard, corrupt_title(node, tree_key), node_name_of(node, from));
@@ -457,7 +461,7 @@ void damaged_named(struct node *node, uint64_t from, const struct message *messa
 
     if (!repair_ready(node) || message->name.tree_key.size != TREE_KEY_SIZE)
         return;
-    damaged = damaged_find(node->repair, message->name.tree_key);
+    damaged = damaged_find(node->corruption, message->name.tree_key);
     if (message->op && (!damaged || damaged->search.op != message->op)) {
         inquiry_answered(node, from, message);
         return;

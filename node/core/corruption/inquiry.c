@@ -5,10 +5,10 @@
 // A clock also lists the writes that are corrupt, so it cannot show that a write is lost on several
 // replicas. If the key's name is known, rebuild.c reads the key from each member on which the
 // inquiry found any dots. Otherwise a search asks all members for the key's hash, again twice.
-#include "node/core/repair/inquiry.h"
+#include "node/core/corruption/inquiry.h"
 
+#include "node/core/corruption/state.h"
 #include "node/core/quorum/poll.h"
-#include "node/core/repair/state.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
@@ -35,11 +35,11 @@ struct inquiry {
 
 void inquiry_free(struct node *node, uint32_t shard)
 {
-    struct inquiry *inquiry = table_find(&node->repair->inquiries, shard);
+    struct inquiry *inquiry = table_find(&node->corruption->inquiries, shard);
 
     if (!inquiry)
         return;
-    table_remove(&node->repair->inquiries, shard);
+    table_remove(&node->corruption->inquiries, shard);
     clock_done(&inquiry->dots);
     clock_done(&inquiry->claims);
     free(inquiry);
@@ -129,7 +129,7 @@ static struct inquiry *inquiry_new(struct node *node, uint32_t shard)
     struct clock proposed = clock_in(&node->arena);
 
     inquiry_free(node, shard);
-    table_set(&node->repair->inquiries, shard, inquiry);
+    table_set(&node->corruption->inquiries, shard, inquiry);
     clock_copy(&inquiry->dots, store_clock(node->store, shard));
     proposals_report(node, shard, node->settings.self.id, &proposed);
     clock_subtract(&inquiry->dots, &proposed);
@@ -155,7 +155,7 @@ static bool some_are_unreadable(struct node *node, uint32_t shard, const struct 
 // A recent, complete inquiry. Otherwise this starts or continues one, and returns NULL.
 static const struct inquiry *inquiry_result(struct node *node, uint32_t shard)
 {
-    struct inquiry *inquiry = table_find(&node->repair->inquiries, shard);
+    struct inquiry *inquiry = table_find(&node->corruption->inquiries, shard);
 
     if (!all_can_answer(node))
         return NULL;
@@ -169,7 +169,7 @@ static const struct inquiry *inquiry_result(struct node *node, uint32_t shard)
 
 bool inquiry_found_on(const struct node *node, uint32_t shard, uint32_t member)
 {
-    const struct inquiry *inquiry = table_find(&node->repair->inquiries, shard);
+    const struct inquiry *inquiry = table_find(&node->corruption->inquiries, shard);
 
     return inquiry && inquiry->epoch == node->topology->epoch &&
            inquiry->holders[member / 8] >> member % 8 & 1;
@@ -210,7 +210,7 @@ void inquiry_asked(struct node *node, uint64_t from, const struct message *messa
 void inquiry_answered(struct node *node, uint64_t from, const struct message *message)
 {
     uint32_t shard = key_locate_tree(node, message->name.tree_key.data).shard;
-    struct inquiry *inquiry = table_find(&node->repair->inquiries, shard);
+    struct inquiry *inquiry = table_find(&node->corruption->inquiries, shard);
     int member = topology_member(node->topology, from);
 
     if (!inquiry || inquiry->op != message->op || inquiry->epoch != node->topology->epoch ||
@@ -225,7 +225,8 @@ void inquiry_answered(struct node *node, uint64_t from, const struct message *me
     if (++inquiry->rounds < ROUNDS)
         round_send(node, shard, inquiry);
     else if (inquiry->dots.count) // broken blocks need not wait for their backoff
-        own_copy_take(node, shard)->blocks_us = node->repair->blocks.next_us = node->now_us;
+        corruption_of(own_copy_take(node, shard))->blocks_us = node->corruption->blocks.next_us =
+            node->now_us;
 }
 
 // ---- searches -----------------------------------------------------------------------------------

@@ -24,17 +24,17 @@
 // anything: then there is no more to wait for than our own word, and that one has the damaged write
 // in it. Without this an owner that went with such a write would be waited for by those who stay,
 // and wait for them.
-#include "node/core/repair/rebuild.h"
+#include "node/core/corruption/rebuild.h"
 
+#include "node/core/corruption/api.h"
+#include "node/core/corruption/inquiry.h"
+#include "node/core/corruption/state.h"
 #include "node/core/quorum/answer.h"
 #include "node/core/quorum/guest.h"
 #include "node/core/quorum/minted.h"
 #include "node/core/quorum/poll.h"
 #include "node/core/quorum/pool.h"
 #include "node/core/repair/api.h"
-#include "node/core/repair/inquiry.h"
-#include "node/core/repair/state.h"
-#include "node/core/repair/window.h"
 #include "node/core/runtime/action.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
@@ -49,7 +49,7 @@
 #include <inttypes.h>
 
 enum { REBUILDS_MAX = 256, REBUILD_TIMEOUT_MS = 2000, WARN_US = 60000000 };
-enum { QUICK_US = 500000, WINDOW_BYTES = PULLS_PLAIN * PAGE_BYTES, LOST_NAMES_MAX = 100 };
+enum { QUICK_US = 500000, WINDOW_BYTES = 4 * PAGE_BYTES, LOST_NAMES_MAX = 100 };
 
 enum rebuild_round { ROUND_READ, ROUND_PROPOSALS, ROUND_REREAD };
 
@@ -105,7 +105,7 @@ void rebuilds_claim_more(struct node *node, uint32_t shard)
     struct rebuild *rebuild;
     size_t at = 0;
 
-    own_copy_take(node, shard)->claimed_us = node->now_us;
+    corruption_of(own_copy_take(node, shard))->claimed_us = node->now_us;
     rebuild_claims(node, shard, &claims);
     while ((rebuild = rebuild_next(node, &at))) {
         if (rebuild->poll.key.shard != shard)
@@ -197,7 +197,7 @@ static const char *name_note(struct node *node, const struct key *key)
 // Not each time that it is tried again.
 static void rebuild_warn(struct node *node, const struct key *key)
 {
-    if (node_once_in(node, &node->repair->rebuild_warned_us, WARN_US))
+    if (node_once_in(node, &node->corruption->rebuild_warned_us, WARN_US))
         node_log(node, LOG_WARNING,
                  "a corrupt record in shard %" PRIu32 ": rebuilding it from the other owners%s",
                  key->shard, name_note(node, key));
@@ -205,15 +205,15 @@ static void rebuild_warn(struct node *node, const struct key *key)
 
 void rebuild_lost(struct node *node, const struct key *key)
 {
-    struct repair *repair = node->repair;
+    struct corruption *corruption = node->corruption;
     uint8_t tree_key[TREE_KEY_SIZE];
     bool has_record; // a key in a broken block may never have existed
 
     key_tree(key, tree_key);
     has_record = key_is_named(key) && store_unknown_names(node->store, tree_key).key.size;
-    if (node_once_in(node, &repair->rebuild_lost_us, WARN_US))
-        repair->lost_named = 0;
-    if (repair->lost_named++ < (has_record ? LOST_NAMES_MAX : 1))
+    if (node_once_in(node, &corruption->rebuild_lost_us, WARN_US))
+        corruption->lost_named = 0;
+    if (corruption->lost_named++ < (has_record ? LOST_NAMES_MAX : 1))
         node_log(node, LOG_ALARM,
                  "a corrupt record in shard %" PRIu32
                  " held a write that no other replica has: the write is lost%s",
@@ -230,10 +230,10 @@ bool rebuild_is_awaited(const struct node *node, uint32_t shard)
     for (uint32_t i = 0; own && i < own->other_count; i++) {
         const struct peer_copy *other = own->others[i];
 
-        waits |=
-            other->heir ||
-            (other->below && !clock_covers(store_clock(node->store, shard), &other->offer.clock)) ||
-            (other->owner && !owner_serves(node, shard, other->node));
+        waits |= other->heir ||
+                 (other->cannot_sync &&
+                  !clock_covers(store_clock(node->store, shard), &other->offer.clock)) ||
+                 (other->owner && !owner_serves(node, shard, other->node));
     }
     return waits && replica_born(node, shard);
 }
@@ -309,23 +309,23 @@ uint64_t rebuild_for_delete(struct node *node, const struct key *key)
 // The window of damaged.c doubles with each round trip, until it is large or queues on the link.
 static void rebuild_count(struct node *node, const struct poll *poll)
 {
-    struct repair *repair = node->repair;
-    uint32_t window = DAMAGED_MIN + repair->damaged_extra;
+    struct corruption *corruption = node->corruption;
+    uint32_t window = DAMAGED_MIN + corruption->damaged_extra;
     uint64_t bytes = 0;
 
     node->counts.rebuilt += 1;
-    if (!repair->has_more_damaged)
+    if (!corruption->has_more_damaged)
         return;
     for (uint32_t rank = 0; rank < poll->answer_count; rank++)
         bytes += poll->answers[rank].object.size;
-    if (budget_allows(&node->replicas->budget) || repair->damaged_extra)
+    if (budget_allows(&node->replicas->budget) || corruption->damaged_extra)
         budget_spend(&node->replicas->budget, bytes, 1);
     if (bytes * window > WINDOW_BYTES || op_age_us(node, &poll->op) > QUICK_US)
-        repair->damaged_extra /= 2;
+        corruption->damaged_extra /= 2;
     else
-        repair->damaged_extra += window < DAMAGED_MAX;
-    repair->rebuilt_us = node->now_us;
-    repair->damaged_due = true;
+        corruption->damaged_extra += window < DAMAGED_MAX;
+    corruption->rebuilt_us = node->now_us;
+    corruption->damaged_due = true;
 }
 
 static void rebuild_finish(struct node *node, struct poll *poll, const struct object *merged)
@@ -499,7 +499,7 @@ static bool guests_have_more(struct node *node, const struct own_copy *own)
 bool rebuild_is_last(struct node *node, uint32_t shard)
 {
     const struct own_copy *own = own_copy_find(node, shard);
-    uint64_t there_us = node->repair->there_us;
+    uint64_t there_us = node->corruption->there_us;
 
     if (own && guests_have_more(node, own))
         return false;
@@ -513,7 +513,7 @@ bool rebuild_claims_since(const struct node *node, uint32_t shard, uint64_t aske
 {
     const struct own_copy *own = own_copy_find(node, shard);
 
-    return own && own->claimed_us >= asked_us;
+    return own && (own->corruption ? own->corruption->claimed_us : 0) >= asked_us;
 }
 
 bool rebuild_counts(const struct node *node, uint32_t shard, uint64_t owner)

@@ -17,17 +17,14 @@
 // The opposite happens too: a record that was hidden while it was deleted may be shown again. Here
 // it is merged with what the others hold, as an item of a sync is. Else it would count from then
 // on, and a comparison of the copies (compare.c) would bring it back everywhere.
-#include "node/core/repair/broken.h"
+#include "node/core/corruption/broken.h"
 
+#include "node/core/corruption/api.h"
+#include "node/core/corruption/inquiry.h"
+#include "node/core/corruption/rebuild.h"
+#include "node/core/corruption/state.h"
 #include "node/core/quorum/minted.h"
 #include "node/core/repair/api.h"
-#include "node/core/repair/compare.h"
-#include "node/core/repair/inquiry.h"
-#include "node/core/repair/page.h"
-#include "node/core/repair/pull.h"
-#include "node/core/repair/rebuild.h"
-#include "node/core/repair/state.h"
-#include "node/core/repair/window.h"
 #include "node/core/runtime/action.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
@@ -63,29 +60,30 @@ bool claims_known(struct node *node, uint32_t shard, const struct clock *seen)
 // No wait is needed for writes that an inquiry has found on no other member.
 static bool hidden_is_lost(struct node *node, struct own_copy *own)
 {
-    struct clock *seen = &node->repair->blocks.seen;
-    bool was_last = own->was_last, has_waited;
+    struct clock *seen = &node->corruption->blocks.seen;
+    struct replica_corruption *state = corruption_of(own);
+    bool was_last = state->was_last, has_waited;
 
-    own->was_last = rebuild_is_last(node, own->shard);
-    if (!node->repair->blocks.all) {
-        own->stuck_us = 0;
+    state->was_last = rebuild_is_last(node, own->shard);
+    if (!node->corruption->blocks.all) {
+        state->stuck_us = 0;
         return false;
     }
-    if (!own->stuck_us) {
-        own->stuck_us = node->now_us;
-        own->lost_said = false;
+    if (!state->stuck_us) {
+        state->stuck_us = node->now_us;
+        state->lost_said = false;
     }
-    has_waited = was_last && own->was_last &&
-                 node->now_us >= own->stuck_us + node->settings.repair_cool_down_us;
+    has_waited = was_last && state->was_last &&
+                 node->now_us >= state->stuck_us + node->settings.repair_cool_down_us;
     if (!has_waited &&
         !(inquiry_join(node, own->shard, seen) && claims_known(node, own->shard, seen)))
         return false;
-    if (!own->lost_said)
+    if (!state->lost_said)
         node_log(node, LOG_ALARM,
                  "shard %" PRIu32 ": data loss: a write is unreadable in the corrupt data file and "
                  "no other replica has it",
                  own->shard);
-    own->lost_said = own->owes_gap = true;
+    state->lost_said = state->owes_gap = true;
     return true;
 }
 
@@ -101,7 +99,7 @@ static void gap_announce(struct node *node, struct own_copy *own)
         return;
     key_shard_last(own->shard, node->topology->shards, hash);
     key = key_locate_tree(node, hash);
-    own->owes_gap = minted_state(node, &key) != 0;
+    corruption_of(own)->owes_gap = minted_state(node, &key) != 0;
 }
 
 // ---- when a block is whole ----------------------------------------------------------------------
@@ -114,10 +112,10 @@ static int block_make_whole(struct node *node, const struct store_broken *block)
     struct key key = key_locate_tree(node, block->last);
     int err = store_broken_whole(node->store, block);
 
-    if (err || !own->owes_gap)
+    if (err || !corruption_of(own)->owes_gap)
         return err;
     gap_announce(node, own);
-    if (own->owes_gap) // other blocks of the shard are still broken
+    if (corruption_of(own)->owes_gap) // other blocks of the shard are still broken
         (void)minted_state(node, &key);
     return 0;
 }
@@ -125,11 +123,12 @@ static int block_make_whole(struct node *node, const struct store_broken *block)
 // Other shards need not wait for one that cannot be helped yet.
 static void blocks_over(struct node *node, bool some_whole)
 {
-    struct blocks *blocks = &node->repair->blocks;
+    struct blocks *blocks = &node->corruption->blocks;
     struct own_copy *own = own_copy_find(node, blocks->shard);
 
-    own->blocks_wait_us = some_whole ? 0 : wait_longer(own->blocks_wait_us, AGAIN_US_MIN);
-    own->blocks_us = node->now_us + own->blocks_wait_us;
+    corruption_of(own)->blocks_wait_us =
+        some_whole ? 0 : wait_longer(corruption_of(own)->blocks_wait_us, AGAIN_US_MIN);
+    corruption_of(own)->blocks_us = node->now_us + corruption_of(own)->blocks_wait_us;
     blocks->next_us = node->now_us;
     blocks->count = 0;
 }
@@ -138,7 +137,7 @@ static void blocks_over(struct node *node, bool some_whole)
 // repair budget.
 static void settle_longer(struct node *node)
 {
-    struct blocks *blocks = &node->repair->blocks;
+    struct blocks *blocks = &node->corruption->blocks;
     struct store_shard shard;
 
     store_shard(node->store, blocks->shard, &shard);
@@ -152,7 +151,7 @@ static void settle_longer(struct node *node)
 // asked for anew; rebuilds of the others are under way.
 static void blocks_settle(struct node *node)
 {
-    struct blocks *blocks = &node->repair->blocks;
+    struct blocks *blocks = &node->corruption->blocks;
     uint32_t left = 0;
 
     settle_longer(node);
@@ -173,7 +172,7 @@ static void blocks_settle(struct node *node)
 
 static void blocks_judge(struct node *node)
 {
-    struct blocks *blocks = &node->repair->blocks;
+    struct blocks *blocks = &node->corruption->blocks;
     struct own_copy *own = own_copy_find(node, blocks->shard);
 
     if (blocks->no_room) {
@@ -181,7 +180,7 @@ static void blocks_judge(struct node *node)
         return;
     }
     if (claims_known(node, blocks->shard, &blocks->seen)) {
-        own->stuck_us = 0;
+        corruption_of(own)->stuck_us = 0;
     } else if (!hidden_is_lost(node, own)) {
         blocks_over(node, false);
         return;
@@ -206,7 +205,7 @@ const uint8_t *key_before(const uint8_t *tree_key, uint8_t room[TREE_KEY_SIZE])
 
 static void owner_ask(struct node *node)
 {
-    struct blocks *blocks = &node->repair->blocks;
+    struct blocks *blocks = &node->corruption->blocks;
 
     blocks->op = 0;
     if (!budget_allows(&node->replicas->budget) || node->now_us < blocks->ask_us)
@@ -220,7 +219,7 @@ static void owner_ask(struct node *node)
 // The next other owner that can be reached, from the first block on; or all have been asked.
 static void owner_next(struct node *node)
 {
-    struct blocks *blocks = &node->repair->blocks;
+    struct blocks *blocks = &node->corruption->blocks;
     const struct own_copy *own = own_copy_find(node, blocks->shard);
 
     while (blocks->asked < own->other_count) {
@@ -246,7 +245,7 @@ static void owner_next(struct node *node)
 // owner that is busy is asked for the same page again: its budget may allow just one in a while.
 static void owner_failed(struct node *node, int err)
 {
-    struct blocks *blocks = &node->repair->blocks;
+    struct blocks *blocks = &node->corruption->blocks;
     bool answered = err == ERR_DAMAGED || err == ERR_NOT_SERVING;
 
     if (!answered && blocks->ask_wait_us < AGAIN_US_MAX && node_reachable(node, blocks->node)) {
@@ -262,7 +261,7 @@ static void owner_failed(struct node *node, int err)
 // What it had seen counts when it has sent all, and no damaged key of its own was left out.
 static void owner_done(struct node *node)
 {
-    struct blocks *blocks = &node->repair->blocks;
+    struct blocks *blocks = &node->corruption->blocks;
     const struct peer_copy *other =
         peer_copy_find(own_copy_find(node, blocks->shard), blocks->node);
 
@@ -295,7 +294,7 @@ bool key_is_corrupt(const struct node *node, uint32_t shard, const uint8_t *tree
 // The page names the key, so that it is asked for by name at once.
 static void item_note(struct node *node, const struct page *page, struct page_item *item)
 {
-    struct blocks *blocks = &node->repair->blocks;
+    struct blocks *blocks = &node->corruption->blocks;
     struct key key;
 
     if (page_item_key(node, page->shard, item, &key) || !in_blocks(blocks, item->tree_key))
@@ -346,14 +345,14 @@ static void record_merge(struct node *node, const struct page *page, const struc
     if (minted_repair(node, &key, &delta) == 0)
         node->counts.rebuilt += 1;
     else
-        node->repair->blocks.no_room = true; // a whole block would make the record valid
+        node->corruption->blocks.no_room = true; // a whole block would make the record valid
 }
 
 // Our records of a block, as far as the page reaches.
 static void block_merge(struct node *node, const struct page *page,
                         const struct store_broken *block)
 {
-    const struct blocks *blocks = &node->repair->blocks;
+    const struct blocks *blocks = &node->corruption->blocks;
     uint8_t after[TREE_KEY_SIZE];
     struct store_scan scan = {.shard = page->shard,
                               .after = key_before(block->first, after),
@@ -398,7 +397,7 @@ static bool blocks_advance(struct blocks *blocks, const struct page *page)
 
 static void page_taken(struct node *node, const struct page *page)
 {
-    struct blocks *blocks = &node->repair->blocks;
+    struct blocks *blocks = &node->corruption->blocks;
     bool stands = page->has_upto && blocks->has_after &&
                   memcmp(page->upto, blocks->after, TREE_KEY_SIZE) <= 0;
 
@@ -423,7 +422,7 @@ static void page_taken(struct node *node, const struct page *page)
 
 bool broken_answered(struct node *node, uint64_t from, const struct message *message)
 {
-    struct blocks *blocks = &node->repair->blocks;
+    struct blocks *blocks = &node->corruption->blocks;
 
     if (!blocks->count || !blocks->op || message->kind != MESSAGE_FILLED ||
         blocks->op != message->op || blocks->node != from)
@@ -442,7 +441,7 @@ bool broken_answered(struct node *node, uint64_t from, const struct message *mes
 // The next blocks of the shard, behind those that were asked for last.
 static bool shard_gather(struct node *node, uint32_t shard)
 {
-    struct blocks *blocks = &node->repair->blocks;
+    struct blocks *blocks = &node->corruption->blocks;
     const uint8_t *after = blocks->has_cursor ? blocks->cursor : NULL;
 
     while (blocks->count < BLOCKS_MAX &&
@@ -459,22 +458,24 @@ static bool shard_gather(struct node *node, uint32_t shard)
 // waits.
 static bool blocks_gather(struct node *node)
 {
-    struct repair *repair = node->repair;
+    struct corruption *corruption = node->corruption;
     struct replica_table *table = node->replicas;
-    struct blocks *blocks = &repair->blocks;
+    struct blocks *blocks = &corruption->blocks;
     bool waits = false;
 
     for (uint32_t i = 0; i <= table->shards; i++) {
         struct own_copy *own = own_copy_find(node, blocks->shard);
-        bool due = own && node->now_us >= own->blocks_us;
+        const struct replica_corruption *state = own ? own->corruption : NULL;
+        bool due = own && (!state || node->now_us >= state->blocks_us);
 
-        if (own && own->owes_gap)
+        if (state && state->owes_gap)
             gap_announce(node, own);
         if (due && copy_is_rebuilt(node, own->shard) && shard_gather(node, blocks->shard))
             return true;
-        if (own && !due) {
+        if (state && !due) {
             waits = true;
-            blocks->next_us = own->blocks_us < blocks->next_us ? own->blocks_us : blocks->next_us;
+            blocks->next_us =
+                state->blocks_us < blocks->next_us ? state->blocks_us : blocks->next_us;
         }
         blocks->shard = (blocks->shard + 1) % table->shards;
         blocks->has_cursor = false;
@@ -484,7 +485,7 @@ static bool blocks_gather(struct node *node)
 
 static void found_log(struct node *node, bool found)
 {
-    struct blocks *blocks = &node->repair->blocks;
+    struct blocks *blocks = &node->corruption->blocks;
 
     if (found && !blocks->found)
         node_log(
@@ -517,13 +518,13 @@ static void block_alone(struct node *node, const struct store_broken *block)
 
 static void blocks_alone(struct node *node)
 {
-    struct blocks *blocks = &node->repair->blocks;
+    struct blocks *blocks = &node->corruption->blocks;
 
     node_log(node, LOG_ALARM,
              "shard %" PRIu32 ": data loss: records are unreadable in the corrupt data file and "
              "the shard has no other replica",
              blocks->shard);
-    own_copy_find(node, blocks->shard)->owes_gap = true;
+    corruption_of(own_copy_find(node, blocks->shard))->owes_gap = true;
     for (uint32_t i = 0; i < blocks->count; i++)
         block_alone(node, &blocks->items[i]);
     blocks_over(node, false);
@@ -531,7 +532,7 @@ static void blocks_alone(struct node *node)
 
 static void blocks_begin(struct node *node)
 {
-    struct blocks *blocks = &node->repair->blocks;
+    struct blocks *blocks = &node->corruption->blocks;
 
     blocks->asked = 0;
     blocks->all = true;
@@ -547,7 +548,7 @@ static void blocks_begin(struct node *node)
 
 void broken_turn(struct node *node)
 {
-    struct blocks *blocks = &node->repair->blocks;
+    struct blocks *blocks = &node->corruption->blocks;
 
     if (blocks->count && blocks->settling) {
         blocks_settle(node);

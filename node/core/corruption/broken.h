@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What the tree hides is asked of the other owners, block by block.
-#ifndef NODE_CORE_REPAIR_BROKEN_H
-#define NODE_CORE_REPAIR_BROKEN_H
+#ifndef NODE_CORE_CORRUPTION_BROKEN_H
+#define NODE_CORE_CORRUPTION_BROKEN_H
 
 #include "node/core/runtime/machine.h"
 

@@ -7,7 +7,7 @@
 // Rounds run only while records wait for the sweep. A round notes the time, and then awaits from
 // each reachable replica a reply to a ping, which flushes older messages, then a new offer, and
 // then the writes in that offer.
-#include "node/core/repair/horizon.h"
+#include "node/core/prune/horizon.h"
 
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
@@ -17,11 +17,17 @@
 
 enum { ROUND_US = 1000000 }; // between the starts of rounds, at least
 
+struct horizon {
+    uint64_t reached_ms; // this replica has the writes that were acknowledged before
+    uint64_t next_ms;    // the time that the current round is to prove; 0: no round
+    uint64_t begun_us;   // of the last round
+};
+
 static void peer_advance(struct node *node, const struct own_copy *own, struct peer_copy *other)
 {
     if (other->horizon_step == HORIZON_PING &&
-        !clocks_heard(node, other->node, own->horizon.begun_us)) {
-        clocks_ask(node, other->node, own->horizon.begun_us);
+        !clocks_heard(node, other->node, own->horizon->begun_us)) {
+        clocks_ask(node, other->node, own->horizon->begun_us);
     } else if (other->horizon_step == HORIZON_PING) {
         other->horizon_step = HORIZON_OFFER;
         other->settled = false;
@@ -50,8 +56,8 @@ static bool unheard_have_quorum(const struct node *node, const struct own_copy *
 
 static void horizon_begin(const struct node *node, struct own_copy *own)
 {
-    own->horizon.next_ms = node->expiry_ms;
-    own->horizon.begun_us = node->now_us;
+    own->horizon->next_ms = node->expiry_ms;
+    own->horizon->begun_us = node->now_us;
     for (uint32_t i = 0; i < own->other_count; i++)
         own->others[i]->horizon_step = HORIZON_PING;
 }
@@ -69,8 +75,8 @@ static void horizon_continue(struct node *node, struct own_copy *own)
     if (!is_complete)
         return;
     if (!unheard_have_quorum(node, own))
-        own->horizon.reached_ms = own->horizon.next_ms;
-    own->horizon.next_ms = 0;
+        own->horizon->reached_ms = own->horizon->next_ms;
+    own->horizon->next_ms = 0;
 }
 
 void horizons_advance(struct node *node)
@@ -84,13 +90,15 @@ void horizons_advance(struct node *node)
         store_limit_sweep(node->store, shard, EXPIRY_RENEWABLE, 0);
         if (!own || !store_has_expired(node->store, shard, EXPIRY_RENEWABLE, node->expiry_ms))
             continue;
+        if (!own->horizon)
+            own->horizon = memory_new(sizeof *own->horizon);
         serves = node_serves(node, shard);
-        if (!serves || own->horizon.reached_ms > node->expiry_ms) // or the time was set back
-            own->horizon.reached_ms = own->horizon.next_ms = 0;
-        if (serves && !own->horizon.next_ms && node->now_us >= own->horizon.begun_us + ROUND_US)
+        if (!serves || own->horizon->reached_ms > node->expiry_ms) // or the time was set back
+            own->horizon->reached_ms = own->horizon->next_ms = 0;
+        if (serves && !own->horizon->next_ms && node->now_us >= own->horizon->begun_us + ROUND_US)
             horizon_begin(node, own);
-        if (own->horizon.next_ms)
+        if (own->horizon->next_ms)
             horizon_continue(node, own);
-        store_limit_sweep(node->store, shard, EXPIRY_RENEWABLE, own->horizon.reached_ms);
+        store_limit_sweep(node->store, shard, EXPIRY_RENEWABLE, own->horizon->reached_ms);
     }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Decides up to which time each replica may sweep expired Redis records.
-#ifndef NODE_CORE_REPAIR_HORIZON_H
-#define NODE_CORE_REPAIR_HORIZON_H
+#ifndef NODE_CORE_PRUNE_HORIZON_H
+#define NODE_CORE_PRUNE_HORIZON_H
 
 #include "node/core/runtime/machine.h"
 

@@ -3,21 +3,24 @@
 // nobody's. It is not forgotten, since a disk that was away may bring its version back: it is
 // adopted, as if the key had been written without a version, and so enters all owners' clocks. The
 // same with the clocks of fills that were given up.
-#include "node/core/repair/adopt.h"
+#include "node/core/prune/adopt.h"
 
 #include "node/core/conditional/api.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/shard/ahead.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/era.h"
+#include "node/core/shard/orphans.h"
 #include "node/core/shard/reports.h"
 #include "node/core/shard/table.h"
 
-enum {
-    ADOPT_AGAIN_US = 2000000,
-    ADOPT_DOTS = 65536, // of one key, at one time
-    ADOPT_RUNS = 4096,  // as far as a clock may grow by it
-    VERSIONS_PAGE = 512
+enum { ADOPT_AGAIN_US = 2000000, VERSIONS_PAGE = 512 };
+
+struct adoption {
+    uint64_t next_us; // when rests are looked at again
+    bool versions;    // rests have been: those that fills brought are next
+    bool has_after;
+    uint8_t after[TREE_KEY_SIZE];
 };
 
 static void dead_dots(struct node *node, uint32_t shard, const struct clock *rest,
@@ -35,84 +38,19 @@ static void dead_dots(struct node *node, uint32_t shard, const struct clock *res
     check_slow(!clock_overlaps(out, store_clock(node->store, shard)));
 }
 
-// The first so many dots: what a token that was made up names may be endless, and each enters the
-// dot log. The others follow when all owners have these. What is of too many lives to be true stays
-// in the rest, where it does no harm: in the clock it would end all writing.
-static void dots_limit(struct clock *dots, const struct clock *clock)
-{
-    uint64_t left = clock->count < ADOPT_RUNS ? ADOPT_DOTS : 0;
-    uint32_t runs = clock->count;
-    uint32_t count = 0;
-
-    for (; count < dots->count && left && runs < ADOPT_RUNS; count++, runs++) {
-        struct run *run = &dots->runs[count];
-
-        if (run->last - run->first >= left)
-            run->last = run->first + left - 1;
-        left -= run->last - run->first + 1;
-    }
-    dots->count = count;
-}
-
-// Takes the fold off, and all that it stands for.
-static void fold_drop(struct clock *dots, uint64_t actor)
-{
-    struct run all = {actor, 1, UINT64_MAX};
-
-    clock_subtract(dots, &(struct clock){&all, 1, 1, NULL});
-}
-
-// No owner has it, so all that had folded are lost, and the others lack nothing that can still
-// come. One that the record does not know was made up, and so were other counters of ours.
-static int fold_adopt(struct node *node, uint32_t shard, struct clock *dead)
-{
-    struct run fold = dead->runs[0];
-    uint64_t position;
-
-    fold_drop(dead, fold.actor);
-    if (era_of(fold.actor) > node->topology->fold ||
-        fold.actor == clock_folded(store_clock(node->store, shard)))
-        return 0;
-    return store_fold(node->store, shard, fold, &position);
-}
-
-// The key's context has the dots already; now the clock gains them, and the dot log, so that the
-// other owners get them by sync.
-int dots_adopt(struct node *node, const uint8_t *tree_key, struct clock *dead)
-{
-    struct key key = key_locate_tree(node, tree_key);
-    struct delta delta = {.context = clock_in(&node->arena)};
-    uint64_t position;
-    int err = 0;
-
-    if (era_word(node)
-            .sum) // our old dots are to stay as we have told them: the fold takes these too
-        fold_drop(dead, era_first(node->topology->era));
-    if (clock_folded(dead))
-        err = fold_adopt(node, key.shard, dead);
-    dots_limit(dead, store_clock(node->store, key.shard));
-    if (err || !dead->count)
-        return err;
-    clock_copy(&delta.context, dead);
-    delta.dots = *dead;
-    err = store_apply(node->store, &key, &delta, &node->arena, &position);
-    check_slow(err || clock_covers(store_clock(node->store, key.shard), dead));
-    return err;
-}
-
 static void adopt_later(struct node *node, struct own_copy *own)
 {
-    own->adopt_us = node->now_us + ADOPT_AGAIN_US;
-    own->has_adopt_after = own->adopt_versions = false;
+    own->adoption->next_us = node->now_us + ADOPT_AGAIN_US;
+    own->adoption->has_after = own->adoption->versions = false;
 }
 
 // The cursor moves on; false at the end.
 static bool adopt_moves(struct node *node, struct own_copy *own, const struct store_page *page)
 {
     budget_spend(&node->replicas->budget, 0, page->count);
-    own->has_adopt_after = page->more;
+    own->adoption->has_after = page->more;
     if (page->more)
-        memcpy(own->adopt_after, page->reached, TREE_KEY_SIZE);
+        memcpy(own->adoption->after, page->reached, TREE_KEY_SIZE);
     return page->more;
 }
 
@@ -152,7 +90,7 @@ static int item_adopt(struct node *node, const struct store_item *item, const st
 static void fills_adopt(struct node *node, struct own_copy *own)
 {
     struct store_scan scan = {.shard = own->shard,
-                              .after = own->has_adopt_after ? own->adopt_after : NULL,
+                              .after = own->adoption->has_after ? own->adoption->after : NULL,
                               .items_max = VERSIONS_PAGE,
                               .bytes_max = PAGE_BYTES};
     uint8_t hash[TREE_KEY_SIZE];
@@ -179,7 +117,7 @@ static void fills_adopt(struct node *node, struct own_copy *own)
 static void rests_adopt(struct node *node, struct own_copy *own)
 {
     struct store_scan scan = {.shard = own->shard,
-                              .after = own->has_adopt_after ? own->adopt_after : NULL,
+                              .after = own->adoption->has_after ? own->adoption->after : NULL,
                               .items_max = RESTS_PAGE,
                               .bytes_max = PAGE_BYTES};
     struct store_page page;
@@ -195,7 +133,7 @@ static void rests_adopt(struct node *node, struct own_copy *own)
     if (err)
         adopt_later(node, own);
     else if (!adopt_moves(node, own, &page))
-        own->adopt_versions = true;
+        own->adoption->versions = true;
 }
 
 // A fill whose source was lost has applied deletes without their dots, and those dots are also in
@@ -221,20 +159,23 @@ void adopt_look(struct node *node, const struct own_copy *own)
 bool adopt_wanted(const struct node *node, const struct own_copy *own)
 {
     return own->owned && (own->ours.flags & OFFER_RESTS) && own->equal_us &&
-           node->now_us >= own->adopt_us && !leftover_is_open(node, own->shard) &&
+           (!own->adoption || node->now_us >= own->adoption->next_us) &&
+           !leftover_is_open(node, own->shard) &&
            node->now_us >= own->equal_us + node->settings.repair_cool_down_us;
 }
 
 void adopt_some(struct node *node, struct own_copy *own)
 {
-    if (!own->adopt_versions && has_lost_fill(node, own)) {
-        own->adopt_versions = true;
-        own->has_adopt_after = false;
+    if (!own->adoption)
+        own->adoption = memory_new(sizeof *own->adoption);
+    if (!own->adoption->versions && has_lost_fill(node, own)) {
+        own->adoption->versions = true;
+        own->adoption->has_after = false;
     }
-    if (!own->adopt_versions && repair_owner_has_lost_fill(node, own->shard))
+    if (!own->adoption->versions && repair_owner_has_lost_fill(node, own->shard))
         adopt_later(node, own);
-    else if (!own->adopt_versions)
+    else if (!own->adoption->versions)
         rests_adopt(node, own);
-    if (own->adopt_versions)
+    if (own->adoption->versions)
         fills_adopt(node, own);
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A damaged record is replaced by what the other owners hold.
-#ifndef NODE_CORE_REPAIR_REBUILD_H
-#define NODE_CORE_REPAIR_REBUILD_H
+#ifndef NODE_CORE_CORRUPTION_REBUILD_H
+#define NODE_CORE_CORRUPTION_REBUILD_H
 
 #include "node/core/runtime/machine.h"
 

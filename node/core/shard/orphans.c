@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/core/shard/orphans.h"
+
+#include "node/core/runtime/owners.h"
+#include "node/core/shard/era.h"
+
+enum {
+    ADOPT_DOTS = 65536, // of one key, at one time
+    ADOPT_RUNS = 4096,  // as far as a clock may grow by it
+};
+
+// The first so many dots: what a token that was made up names may be endless, and each enters the
+// dot log. The others follow when all owners have these. What is of too many lives to be true stays
+// in the rest, where it does no harm: in the clock it would end all writing.
+static void dots_limit(struct clock *dots, const struct clock *clock)
+{
+    uint64_t left = clock->count < ADOPT_RUNS ? ADOPT_DOTS : 0;
+    uint32_t runs = clock->count;
+    uint32_t count = 0;
+
+    for (; count < dots->count && left && runs < ADOPT_RUNS; count++, runs++) {
+        struct run *run = &dots->runs[count];
+
+        if (run->last - run->first >= left)
+            run->last = run->first + left - 1;
+        left -= run->last - run->first + 1;
+    }
+    dots->count = count;
+}
+
+// Takes the fold off, and all that it stands for.
+static void fold_drop(struct clock *dots, uint64_t actor)
+{
+    struct run all = {actor, 1, UINT64_MAX};
+
+    clock_subtract(dots, &(struct clock){&all, 1, 1, NULL});
+}
+
+// No owner has it, so all that had folded are lost, and the others lack nothing that can still
+// come. One that the record does not know was made up, and so were other counters of ours.
+static int fold_adopt(struct node *node, uint32_t shard, struct clock *dead)
+{
+    struct run fold = dead->runs[0];
+    uint64_t position;
+
+    fold_drop(dead, fold.actor);
+    if (era_of(fold.actor) > node->topology->fold ||
+        fold.actor == clock_folded(store_clock(node->store, shard)))
+        return 0;
+    return store_fold(node->store, shard, fold, &position);
+}
+
+// The key's context has the dots already; now the clock gains them, and the dot log, so that the
+// other owners get them by sync.
+int dots_adopt(struct node *node, const uint8_t *tree_key, struct clock *dead)
+{
+    struct key key = key_locate_tree(node, tree_key);
+    struct delta delta = {.context = clock_in(&node->arena)};
+    uint64_t position;
+    int err = 0;
+
+    if (era_word(node)
+            .sum) // our old dots are to stay as we have told them: the fold takes these too
+        fold_drop(dead, era_first(node->topology->era));
+    if (clock_folded(dead))
+        err = fold_adopt(node, key.shard, dead);
+    dots_limit(dead, store_clock(node->store, key.shard));
+    if (err || !dead->count)
+        return err;
+    clock_copy(&delta.context, dead);
+    delta.dots = *dead;
+    err = store_apply(node->store, &key, &delta, &node->arena, &position);
+    check_slow(err || clock_covers(store_clock(node->store, key.shard), dead));
+    return err;
+}
