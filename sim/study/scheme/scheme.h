@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A scheme says on which nodes the copies of a key lie, and what changes when nodes come and go.
 // Each is one small file that fills a `struct scheme_kind`; scheme.c does what all share. To add
-// one: write that file, add its kind to scheme_kinds in scheme.c, and describe it in
-// quorate-sim(1).
+// one, declare it in kinds.h and follow the other steps in README.md.
 //
 // Most schemes cut the hash space into ranges, each with its owners: shards, arcs between tokens,
 // partitions. They only build that table (ranges.h) and are looked up, compared and measured by

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "base/rng.h"
+#include "sim/study/scheme/kinds.h"
 #include "tests/lib/placing.h"
 
 #include <setjmp.h>
@@ -268,8 +269,8 @@ static void test_small_parameters(void **state)
 
 // ---------------------------------------------------------------- shares
 
-static void shares_are_fair(const struct scheme_kind *kind, const struct placing *placing,
-                            double tolerance)
+static void shares_are_within(const struct scheme_kind *kind, const struct placing *placing,
+                              double below, double above)
 {
     struct placing_keys keys = placing_keys(30000, 0, 9);
     struct scheme *scheme = placing_scheme(kind, placing, &keys);
@@ -281,15 +282,36 @@ static void shares_are_fair(const struct scheme_kind *kind, const struct placing
         for (uint32_t i = 0; i < scheme->setup.node_count; i++) {
             double share = shares[i];
 
-            // multi-probe promises a bound above: a node behind a short gap gets next to nothing
-            if ((share < 1 - tolerance && strcmp(kind->name, "multi-probe") != 0) ||
-                share > 1 + tolerance)
+            if (share < 1 - below || share > 1 + above)
                 fail_msg("%s: node %u has %f of its fair share", kind->name, i, share);
         }
     }
     free(owners);
     scheme_free(scheme);
     placing_keys_done(&keys);
+}
+
+// The schemes without `.fair` that still spread keys roughly evenly. Others may be uneven.
+static const struct {
+    const struct scheme_kind *kind;
+    bool has_lower_bound; // in multi-probe, a node after a short gap gets almost nothing
+} even_kinds[] = {{&scheme_static, true},           {&scheme_static_boost, true},
+                  {&scheme_static_balanced, true},  {&scheme_ring, true},
+                  {&scheme_ring_allocated, true},   {&scheme_ring_equal, true},
+                  {&scheme_ring_token_equal, true}, {&scheme_bounded, true},
+                  {&scheme_maglev, true},           {&scheme_split, true},
+                  {&scheme_multi_probe, false}};
+
+static void shares_are_fair(const struct scheme_kind *kind, const struct placing *placing,
+                            double tolerance)
+{
+    if (kind->fair)
+        shares_are_within(kind, placing, 0.06, 0.06);
+    for (size_t i = 0; i < sizeof even_kinds / sizeof *even_kinds; i++) {
+        if (even_kinds[i].kind == kind)
+            shares_are_within(kind, placing, even_kinds[i].has_lower_bound ? tolerance : 1,
+                              tolerance);
+    }
 }
 
 static void test_fair_shares(void **state)
@@ -299,7 +321,7 @@ static void test_fair_shares(void **state)
     (void)state;
     placing_init(&placing, 10, 3, 3);
     for (each_kind(kind))
-        shares_are_fair(kind, &placing, kind->fair ? 0.06 : 0.35);
+        shares_are_fair(kind, &placing, 0.35);
     // A copy is no part of another's share, so weights count in full where there is one.
     placing.setup.replicas = 1;
     placing.setup.shards = 1024;
@@ -309,7 +331,7 @@ static void test_fair_shares(void **state)
         struct buffer why = {0};
 
         if (!scheme_refuses(kind, &placing.setup, &why))
-            shares_are_fair(kind, &placing, kind->fair ? 0.06 : 0.4);
+            shares_are_fair(kind, &placing, 0.4);
         buffer_done(&why);
     }
 }
