@@ -22,7 +22,9 @@ struct places {
     int held;           // socket that keeps the usual port for `peer` until it is bound; -1: none
 };
 
-// Waits until the node's own host names resolve and the machine has the addresses to listen on, at most for resolve-timeout. Call it before any thread is started. ERR_CONNECT: `why` gets a sentence. ERR_SHUTDOWN: SIGTERM or SIGINT arrived.
+// Waits until the node's own host names resolve and the machine has the addresses to listen on, at
+// most for resolve-timeout. Call it before any thread is started. ERR_CONNECT: `why` gets a
+// sentence. ERR_SHUTDOWN: SIGTERM or SIGINT arrived.
 int places_await(const struct settings *settings, struct buffer *why);
 
 // Where to bind. Where any free port is wanted, it is the one of the last time if that is free; for

@@ -2,8 +2,8 @@
 // The order of a trace's keys, for range scans and for schemes that do not hash.
 //
 // If all keys are a common prefix and a whole number, they sort by that number. Other keys sort as
-// in a dictionary: by their bytes, ignoring ASCII case. Up to three keys, such as a header line, may
-// lack the prefix or the number without changing the order of the others.
+// in a dictionary: by their bytes, ignoring ASCII case. Up to three keys, such as a header line,
+// may lack the prefix or the number without changing the order of the others.
 #ifndef SIM_COMMON_WORKLOAD_ORDER_H
 #define SIM_COMMON_WORKLOAD_ORDER_H
 

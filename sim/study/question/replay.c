@@ -292,7 +292,7 @@ void question_replay(const struct trial *trial, uint64_t seed, struct findings *
     struct replay replay;
 
     replay_all(&replay, trial, seed, out, &windows);
-    for (size_t i = 0; i < windows.count; i++) // after the means, whose positions are released
+    for (size_t i = 0; i < windows.count; i++) // they follow the means
         finding_add(out, windows.list[i], windows.list[i].metric, windows.list[i].value);
     findings_done(&windows);
     scheme_free(replay_end(&replay));

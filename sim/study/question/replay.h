@@ -23,8 +23,8 @@ struct scheme *replay_scheme(const struct trial *trial, uint64_t seed, double *o
 // copies "all". Subject "load": "peak/average", the mean over the windows; "worst"; and
 // "hindsight", the mean if each plan had served the window that it was made from. Subject "keys":
 // "moved", the mean per window, and "peak/average" at the end. A single window is measured with
-// hindsight, and has only the two "peak/average". "window-peak" and "window-moved" are curves of the
-// measured windows, by their start in seconds.
+// hindsight, and has only the two "peak/average". "window-peak" and "window-moved" are curves of
+// the measured windows, by their start in seconds.
 void question_replay(const struct trial *trial, uint64_t seed, struct findings *out);
 
 // The same, and two findings on the final placement, which need traces_order. "scan-nodes" is the
