@@ -12,6 +12,7 @@
 #include "node/core/bucket/bucket.h"
 #include "node/core/conditional/acceptor.h"
 #include "node/core/conditional/batch.h"
+#include "node/core/conditional/divided.h"
 #include "node/core/conditional/leader.h"
 #include "node/core/conditional/leftover.h"
 #include "node/core/conditional/term.h"
@@ -258,6 +259,10 @@ static void topology_message(struct node *node, uint64_t from, const struct mess
         register_asked(node, from, message);
     else if (message->kind == MESSAGE_READY)
         proposer_reported(node, from, message);
+    else if (message->kind == MESSAGE_RECOVER)
+        divided_recover(node, from, message->ballot);
+    else if (message->kind == MESSAGE_RECOVERED)
+        moves_recovered(node, message->ballot);
     else
         cluster_message(node, from, message);
 }

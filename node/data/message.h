@@ -34,6 +34,12 @@ enum level {
 // For `local` and `each`, these are the copies of one region.
 int level_resolve(int level, uint32_t replicas);
 
+// Whether the client has chosen to do without a majority of all owners, whatever their number.
+static inline bool level_is_weak(int level)
+{
+    return level == 0 || level == 1 || level == LEVEL_ONE || level == LEVEL_LOCAL;
+}
+
 // "one", "quorum", "all", "local", "each" or a number. ERR_INVALID otherwise.
 int level_read(struct slice text, int *out_level);
 
@@ -181,6 +187,7 @@ struct lock_use {
     // keys' hashes in write.value, each a u64, in the order of the keys' names.
     bool is_set;
     bool discards; // a read before a blind delete, which removes a record that no replica can read
+    bool is_weak;  // a group read whose command writes at W=1 or `local`
 };
 
 enum { LOCK_SET_KEYS_MAX = 16384 };
@@ -201,6 +208,7 @@ struct write_params {
     bool follows_read;
     bool is_update;  // a put of a front end, whose `value` is the program of a record_update
     bool is_program; // a get or put of the Redis front end, whose `value` is a struct program
+    bool is_renamed; // the first delete of a RENAME's source; it is not sent
     uint64_t stamp;  // 0: the current time
     // A put that prepares one in this bucket is refused if that one would exceed a quota. It is
     // valid only while the request is admitted, and may be NULL.
@@ -623,7 +631,9 @@ enum {
     X(DIFFED, "diffed", PAYLOAD, true)           /* those records */                               \
     X(SUCCESSION, "succession", PAYLOAD, false)  /* a new leader (core/route/succession.c) */      \
     X(READY, "ready", PAYLOAD, false)            /* propose these steps (topology/proposer.c) */   \
-    X(SEARCH, "search", NAME, false)             /* like NAME, but any member answers */
+    X(SEARCH, "search", NAME, false)             /* like NAME, but any member answers */           \
+    X(RECOVER, "recover", BALLOT, false)         /* decide this shard's divided commits */         \
+    X(RECOVERED, "recovered", BALLOT, false)     /* they are applied or void */
 
 #define X(id, ...) MESSAGE_##id,
 enum message_kind { MESSAGE_MAP(X) MESSAGE_KIND_COUNT };
@@ -656,6 +666,7 @@ struct replica_params {
     bool is_clock_only;       // read: the answer has the shard clock and no versions
     bool distinct;            // range: the page may come from store_scan_distinct
     bool omits;               // range: the page may omit expired members
+    bool is_removal;          // read, range: ERR_CONFLICT reports an open proposal of the slot
     uint32_t items_max;       // range
     struct slice after;       // range: a tree key, or empty
     uint64_t generation;      // of the shard, as the sender knows it; 0 is 1

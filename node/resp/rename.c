@@ -142,6 +142,7 @@ static void delete_make(struct task *task, uint32_t part, struct request *out)
     task_record(task, METHOD_DELETE, task->args[SOURCE], record->rest, out);
     out->write.has_token = true;
     out->write.token = record->token;
+    out->write.is_renamed = record == rename->records;
 }
 
 static void source_delete(struct task *task)

@@ -469,6 +469,7 @@ void task_database(struct task *task, enum method method, struct request *out)
     } else {
         out->r = task->scope.r;
         out->pr = task->scope.pr;
+        out->lock.is_weak = method == METHOD_GROUP && level_is_weak(task->scope.w);
         // A fallback node has none of the key's earlier writes, so no write may rest on its answer.
         out->strict = task->is_authorized && task->command->flags & COMMAND_WRITES;
     }

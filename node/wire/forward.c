@@ -66,9 +66,14 @@ static int prefix_read(struct reader *reader, struct request *out)
     uint8_t flags = reader_u8(reader);
     struct write_params *write = &out->write;
 
-    out->lock = (struct lock_use){
-        reader_varint(reader),          flags & MODE, flags & RELEASES, flags & BARE, false,
-        (flags & LOCK_SET) == LOCK_SET, false};
+    out->lock = (struct lock_use){reader_varint(reader),
+                                  flags & MODE,
+                                  flags & RELEASES,
+                                  flags & BARE,
+                                  false,
+                                  (flags & LOCK_SET) == LOCK_SET,
+                                  false,
+                                  false};
     out->is_continued = flags & CONTINUED;
     if (out->lock.is_set) {
         flags -= UPDATES;
@@ -103,17 +108,19 @@ static void lease_write(uint64_t lease_end_us, struct buffer *out)
 
 // Nodes since release 0.5 may get this between the lease and the lock:
 //
-//      u8 0xc1, u8 PREMISE, u8 URGENT | DISCARDS | GLOBAL, u64 premise.id, varint premise.ticket
+//      u8 0xc1, u8 PREMISE, u8 flags, u64 premise.id, varint premise.ticket
 enum { PREMISE = 4 };              // has no lock mode
 enum { URGENT = 1, DISCARDS = 2 }; // of the lock
 enum { GLOBAL = 4 };               // since 0.7: request.is_global
+enum { WEAK = 16 };                // since 0.8, and ignored by 0.7: lock.is_weak
 
 static void premise_write(const struct request *request, struct buffer *out)
 {
     buffer_add_u8(out, MARK);
     buffer_add_u8(out, PREMISE);
-    buffer_add_u8(out, (uint8_t)(request->lock.is_urgent * URGENT |
-                                 request->lock.discards * DISCARDS | request->is_global * GLOBAL));
+    buffer_add_u8(out,
+                  (uint8_t)(request->lock.is_urgent * URGENT | request->lock.discards * DISCARDS |
+                            request->lock.is_weak * WEAK | request->is_global * GLOBAL));
     buffer_add_u64(out, request->premise.id);
     buffer_add_varint(out, request->premise.ticket);
 }
@@ -212,7 +219,7 @@ void forward_encode(const struct message *message, struct buffer *out)
         attachment_write(OTHERS, request->write.others, out);
     }
     if (request->premise.id || request->lock.is_urgent || request->lock.discards ||
-        request->is_global)
+        request->lock.is_weak || request->is_global)
         premise_write(request, out);
     if (request->lock.mode || follows_flag(request))
         prefix_write(request, out);
@@ -249,6 +256,7 @@ int forward_decode(struct reader *reader, struct wire_decoder *decoder, struct m
     read->request.premise = premise;
     read->request.lock.is_urgent = lock_flags & URGENT;
     read->request.lock.discards = lock_flags & DISCARDS;
+    read->request.lock.is_weak = lock_flags & WEAK;
     read->request.is_global = lock_flags & GLOBAL;
     if (out->request->lock.is_set && out->request->method != METHOD_GET)
         return ERR_PROTOCOL;

@@ -66,6 +66,7 @@
 //      16  apply, not with 8: the coordinator, which gets the answer (u64 id, not 0)
 //      32  read: a survey of bucket properties
 //      64  read: only the shard clock is wanted
+//      128 read, range: it precedes a removal; since release 0.8
 
 enum {
     ROLE_GUEST = 1,
@@ -75,7 +76,7 @@ enum {
     ROLE_RELAYED = 16,
     ROLE_SURVEY = 32,
     ROLE_CLOCK = 64,
-    ROLES = 127
+    ROLE_REMOVAL = 128
 };
 
 static void role_encode(const struct replica_params *role, struct buffer *out)
@@ -87,7 +88,8 @@ static void role_encode(const struct replica_params *role, struct buffer *out)
 
     buffer_add_u8(out, (uint8_t)(role->guest * ROLE_GUEST | generation * ROLE_GENERATION |
                                  term * ROLE_TERM | relay * ROLE_RELAY | relayed * ROLE_RELAYED |
-                                 role->is_survey * ROLE_SURVEY | role->is_clock_only * ROLE_CLOCK));
+                                 role->is_survey * ROLE_SURVEY | role->is_clock_only * ROLE_CLOCK |
+                                 role->is_removal * ROLE_REMOVAL));
     if (generation)
         buffer_add_varint(out, role->generation);
     if (term) {
@@ -131,6 +133,7 @@ static void role_decode(struct reader *reader, struct arena *arena, struct messa
     out->replica.guest = role & ROLE_GUEST;
     out->replica.is_survey = role & ROLE_SURVEY;
     out->replica.is_clock_only = role & ROLE_CLOCK;
+    out->replica.is_removal = role & ROLE_REMOVAL;
     out->replica.generation = role & ROLE_GENERATION ? reader_varint(reader) : 1;
     if (!role)
         return;
@@ -142,7 +145,8 @@ static void role_decode(struct reader *reader, struct arena *arena, struct messa
         relay_decode(reader, arena, out);
     if (role & ROLE_RELAYED)
         out->replica.coordinator = reader_u64(reader);
-    if (role > ROLES || (role & ROLE_GENERATION && out->replica.generation < 2) ||
+    if ((role & ROLE_REMOVAL && out->kind != MESSAGE_READ && out->kind != MESSAGE_RANGE) ||
+        (role & ROLE_GENERATION && out->replica.generation < 2) ||
         (role & ROLE_TERM &&
          (!out->replica.term.number || (out->kind != MESSAGE_READ && out->kind != MESSAGE_DIFF))) ||
         (role & (ROLE_RELAY | ROLE_RELAYED) && out->kind != MESSAGE_APPLY &&

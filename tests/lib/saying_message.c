@@ -203,7 +203,7 @@ static void record_message(struct saying *saying, enum message_kind kind, struct
     else if (kind == MESSAGE_LED && !out->err)
         out->shard = (uint32_t)number(saying);
     else if (saying_to_the_end(kind) || kind == MESSAGE_PREPARED || kind == MESSAGE_PROMISE ||
-             kind == MESSAGE_DECIDED)
+             kind == MESSAGE_DECIDED || kind == MESSAGE_RECOVER || kind == MESSAGE_RECOVERED)
         out->ballot = number(saying);
     if (kind == MESSAGE_PROMISE) {
         out->base.epoch = number(saying);
@@ -242,6 +242,7 @@ void saying_message(struct saying *saying, enum message_kind kind, struct messag
         out->replica.guest = coin(saying);
         out->replica.is_survey = kind == MESSAGE_READ && coin(saying);
         out->replica.is_clock_only = kind == MESSAGE_READ && coin(saying);
+        out->replica.is_removal = (kind == MESSAGE_READ || kind == MESSAGE_RANGE) && coin(saying);
         out->replica.generation = coin(saying) ? 1 : number(saying) | 2;
         out->replica.key = key_bytes(saying, KEY_SIZE_MAX);
     }

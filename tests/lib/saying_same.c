@@ -284,6 +284,7 @@ void saying_same_message(const struct message *a, const struct message *b)
         SAME(replica.guest);
         SAME(replica.is_survey);
         SAME(replica.is_clock_only);
+        SAME(replica.is_removal);
         SAME(replica.generation);
         SAME(replica.term.number);
         SAME(replica.term.life);

@@ -14,6 +14,7 @@
 #include "client/cli/cluster/cli_placement.h"
 #include "client/cli/cluster/cli_regions.h"
 #include "client/lib/api.h"
+#include "node/data/group.h"
 #include "node/data/planner/sample.h"
 #include "node/data/planner/step.h"
 
@@ -167,6 +168,11 @@ static void preview_show(struct cli *cli, const struct preview *plan, const stru
     if (plan->record->shards != survey->report.topology->shards)
         output_format(output, "%u shards instead of %u\n", plan->record->shards,
                       survey->report.topology->shards);
+    if (plan->record->shards > SLOTS && survey->report.topology->shards <= SLOTS)
+        output_format(output,
+                      "warning: with over %d shards, Redis scripts and WATCH on several keys fail, "
+                      "and blocks lose their isolation; this cannot be undone\n",
+                      SLOTS);
     if (plan->record->copies != plan->record->replicas && !plan->record->region_count)
         output_format(output, "replication factor: %u instead of %u\n", plan->record->copies,
                       plan->record->replicas);

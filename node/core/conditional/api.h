@@ -28,6 +28,11 @@ bool clock_check_take(struct node *node, struct clock_check *out); // false: the
 // `equal_owner` had the same clock when it was asked, or is 0.
 void clock_check_end(struct node *node, uint64_t id, uint64_t equal_owner);
 
+// ---- divided.c ----------------------------------------------------------------------------------
+
+// The name of some Redis string in the key's bucket and shard, found by trial. It is in the arena.
+struct slice name_in_shard(struct node *node, const struct key *key);
+
 // ---- leader.c -----------------------------------------------------------------------------------
 
 // As the leader; an owner that serves.
@@ -41,6 +46,10 @@ void leader_cede(struct node *node, uint32_t shard);
 // ---- leftover.c ---------------------------------------------------------------------------------
 
 bool leftover_is_open(const struct node *node, uint32_t shard); // as far as this owner knows
+
+// Whether an open proposal may still change the key's slot, or its shard if the key has no name.
+// The term of the peer `asker` is left out, because that peer knows its own proposals. It may be 0.
+bool leftover_may_write(struct node *node, const struct key *key, uint64_t asker);
 
 // Whether an open proposal has a sum to which a reset in this replica applies (types/resets.c).
 bool leftover_needs_reset(struct node *node, uint32_t shard);

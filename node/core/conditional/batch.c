@@ -251,20 +251,25 @@ static bool holds_locks(const struct batch *batch)
     return !task && !batch->is_recovered && !batch->has_lost_task;
 }
 
-bool batch_is_barred(const struct leading *leading, const struct batch *batch)
+struct batch *batch_find_unlocked(const struct leading *leading, const struct key *key)
 {
-    const struct key *key = &batch->poll.key;
-
     for (const struct waiter *at = leading->open.first; at; at = at->next) {
         struct batch *open = (struct batch *)at->op;
 
-        if (open->poll.key.low % SLOTS == key->low % SLOTS && !holds_locks(open) &&
-            slice_equal(open->poll.key.bucket, key->bucket)) {
-            open->bars_others = true;
-            return true;
-        }
+        if ((!key->key.size || open->poll.key.low % SLOTS == key->low % SLOTS) &&
+            !holds_locks(open) && slice_equal(open->poll.key.bucket, key->bucket))
+            return open;
     }
-    return false;
+    return NULL;
+}
+
+bool batch_is_barred(const struct leading *leading, const struct batch *batch)
+{
+    struct batch *open = batch_find_unlocked(leading, &batch->poll.key);
+
+    if (open)
+        open->bars_others = true;
+    return open != NULL;
 }
 
 // Tasks are evaluated in order, so those with a held reply come first.

@@ -95,6 +95,9 @@ struct leading *batch_term(const struct node *node, const struct batch *batch);
 void batch_note_open(struct node *node, struct batch *batch);
 bool batch_is_barred(const struct leading *leading, const struct batch *batch);
 
+// Such a commit of the key's slot, or of any slot if the key has no name; or NULL.
+struct batch *batch_find_unlocked(const struct leading *leading, const struct key *key);
+
 // The proposal has taken effect: the tasks that were evaluated for it get their replies.
 void batch_commit(struct node *node, struct batch *batch);
 

@@ -1,20 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/core/conditional/divided.h"
 
+#include "node/core/conditional/api.h"
 #include "node/core/runtime/owners.h"
+#include "node/core/runtime/send.h"
 #include "node/core/shard/copies.h"
+#include "node/core/topology/api.h"
 #include "node/data/group.h"
 
-// Such shards have one leader, so neither takes the other's term from another node.
-static bool have_same_owners(const struct node *node, uint32_t a, uint32_t b)
-{
-    uint64_t of_a[REPLICAS_MAX], of_b[REPLICAS_MAX];
-    uint32_t count = owners_list(node, a, of_a);
-
-    return count == owners_list(node, b, of_b) && memcmp(of_a, of_b, count * sizeof *of_a) == 0;
-}
-
-static bool shard_bars(struct node *node, uint32_t shard, const struct batch *batch)
+static bool term_is_ready(struct node *node, uint32_t shard)
 {
     struct leading *leading = term_find(node, shard);
     const char *text;
@@ -23,10 +17,10 @@ static bool shard_bars(struct node *node, uint32_t shard, const struct batch *ba
     if (!leading)
         leading = term_begin(node, shard, &err, &text);
     if (!leading)
-        return true;
+        return false;
     leading->used_us = node->now_us;
     leading->wanted = true;
-    return leading->phase != TERM_LEADS || batch_is_barred(leading, batch);
+    return leading->phase == TERM_LEADS;
 }
 
 bool divided_slot_bars(struct node *node, const struct batch *batch)
@@ -34,14 +28,30 @@ bool divided_slot_bars(struct node *node, const struct batch *batch)
     uint32_t own = batch->poll.key.shard, shards = node->topology->shards;
     bool bars = false;
 
-    if (shards <= SLOTS || topology_first_shards(node->topology) > SLOTS ||
-        !bucket_class_of(batch->poll.key.bucket)->has_kinds)
+    if (!slots_are_divided(node) || !bucket_class_of(batch->poll.key.bucket)->has_kinds)
         return false;
+    // Such shards have one leader, so neither takes the other's term from another node.
     for (uint32_t shard = own % SLOTS; shard < shards; shard += SLOTS) {
-        if (shard != own && have_same_owners(node, own, shard) && node_serves(node, shard))
-            bars |= shard_bars(node, shard, batch);
+        if (shard != own && shards_share_owners(node, own, shard) && node_serves(node, shard))
+            bars |= !term_is_ready(node, shard) || batch_is_barred(term_find(node, shard), batch);
     }
     return bars;
+}
+
+// The fence of a term follows its recovered proposals. The sender repeats an unanswered message.
+void divided_recover(struct node *node, uint64_t from, uint64_t own)
+{
+    bool is_done = true;
+
+    if (!node->topology || !slots_are_divided(node) || own >= node->topology->shards)
+        return;
+    for (uint32_t shard = own % SLOTS; shard < node->topology->shards; shard += SLOTS) {
+        if (shards_share_owners(node, (uint32_t)own, shard))
+            is_done &= node_serves(node, shard) && term_is_ready(node, shard) &&
+                       term_find(node, shard)->settled >= term_find(node, shard)->fenced_number;
+    }
+    if (is_done)
+        node_send(node, from, &(struct message){.kind = MESSAGE_RECOVERED, .ballot = own});
 }
 
 bool divided_proposal(struct node *node, const struct batch *batch)
@@ -60,21 +70,28 @@ bool divided_proposal(struct node *node, const struct batch *batch)
     return false;
 }
 
-// The commit may have no record in the batch's shard, so the name is found by trial.
+struct slice name_in_shard(struct node *node, const struct key *key)
+{
+    uint8_t trial[1 + sizeof(uint64_t)] = {sizeof(uint64_t)}; // see group_encode
+    struct key found = {.shard = UINT32_MAX};
+
+    for (uint64_t number = 0; found.shard != key->shard; number++) {
+        bytes_put_u64(trial + 1, number);
+        check(key_locate(node, key->bucket, slice_of(trial, sizeof trial), &found) == 0);
+    }
+    return arena_copy(&node->arena, found.key);
+}
+
+// The commit may have no record in the batch's shard.
 bool divided_readdress(struct node *node, const struct batch *batch, struct slice *name)
 {
     const struct key *own = &batch->poll.key;
-    uint8_t trial[1 + sizeof(uint64_t)] = {sizeof(uint64_t)}; // see group_encode
     struct key key;
 
     if (node->topology->shards <= SLOTS || key_locate(node, own->bucket, *name, &key) ||
         (owners_generation(node, key.shard) == owners_generation(node, own->shard) &&
-         have_same_owners(node, key.shard, own->shard)))
+         shards_share_owners(node, key.shard, own->shard)))
         return false;
-    for (uint64_t number = 0; key.shard != own->shard; number++) {
-        bytes_put_u64(trial + 1, number);
-        check(key_locate(node, own->bucket, slice_of(trial, sizeof trial), &key) == 0);
-    }
-    *name = arena_copy(&node->arena, key.key);
+    *name = name_in_shard(node, own);
     return true;
 }

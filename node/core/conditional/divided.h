@@ -10,6 +10,9 @@
 // Otherwise it could read or overwrite a part of one. It begins their terms for that purpose.
 bool divided_slot_bars(struct node *node, const struct batch *batch);
 
+// Handles MESSAGE_RECOVER, with which a node asks to separate the shard from its slot's others.
+void divided_recover(struct node *node, uint64_t from, uint64_t own);
+
 // Whether the batch's proposal has a record in another shard. The clock of the batch's shard then
 // cannot show whether it was decided, so its programs must not run again.
 bool divided_proposal(struct node *node, const struct batch *batch);

@@ -139,7 +139,8 @@ static void apply_ask(struct node *node, struct batch *batch)
 
 static void apply_begin(struct node *node, struct batch *batch)
 {
-    check(batch->number && (batch->state >= BATCH_ACCEPTS || batch->is_recovered));
+    check(batch->number ? batch->state >= BATCH_ACCEPTS || batch->is_recovered
+                        : !batch->term.number);
     trace(&batch->poll, "decided: a majority has accepted it");
     batch->state = BATCH_APPLIES;
     round_begin(node, &batch->poll);
@@ -353,12 +354,27 @@ static bool missed_await(struct node *node, struct batch *batch)
     return true;
 }
 
+// Another term has recovered the batch's proposal, and waited only for a majority. Programs that
+// need more owners repeat the apply round, outside any term.
+static void recovered_finish(struct node *node, struct batch *batch)
+{
+    for (const struct task *task = batch_first(batch); task; task = task_next(task)) {
+        if (task->dot.counter &&
+            (task->levels.owners || task->levels.is_regional || task->levels.awaits_first)) {
+            batch->term = (struct term){0};
+            apply_begin(node, batch);
+            return;
+        }
+    }
+    batch_finish(node, batch);
+}
+
 static void diff_end(struct node *node, struct batch *batch)
 {
     enum evaluation_stop stop;
 
     if (execute_was_decided(node, batch)) {
-        batch_finish(node, batch);
+        recovered_finish(node, batch);
         return;
     }
     batch_void(batch);

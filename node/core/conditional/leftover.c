@@ -5,9 +5,11 @@
 #include "node/core/conditional/leftover.h"
 
 #include "node/core/conditional/api.h"
+#include "node/core/conditional/batch.h"
 #include "node/core/conditional/state.h"
 #include "node/core/conditional/term.h"
 #include "node/core/runtime/owners.h"
+#include "node/core/runtime/peers.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/era.h"
 #include "node/core/shard/first.h"
@@ -21,6 +23,44 @@ bool leftover_is_open(const struct node *node, uint32_t shard)
     uint64_t position;
 
     return store_acceptor(node->store, shard, &position)->count > 0;
+}
+
+// A proposal stays open for a while after it was applied, and a crash can reopen it.
+static bool is_unapplied(struct node *node, const struct key *key, struct slice proposal)
+{
+    struct reader commit = reader_of(proposal);
+    struct arena arena = {0};
+    struct written written;
+    bool lacks = false;
+
+    while (!lacks && written_next(&commit, &arena, &written) &&
+           slice_equal(written.bucket, key->bucket)) {
+        lacks = !clock_covers(store_clock(node->store, key->shard), &written.delta.dots);
+        arena_reset(&arena);
+    }
+    arena_done(&arena);
+    return lacks;
+}
+
+bool leftover_may_write(struct node *node, const struct key *key, uint64_t asker)
+{
+    uint64_t position;
+    const struct acceptor *acceptor = store_acceptor(node->store, key->shard, &position);
+    const struct peer *peer = acceptor->count && asker ? peer_find(node, asker) : NULL;
+    const struct leading *leading = asker ? NULL : term_find(node, key->shard);
+
+    if (leading && leading->phase == TERM_LEADS &&
+        !acceptor_refusal(node, key->shard, leading->term))
+        return batch_find_unlocked(leading, key) != NULL;
+    if (peer && peer->life == acceptor->begun.life)
+        return false;
+    for (uint32_t i = 0; i < acceptor->count; i++) {
+        if ((!key->key.size || open_write_may_have(&acceptor->opens[i], key->low)) &&
+            bucket_class_of(key->bucket)->has_kinds &&
+            is_unapplied(node, key, acceptor->opens[i].bytes))
+            return true;
+    }
+    return false;
 }
 
 // A record that cannot be read may have a reset.

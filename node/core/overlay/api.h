@@ -51,8 +51,9 @@ void overlay_free(struct overlay *overlay);
 // Raises the limits for one program with RETRY_IN_PARTS.
 void overlay_enlarge(struct overlay *overlay);
 
-// Begins a program on these groups. New values get `ttl_ms` unless they have another expiry.
-void overlay_begin(struct overlay *overlay, struct slice groups, uint64_t ttl_ms);
+// Begins a program on these groups. New values get the bucket's TTL unless they have another.
+void overlay_begin(struct overlay *overlay, struct slice groups,
+                   const struct bucket_properties *properties);
 
 // What has happened since overlay_begin.
 struct overlay_run {

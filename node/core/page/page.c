@@ -8,6 +8,7 @@
 #include "node/core/quorum/poll_reply.h"
 #include "node/core/quorum/pool.h"
 #include "node/core/read/get_reply.h"
+#include "node/core/read/recovery.h"
 #include "node/core/relay/relay.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
@@ -172,6 +173,8 @@ void page_read(struct node *node, const struct origin *origin, const struct requ
                       bucket_class_of(key->bucket)->has_kinds && !request_is_ordered(request);
     if (!get->poll.counts)
         get->poll.range = range_of(request);
+    if (get->poll.range.lists_gone)
+        get->recovery = recovery_for(request, options->properties);
     if (request_is_ordered(request))
         ordered_begin(node, &get->poll, request, &get->saved);
     get_gather(node, get, options->wanted[0], options->wanted[1]);

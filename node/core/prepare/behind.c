@@ -43,6 +43,7 @@
 #include "node/core/quorum/read_repair.h"
 #include "node/core/read/confirm.h"
 #include "node/core/read/internal.h"
+#include "node/core/read/recovery.h"
 #include "node/core/relay/relay.h"
 #include "node/core/relay/transition.h"
 #include "node/core/runtime/operation.h"
@@ -514,6 +515,8 @@ bool behind_read_first(struct node *node, const struct origin *origin,
                                          : table_find(&node->behind, line_name(key, read.is_local));
     if (origin->has_read)
         removal = REMOVAL_READ_NONE;
+    if (removal == REMOVAL_READ_OPTIONAL || removal == REMOVAL_READ_REQUIRED)
+        read.recovery = recovery_for(request, properties);
     if (!line && origin->has_read)
         return false;
     if (!line) {
@@ -532,7 +535,10 @@ bool behind_read_first(struct node *node, const struct origin *origin,
     }
     if (line->state == LINE_WAITING) {
         line->is_strict |= request->strict || properties->strict;
-        line_join(node, line, *origin, request, removal);
+        if (read.recovery > line->read.recovery) // it needs a read of its own afterwards
+            park_in(node, origin, request, &line->parked);
+        else
+            line_join(node, line, *origin, request, removal);
         return true;
     }
     // The write must not be parked now: it would restart after requests that were woken behind it.

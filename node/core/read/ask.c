@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/core/read/ask.h"
 
+#include "node/core/conditional/api.h"
 #include "node/core/corruption/api.h"
 #include "node/core/quorum/answer.h"
 #include "node/core/quorum/deadlines.h"
@@ -8,6 +9,7 @@
 #include "node/core/quorum/nearest.h"
 #include "node/core/quorum/poll.h"
 #include "node/core/quorum/pool.h"
+#include "node/core/read/recovery.h"
 #include "node/core/read/state.h"
 #include "node/core/runtime/memory.h"
 #include "node/core/runtime/operation.h"
@@ -115,6 +117,8 @@ void ask(struct node *node, struct get *get, uint32_t rank)
                               .replica.generation = poll->generation};
 
     answer->busy = false;
+    if (get->recovery == RECOVERY_ASKS && leftover_may_write(node, &poll->key, 0))
+        get->recovery = RECOVERY_NEEDED;
     if (answer->node == node->settings.self.id) {
         ask_self(node, get, rank);
         return;
@@ -122,6 +126,8 @@ void ask(struct node *node, struct get *get, uint32_t rank)
     message.replica.bucket = arena_copy(&node->arena, poll->key.bucket);
     message.replica.key = arena_copy(&node->arena, poll->key.key);
     message.replica.is_clock_only = poll->is_clock_only;
+    message.replica.is_removal =
+        get->recovery == RECOVERY_ASKS && peer_has(node, answer->node, FEATURE_0_8);
     if (get->kind->query)
         get->kind->query(node, poll, answer, &message);
     answer->state = ANSWER_WAITING;
@@ -265,6 +271,8 @@ bool answer_receive(struct node *node, struct get *get, uint64_t from,
 
     if (message->kind == MESSAGE_DIFFED && get->kind->diffed)
         get->kind->diffed(node, get, message);
+    if (message->kind == MESSAGE_FORWARDED)
+        recovery_answered(node, get, message->reply);
     if (found < 0 || answer->state == ANSWER_OK || answer->state == ANSWER_UNASKED ||
         message->kind != answer_kind(poll))
         return false;
@@ -276,7 +284,11 @@ bool answer_receive(struct node *node, struct get *get, uint64_t from,
         poll_end(node, poll);
         return false;
     }
-    if (message->err) {
+    if (message->err == ERR_CONFLICT && get->recovery != RECOVERY_OFF) {
+        get->recovery = get->recovery == RECOVERY_ASKS ? RECOVERY_NEEDED : get->recovery;
+        if (answer->state == ANSWER_WAITING)
+            ask(node, get, rank);
+    } else if (message->err) {
         trace(poll, "%s: %s", node_name_of(node, from), err_code(message->err));
         if (answer->state == ANSWER_WAITING && answer_is_soon(node, from, message->err) &&
             get->state != GET_REPAIRING)

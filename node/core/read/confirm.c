@@ -308,7 +308,8 @@ bool confirm_clock(struct node *node, const struct request *request, const struc
     int majority = __builtin_popcount(ranks & ((1U << replicas_count(node)) - 1)) / 2 + 1;
     struct confirm_run run = {.ranks = ranks};
 
-    if (majority != 2 || !comparison_add(node, &run, key, request->timeout_ms))
+    if (majority != 2 || leftover_may_write(node, key, 0) ||
+        !comparison_add(node, &run, key, request->timeout_ms))
         return false;
     check(!run.last->clock_confirmed || run.last->clock_confirmed == confirmed);
     run.last->clock_confirmed = confirmed;
@@ -393,14 +394,17 @@ static struct confirmed compare(struct node *node, const struct confirm *confirm
     return confirmed;
 }
 
-static struct confirmed clocks_compare(const struct node *node, const struct confirm *confirm,
-                                       uint32_t shard, struct buffer *objects)
+// Only the full read that follows CONFIRMED_NOT can report an open proposal (recovery.c).
+static struct confirmed clocks_compare(struct node *node, uint64_t from,
+                                       const struct confirm *confirm, const struct key *key,
+                                       struct buffer *objects)
 {
+    uint32_t shard = key->shard;
     const struct clock *clock = store_clock(node->store, shard);
     size_t before = objects->size;
 
     if (owners_generation(node, shard) != confirm->generation || !clock_counts(node, shard) ||
-        before >= ANSWER_BYTES)
+        before >= ANSWER_BYTES || leftover_may_write(node, key, from))
         return (struct confirmed){.state = CONFIRMED_NOT};
     // Any other answer makes a leader ask for a diff, which reports a full disk and waits for the
     // log. A leader does not repeat a delete that a majority has, so no crash may undo that delete.
@@ -437,7 +441,8 @@ void confirm_asked(struct node *node, uint64_t from, const struct message *messa
             struct confirmed confirmed = {.state = CONFIRMED_NOT};
 
             if (named.confirms[i].versions == CONFIRM_CLOCK_ONLY)
-                confirmed = clocks_compare(node, &named.confirms[i], named.keys[i].shard, &objects);
+                confirmed =
+                    clocks_compare(node, from, &named.confirms[i], &named.keys[i], &objects);
             else if (is_cached(node, &named.keys[i]))
                 confirmed = compare(node, &named.confirms[i], &named.keys[i], &objects);
             confirmed_encode(&confirmed, &answers);

@@ -28,6 +28,7 @@
 #include "node/core/read/at_hand.h"
 #include "node/core/read/get_hedge.h"
 #include "node/core/read/get_reply.h"
+#include "node/core/read/recovery.h"
 #include "node/core/read/state.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/time/api.h"
@@ -141,6 +142,8 @@ void get_settle(struct node *node, struct op *op)
     struct get *get = (struct get *)op;
     enum quorum_verdict verdict;
 
+    if (get->state == GET_AWAITING_REST && !answers_outstanding(&get->poll))
+        get->state = GET_GATHERING;
     if (get->state != GET_GATHERING) {
         if (get->state == GET_REPAIRING)
             merge_late(node, get);
@@ -153,7 +156,8 @@ void get_settle(struct node *node, struct op *op)
     verdict = poll_verdict(node, &get->poll);
     if (verdict == QUORUM_IMPOSSIBLE && !(get->kind->retries && get->kind->retries(node, get)))
         get_fail(node, get, ERR_UNAVAILABLE);
-    else if (verdict != QUORUM_MET || node->reads->hooks.awaits_local(node, &get->poll))
+    else if (verdict != QUORUM_MET || node->reads->hooks.awaits_local(node, &get->poll) ||
+             (get->recovery == RECOVERY_NEEDED && recovery_await(node, get)))
         return;
     else if (get->kind->complete)
         get->kind->complete(node, get);
@@ -186,7 +190,10 @@ static void get_timer(struct node *node, struct op *op)
     struct get *get = (struct get *)op;
     int next = ask_next(node, &get->poll);
 
-    if (get->state != GET_GATHERING) {
+    if (get->state == GET_AWAITING_REST) {
+        get->state = GET_GATHERING;
+        get_settle(node, op);
+    } else if (get->state != GET_GATHERING) {
         if (get->state == GET_AWAITING_TIME && !get_await_time(node, get))
             get_restart(node, op);
     } else if (get->kind->hedge) {
@@ -312,7 +319,7 @@ static const struct op_form get_form = {
     .kind = OP_GET,
     .size = sizeof(struct get),
     .buffers = {offsetof(struct get, merged), offsetof(struct get, saved)},
-    .answers = {MESSAGE_OBJECT, MESSAGE_RANGED, MESSAGE_TALLIED, MESSAGE_DIFFED},
+    .answers = {MESSAGE_OBJECT, MESSAGE_RANGED, MESSAGE_TALLIED, MESSAGE_DIFFED, MESSAGE_FORWARDED},
     .answered = get_answered,
     .durable = get_durable,
     .peer_gone = poll_peer_gone, // fails that replica, and calls `settle`

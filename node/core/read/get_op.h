@@ -8,8 +8,12 @@
 enum get_state {
     GET_GATHERING,     // the answers do not suffice yet
     GET_AWAITING_TIME, // it cannot tell yet what has expired, or its kind pauses before a restart
+    GET_AWAITING_REST, // the quorum is met, but its kind waits briefly for the other owners
     GET_REPAIRING      // the result has been delivered, and late answers are awaited
 };
+
+// What the read before a removal knows about open proposals (recovery.c).
+enum recovery { RECOVERY_OFF, RECOVERY_ASKS, RECOVERY_NEEDED, RECOVERY_DONE };
 
 struct get;
 
@@ -54,6 +58,7 @@ struct internal_read {
     bool skips_stalled;    // the last owner to answer counts as down if its disk is stalled
     bool is_clock_only;    // `merged` has only the owners' shard clocks, and no replica is repaired
     bool probes;           // if it is late, it finds out which members are silent
+    enum recovery recovery;
 };
 
 // Continues a request after its read. See get_start_first.
@@ -71,8 +76,10 @@ struct get {
     struct internal_read internal;
     get_followed *follow;
     struct buffer saved;
-    bool is_removal; // the client will delete the records that it finds
-    bool was_sloppy; // the get that this one has taken over
+    bool is_removal;    // the client will delete the records that it finds
+    bool was_sloppy;    // the get that this one has taken over
+    bool has_asked_all; // owners, in this round of a removal
+    enum recovery recovery;
 };
 
 #endif

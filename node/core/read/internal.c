@@ -8,6 +8,7 @@
 #include "node/core/read/ask.h"
 #include "node/core/read/get.h"
 #include "node/core/read/get_hedge.h"
+#include "node/core/read/recovery.h"
 #include "node/core/runtime/disk_watch.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
@@ -268,6 +269,7 @@ void get_start_internal(struct node *node, const struct key *key, struct interna
     if (read.may_leave_region && region_is_restarting(node, key->shard))
         read.is_local = false;
     get->internal = read;
+    get->recovery = read.recovery;
     get->poll.is_clock_only = read.is_clock_only;
     get->poll.levels[0] = read.is_local ? LEVEL_LOCAL : LEVEL_QUORUM;
     *out_id = get->poll.op.id;
@@ -313,6 +315,7 @@ void get_start_first(struct node *node, const struct origin *origin, const struc
     get_set_request(node, get, request, first->properties);
     get->poll.sloppy = false;
     get->follow = first->follow;
+    get->recovery = recovery_for(request, first->properties);
     write.bucket = get->poll.key.bucket;
     write.key = get->poll.key.key;
     buffer_add(&get->saved, &write, sizeof write);

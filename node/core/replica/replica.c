@@ -50,6 +50,8 @@ static int key_accept(struct node *node, uint64_t from, const struct message *me
         cluster_differs(node, from, theirs < ours);
     if (node->self < 0 || theirs != ours)
         return ERR_STALE;
+    if (message->replica.is_removal && leftover_may_write(node, out, from))
+        return ERR_CONFLICT;
     *out_guest = !owner_is_self(node, out->shard);
     return *out_guest && !message->replica.guest ? ERR_STALE : 0;
 }

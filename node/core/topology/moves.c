@@ -15,7 +15,9 @@
 
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
+#include "node/core/runtime/send.h"
 #include "node/core/shard/copies.h"
+#include "node/core/shard/first.h"
 #include "node/core/shard/takeover.h"
 #include "node/core/topology/api.h"
 #include "node/core/topology/proposer.h"
@@ -26,6 +28,7 @@
 
 enum {
     DOTS_LEFT = 1000,   // that an heir may lack: the moment in which it takes over is short
+    RECOVERS_MAX = 256, // messages in one upkeep, each of which can begin terms
     SETTLE_US = 1000000 // for so long a place may say that it needs a word that it has
 };
 
@@ -163,6 +166,53 @@ static bool may_leave(const struct node *node)
            !process_count_others(node->topology, (uint32_t)node->self, ROLE_LEAVING);
 }
 
+// ---- divided slots ------------------------------------------------------------------------------
+
+bool slots_are_divided(const struct node *node)
+{
+    return node->topology->shards > SLOTS && topology_first_shards(node->topology) <= SLOTS;
+}
+
+bool shards_share_owners(const struct node *node, uint32_t a, uint32_t b)
+{
+    uint64_t of_a[REPLICAS_MAX], of_b[REPLICAS_MAX];
+    uint32_t count = owners_list(node, a, of_a);
+
+    return count == owners_list(node, b, of_b) && memcmp(of_a, of_b, count * sizeof *of_a) == 0;
+}
+
+void moves_recovered(struct node *node, uint64_t shard)
+{
+    node->cluster->recovered[shard % SLOTS / 8] |= (uint8_t)(1U << shard % 8);
+}
+
+// A commit from before the doubling can span the shards of a slot, which protect it only while they
+// have one leader (conditional/divided.h). The first move therefore asks that leader to decide such
+// commits, and waits. If most owners are dead, no term can begin until they are replaced.
+static bool may_separate(struct node *node, uint32_t shard, uint32_t *asks_left)
+{
+    uint64_t owners[REPLICAS_MAX], leader;
+    uint32_t alive = 0;
+
+    if (!slots_are_divided(node) || node->cluster->recovered[shard % SLOTS / 8] >> shard % 8 & 1)
+        return true;
+    for (uint32_t other = shard % SLOTS; other < node->topology->shards; other += SLOTS) {
+        if (!shards_share_owners(node, shard, other))
+            return true;
+    }
+    for (uint32_t rank = owners_list(node, shard, owners); rank-- > 0;)
+        alive += !member_is_dead(node, owners[rank]);
+    leader = leader_among(node, shard, RANKS_ALL);
+    if (alive <= replicas_count(node) / 2 ||
+        (peer_is_linked(node, leader) && !peer_has(node, leader, FEATURE_0_8)))
+        return true;
+    if (leader && *asks_left && owners_reachable(node, shard) > replicas_count(node) / 2) {
+        *asks_left -= 1;
+        node_send(node, leader, &(struct message){.kind = MESSAGE_RECOVER, .ballot = shard});
+    }
+    return false;
+}
+
 // ---- the report ---------------------------------------------------------------------------------
 
 static bool heir_may_follow(struct node *node, const struct handover *handover)
@@ -188,13 +238,15 @@ static bool may_resize(const struct node *node)
 static void moves_add(struct node *node, struct buffer *steps)
 {
     const struct topology *topology = node->topology;
+    uint32_t asks_left = RECOVERS_MAX;
 
     for (uint32_t i = 0; i < topology->handover_count; i++) {
-        if (heir_may_follow(node, &topology->handovers[i]))
+        if (heir_may_follow(node, &topology->handovers[i]) &&
+            may_separate(node, topology->handovers[i].place / topology->replicas, &asks_left))
             ready_add(steps, READY_SWITCH, topology->handovers[i].place);
     }
     for (uint32_t shard = 0; topology->rows && shard < topology->shards; shard++) {
-        if (row_is_due(node, shard))
+        if (row_is_due(node, shard) && may_separate(node, shard, &asks_left))
             ready_add(steps, READY_ROW, shard);
     }
 }

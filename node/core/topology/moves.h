@@ -7,6 +7,8 @@
 
 void moves_upkeep(struct node *node);
 
+void moves_recovered(struct node *node, uint64_t shard); // handles MESSAGE_RECOVERED
+
 // How far our copy is that is to follow an owner: whether it could take the place now.
 bool heir_is_ready(struct node *node, uint32_t shard);
 

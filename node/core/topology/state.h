@@ -4,6 +4,7 @@
 #define NODE_CORE_TOPOLOGY_STATE_H
 
 #include "node/core/runtime/machine.h"
+#include "node/data/group.h"
 
 enum { LIVES_MAX = 64 };
 
@@ -68,6 +69,9 @@ struct cluster_state {
     uint32_t finalize_upkeeps; // for which finalization has been possible
     struct life early_life;    // the latest lost one that was reported too early (past_heard_early)
     uint64_t early_from;
+    bool is_full_stop;            // of the older release, as far as this node can see (finalize.c)
+    bool has_new_counters;        // it has begun to write their format of 0.5 before finalization
+    uint8_t recovered[SLOTS / 8]; // a bit for each slot that has no divided commit left (moves.c)
 };
 
 #endif

@@ -12,12 +12,17 @@ struct own_copy;
 // ---- erased.c -----------------------------------------------------------------------------------
 
 // The dots in the owners' answers that a majority is not known to have. They are in the arena.
-// The result is empty if anti-entropy cannot spread them soon, because no removal can wait so long.
 struct clock minority_dots(struct node *node, uint32_t shard, const struct clock *answers,
                            uint32_t count);
 
+// Whether anti-entropy cannot spread those dots soon: they are too many, or this replica or one
+// that has answered needs a full shard transfer.
+bool minority_is_slow(struct node *node, uint32_t shard, const struct clock *answers,
+                      uint32_t count, const struct clock *dots);
+
 // Whether one of those dots has erased a record of the key's group that is not in `found`, a table
-// by `low ^ high`. That is uncertain if this replica lacks a dot, or if the key names only a shard.
+// by `low ^ high`. That is uncertain if this replica lacks a dot, if there are too many to look
+// up, or if the key names only a shard.
 enum lingering { LINGERS_NOT, LINGERS_PERHAPS, LINGERS };
 enum lingering erased_lingering(struct node *node, const struct key *key, const struct clock *dots,
                                 const struct table *found);

@@ -40,18 +40,17 @@ static void folded_subtract(struct node *node, struct clock *dots)
     clock_subtract(dots, &fold);
 }
 
-// Whether this replica, or one that has answered, can catch up only by a full shard transfer.
-static bool needs_transfer(struct node *node, uint32_t shard, const struct clock *answers,
-                           uint32_t count)
+bool minority_is_slow(struct node *node, uint32_t shard, const struct clock *answers,
+                      uint32_t count, const struct clock *dots)
 {
     struct store_shard replica;
-    bool needs;
+    bool is_slow;
 
     store_shard(node->store, shard, &replica);
-    needs = replica.filling;
+    is_slow = replica.filling || clock_size(dots) > LOOKUPS_MAX;
     for (uint32_t i = 0; i < count; i++)
-        needs |= !clock_covers(&answers[i], store_floor(node->store, shard));
-    return needs;
+        is_slow |= !clock_covers(&answers[i], store_floor(node->store, shard));
+    return is_slow;
 }
 
 struct clock minority_dots(struct node *node, uint32_t shard, const struct clock *answers,
@@ -72,9 +71,6 @@ struct clock minority_dots(struct node *node, uint32_t shard, const struct clock
             offers[offered++] = own->others[i]->offer.clock;
     }
     majority_subtract(node, &dots, offers, offered);
-    if (dots.count &&
-        (clock_size(&dots) > LOOKUPS_MAX || needs_transfer(node, shard, answers, count)))
-        return clock_in(&node->arena);
     return dots;
 }
 
@@ -90,6 +86,8 @@ enum lingering erased_lingering(struct node *node, const struct key *key, const 
 {
     enum lingering result = LINGERS_NOT;
 
+    if (clock_size(dots) > LOOKUPS_MAX)
+        return LINGERS_PERHAPS;
     for (uint32_t i = 0; i < dots->count; i++) {
         const struct run *run = &dots->runs[i];
 

@@ -8,7 +8,8 @@
 #include "node/resp/task.h"
 
 #define SCRIPT_KEYS_RULE                                                                           \
-    "a script can use only one key, or up to 1024 with one hash tag, and KEYS must list them"
+    "a script can use only one key, or up to 1024 with one hash tag and at most 16384 shards, "    \
+    "and KEYS must list them"
 
 #define SCRIPT_TIME_RULE "a script can run for at most 5000000 steps and 100 ms"
 
