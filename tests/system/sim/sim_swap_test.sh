@@ -1,0 +1,42 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+#
+# An oversized script swaps two pairs of large keys through one temporary name, which already exists
+# and is about to expire. Wherever its leader crashes, each value survives with its own expiry.
+set -eu
+keys='5 {v}a {v}b {v}c {v}d {v}t'
+swap="local c,k=redis.call,KEYS for i=1,3,2 do c('rename',k[i],k[5])c('rename',k[i+1],k[i])c('rename',k[5],k[i+1])end"
+fill="redis.call('hset',KEYS[1],'name',ARGV[1],'bulk',('x'):rep(1000):rep(2200))"
+list="local r={} for i,k in ipairs(KEYS) do local v=redis.pcall('hget',k,'name')
+    if type(v)=='table' then v=redis.call('getrange',k,-1,-1) end
+    r[i]=(v or '-')..(redis.call('ttl',k)>0 and '+' or '') end return r"
+
+# A scenario separates arguments by spaces, and Lua also accepts tabs.
+lua() {
+    printf %s "$1" | tr ' \n' '\t'
+}
+
+# values_after PARTS: prints each key's value, with a plus sign if it expires.
+values_after() {
+    {
+        echo 'cluster nodes=3 memtable_bytes=100000000'
+        echo "redis eval $fill 1 {v}a A; eval $fill 1 {v}c C; expire {v}c 900"
+        echo 'redis setrange {v}b 2200000 B; setrange {v}d 2200000 D; expire {v}d 900'
+        echo 'redis hset {v}t name T old 1; expire {v}t 5'
+        echo "redis via=n2 async eval $(lua "$swap") $keys"
+        for ((i = 0; i < $1; i++)); do echo 'until sent n1 n3 decide' && echo 'until sent n3 n1 applied'; done
+        printf '%s\n' 'stop n1' 'pass 10s' wait "redis via=n2 eval $(lua "$list") $keys" ----
+    } >"$TMPDIR/story.txt"
+    "$QUORATE_BIN/quorate-sim" story "$TMPDIR/story.txt" | grep '^\*5 ' | cut -c 4-
+}
+
+parts=0 values=
+until [ "$values" = 'B A D+ C+ -' ]; do
+    ((++parts < 10)) || { echo 'the swap does not end' && exit 1; }
+    values=$(values_after $parts)
+    echo "after $parts parts: $values"
+    for value in A B C+ D+; do
+        [[ " $values " == *" $value "* ]] || { echo "$value is lost" && exit 1; }
+    done
+done
+((parts > 4))
