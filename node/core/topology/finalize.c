@@ -2,6 +2,10 @@
 // Finalization is an ordinary topology change, so it needs a majority of the members. Until it is
 // decided, a node stores only what its previous release can read, and can still be downgraded.
 // Plain writes use the older encodings, and requests that have no such encoding wait.
+//
+// Counters are the exception, because their encoding before 0.5 can lose increments. Typed writes
+// cannot wait for a majority either, since they work without one at W=1. A node that sees no older
+// member running therefore gives up its way back at the first typed write.
 #include "node/core/topology/finalize.h"
 
 #include "node/core/runtime/operation.h"
@@ -50,11 +54,31 @@ static enum release release_needed(const struct request *request)
     return RELEASE_UNKNOWN;
 }
 
+bool counters_are_finalized(const struct node *node)
+{
+    return cluster_finalized(node, RELEASE_0_5) || node->cluster->has_new_counters;
+}
+
+// Returns false if the request must wait.
+static bool counters_finalize(struct node *node, const struct request *request)
+{
+    if (!node->settings.finalizes || counters_are_finalized(node) ||
+        !method_writes(request->method) || !bucket_is_typed(request->bucket))
+        return true;
+    if (!node->cluster->is_full_stop)
+        return false;
+    store_finalize(node->store, RELEASE_0_5);
+    node->cluster->has_new_counters = true;
+    return true;
+}
+
 // A peer forwards such a request only after it has learned the decision.
 bool finalize_holds_request(struct node *node, const struct origin *origin,
                             const struct request *request)
 {
-    if (!node->topology || origin->peer || node->topology->finalized >= release_needed(request))
+    if (!node->topology ||
+        ((origin->peer || node->topology->finalized >= release_needed(request)) &&
+         counters_finalize(node, request)))
         return false;
     if (request_is_program(request) && program_of(request).need > NEED_CONDITIONAL &&
         !is_possible(node))
@@ -82,12 +106,19 @@ void finalize_upkeep(struct node *node)
 {
     uint32_t wait_upkeeps = 0;
     struct topology *next;
+    bool is_full_stop;
 
     if (!node->topology || cluster_finalized(node, RELEASE_0_6)) {
         queue_wake(node, &node->cluster->held, 0, NULL);
         return;
     }
     held_refuse(node);
+    if (node->cluster->has_new_counters)
+        store_finalize(node->store, RELEASE_0_5); // a full disk may have delayed it
+    is_full_stop = !greeted_listens(node) && !member_against_finalize(node);
+    if (is_full_stop && !node->cluster->is_full_stop)
+        queue_wake(node, &node->cluster->held, 0, NULL);
+    node->cluster->is_full_stop = is_full_stop;
     if (node->self < 0 || greeted_listens(node) || !is_possible(node))
         return;
     for (uint32_t i = 0; i < (uint32_t)node->self; i++)
