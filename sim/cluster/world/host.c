@@ -94,10 +94,20 @@ static void action_log(struct sim *sim, const struct host *host, const struct ac
     sim_tell(sim, (int)host->index, "%s: %s", words[action->level], action->text);
 }
 
+uint64_t host_queue_full_us(const struct sim *sim, uint32_t node)
+{
+    return sim->hosts[node].queue_full_us;
+}
+
 static void act(void *data, const struct action *action)
 {
+    enum { QUEUE_MIN = 8, QUEUE_SHARE = 4 }; // as in docs/reference/limits.md
     struct host *host = data;
+    const struct node *node = host_node(host->sim, host->index);
 
+    if (node && node->room_count >= QUEUE_MIN &&
+        node->room_count >= node->settings.operations_max / QUEUE_SHARE)
+        host->queue_full_us = host->sim->now_us;
     if (action->kind == ACTION_REPLY && action->ticket & SIM_TICKET_LOCAL)
         host->settings->calls.local_reply(host->settings->data, action->ticket, action->reply);
     else if (action->kind == ACTION_REPLY)

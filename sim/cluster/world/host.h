@@ -25,6 +25,9 @@ struct node *host_node(const struct sim *sim, uint32_t node);
 // How many messages and requests have reached its processes.
 uint64_t host_handled(const struct sim *sim, uint32_t node);
 
+// When its queue of writes that wait for a checkpoint was last full; 0: never.
+uint64_t host_queue_full_us(const struct sim *sim, uint32_t node);
+
 // Starts the process. 0, or why the store did not open; the sentence by host_why. Already up: 0.
 int host_start(struct sim *sim, uint32_t node);
 const char *host_why(const struct sim *sim, uint32_t node);

@@ -139,6 +139,7 @@ struct host {
     struct disk *image_disk;    // of host_save
     struct tree *image_tree;
     struct feed_files *feed, *image_feed; // the change log, and its copy in the image
+    uint64_t queue_full_us;
 };
 
 struct sim {

@@ -97,7 +97,7 @@
     X(SPEED_UP, "speed-up", 0, 1, "1: slow machines speed up while a healed quorum must serve")    \
     X(ROLLING, "rolling", 0, 100, "graceful restarts of a healthy cluster under load")             \
     X(MAINTENANCE, "maintenance", 0, 100, "restarts and plans in an extra check of Redis results") \
-    X(OUTAGE, "outage", 0, 1, "1: an extra check of a node that returns to a long backlog")        \
+    X(OUTAGE, "outage", 0, 1, "1: extra checks of a long backlog and of a crash in a commit")      \
     X(THIN_KIB, "thin-kib", 0, 4096, "KiB/s of the slow links in an extra check of catch-up")      \
     X(LOSS, "loss", 0, 500000, "lost messages per million")                                        \
     X(DUPLICATE, "duplicate", 0, 500000, "duplicated messages per million")                        \

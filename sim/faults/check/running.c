@@ -71,6 +71,24 @@ static void see_led(struct running *run, uint64_t ticket, const struct reply *re
                     (int)reply->text.size, (const char *)reply->text.data);
 }
 
+// L4 allows the refusal of a node whose queue for a checkpoint was full during the request.
+static void see_burst(struct running *run, uint64_t ticket, const struct reply *reply)
+{
+    struct asked *asked = table_find(&run->users->asked, ticket >> SIM_TICKET_METHOD_BITS);
+
+    if (!asked || reply->err != ERR_OVERLOADED || !reply->text.size)
+        return;
+    for (uint32_t i = 0; i < sim_nodes(run->sim) && asked->op.within_reach; i++) {
+        struct buffer reason = {0};
+
+        buffer_add_format(&reason, "the disk on %s cannot", host_member(run->sim, i)->name);
+        if (host_queue_full_us(run->sim, i) >= asked->op.began &&
+            memmem(reply->text.data, reply->text.size, reason.data, reason.size))
+            asked->op.within_reach = !verdict_exempts(&run->verdict, EXEMPT_QUEUE_FULL);
+        buffer_done(&reason);
+    }
+}
+
 // A write that every majority read must see.
 static void see_acknowledged(struct running *run, uint64_t ticket, const struct acks_told *told)
 {
@@ -96,6 +114,7 @@ static void on_reply(void *data, uint64_t ticket, const struct reply *reply)
                         acks_reply(&run->acks, run->sim, &run->early, &told, &run->verdict));
     see_acknowledged(run, ticket, &told);
     see_led(run, ticket, reply);
+    see_burst(run, ticket, reply);
     deadlines_reply(run->users, ticket, reply, &run->verdict);
     if (told.level && reply->err && !reply_tells_present(reply))
         liveness_see_failure(run, table_find(&run->users->asked, ticket >> SIM_TICKET_METHOD_BITS),

@@ -16,6 +16,7 @@
 #include "sim/faults/checker/judge.h"
 #include "sim/faults/checker/placed.h"
 #include "sim/faults/redis/maintenance.h"
+#include "sim/faults/redis/orphan.h"
 #include "sim/faults/redis/outage.h"
 #include "sim/faults/redis/upgrade.h"
 
@@ -493,8 +494,10 @@ void trial_run(const struct trial *trial, struct trial_result *out)
     run.verdict.incidents = NULL;
     if (run.knobs.at[KNOB_MAINTENANCE])
         maintenance_check(trial->seed, (uint32_t)run.knobs.at[KNOB_MAINTENANCE], &run.verdict);
-    if (run.knobs.at[KNOB_OUTAGE])
+    if (run.knobs.at[KNOB_OUTAGE]) {
         outage_check(trial->seed, &run.verdict);
+        orphan_check(trial->seed, &run.verdict);
+    }
     if (!run.knobs.at[KNOB_FINALIZED] && upgrade_check(trial->seed, &run.verdict))
         probe_hit(run.sim, PROBE_FINALIZED);
     result_fill(&run, out);

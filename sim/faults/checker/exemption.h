@@ -63,6 +63,10 @@
       "a replaced value is seen after a corrupt data file has exposed deleted records")            \
     X(DIGEST_ALARM, "digest-alarm", DESIGN,                                                        \
       "replicas with equal clocks differ after a data file has hidden records of the shard")       \
+    X(SLOW_COMMIT, "slow-commit", LEVEL,                                                           \
+      "a commit at `all` or `each` reports a true timeout after half of its time")                 \
+    X(QUEUE_FULL, "queue-full", DESIGN,                                                            \
+      "a write is refused while its coordinator's queue for a checkpoint is full")                 \
     X(AWAITS_HANDOFF, "awaits-handoff", DESIGN,                                                    \
       "a request fails while a new owner of its shard awaits its data, or an absent node")         \
     X(ABANDONED_UNSAVED, "abandoned-unsaved", DESIGN,                                              \

@@ -26,11 +26,14 @@ static const struct {
 
 enum { LEVELS = sizeof levels / sizeof *levels, STEPS = sizeof steps / sizeof *steps };
 
+enum { SLOW_COMMIT_US = TIMEOUT_MS_DEFAULT * 450 }; // forwarding shortens the timeout a little
+
 struct redis_liveness {
     struct redis_run *run;
     struct redis_client client;
     uint32_t level, step;
     uint64_t began_us; // of the level
+    uint64_t sent_us;  // of the step
 };
 
 static void step_send(void *data, uint64_t number)
@@ -56,6 +59,7 @@ static void step_send(void *data, uint64_t number)
         else
             buffer_add_u8(&words, (uint8_t)*at);
     }
+    self->sent_us = redis_now_us(self->run);
     (void)redis_client_add(&self->client, buffer_slice(&words));
     redis_client_send(&self->client, redis_patience_us(self->run));
     buffer_done(&words);
@@ -73,6 +77,17 @@ static bool is_refused_for_region(const struct redis_liveness *self, struct slic
            regions_find(&topology->regions, host_member(sim, self->client.node)->region) < 0;
 }
 
+// A leader waits for the owners beyond a majority only for half of the timeout.
+static bool is_slow_commit(const struct redis_liveness *self, struct slice reply)
+{
+    const char *level = levels[self->level];
+
+    return (strstr(level, "all") || strstr(level, "each")) &&
+           redis_text_begins(reply, "-ERR TIMEOUT it has taken effect") &&
+           redis_now_us(self->run) - self->sent_us >= SLOW_COMMIT_US &&
+           verdict_exempts(self->run->frontend->setup.verdict, EXEMPT_SLOW_COMMIT);
+}
+
 static void step_answered(void *data, uint32_t at, const struct redis_reply *reply)
 {
     struct redis_liveness *self = data;
@@ -82,7 +97,7 @@ static void step_answered(void *data, uint32_t at, const struct redis_reply *rep
 
     (void)at;
     if (!is_right && wanted && redis_is_steady(self->run, self->began_us) &&
-        !is_refused_for_region(self, reply->raw))
+        !is_refused_for_region(self, reply->raw) && !is_slow_commit(self, reply->raw))
         verdict_add(setup->verdict, VERDICT_REDIS,
                     "a healthy cluster refuses '%s' at the level '%s', or answers wrongly",
                     steps[self->step].command, levels[self->level]);

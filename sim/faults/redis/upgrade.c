@@ -16,9 +16,13 @@ static const char *const old_steps[] = {"QUORATE LEVEL all all=+OK",
                                         "SET text old=+OK",
                                         "INCR n=:1",
                                         "INCR gone=:1",
+                                        "SET late 5=+OK",
                                         "HSET hash a 1 b 2=:2",
                                         NULL};
+// The minority is down for this put, and its increment must still count.
+static const char *const missed_steps[] = {"QUORATE LEVEL 2 2=+OK", "SET late 100=+OK", NULL};
 static const char *const minority_steps[] = {"QUORATE LEVEL 1 1=+OK",
+                                             "INCR late=:6",
                                              "GET text=$3",
                                              "SET text newer EX 900=+OK",
                                              "INCR n=:2",
@@ -37,6 +41,7 @@ static const char *const final_steps[] = {"QUORATE LEVEL all all=+OK",
                                           (SCRIPT "=:5"),
                                           "EXISTS gone set=:0",
                                           "HLEN hash=:2",
+                                          "INCR late=:102",
                                           "TTL hash=:8",
                                           "ZCARD board=:1",
                                           NULL};
@@ -108,6 +113,9 @@ bool upgrade_check(uint64_t seed, struct verdict *verdict)
     sim = run.cluster.sim;
     check(sim_init(sim, 2, settings.nodes) == 0);
     stage_run(&run, first, old_steps, 0);
+    for (uint32_t i = 0; i < majority - 1; i++)
+        host_stop(sim, (first + i) % settings.nodes, HOST_KILLED);
+    stage_run(&run, (first + majority) % settings.nodes, missed_steps, 0);
     for (uint32_t i = 0; i < settings.nodes; i++)
         host_stop(sim, i, HOST_KILLED);
     nodes_start(sim, first, majority - 1);
