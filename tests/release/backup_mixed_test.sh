@@ -3,6 +3,7 @@
 #
 # Owners that run release 0.6 never confirm whole commits. The backup waits for them, survives an
 # outage near the end of that wait, and warns. After the upgrade, its next point is whole.
+# Only the backup tool is of this build, whose nodes refuse 0.6. The newer nodes run 0.7.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/says.sh
@@ -10,7 +11,8 @@ cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/released.sh
 . tests/lib/released.sh
 released_build 63d01e6e quorate-node
-old=$PWD/build/released/63d01e6e/quorate-node new=$QUORATE_BIN/quorate-node
+released_build 7001c635 quorate-node
+old=$PWD/build/released/63d01e6e/quorate-node new=$PWD/build/released/7001c635/quorate-node
 # shellcheck source=tests/lib/nodes.sh
 . tests/lib/nodes.sh
 cd "${TMPDIR:?}" || exit 1

@@ -12,7 +12,7 @@ cd "$(dirname "$0")/../.." || exit 1
 
 release=${RELEASE:-1d41a478}
 old=$PWD/build/released/$release/quorate-node new=${QUORATE_BIN:?}/quorate-node
-advice='quorate cluster finalize` first, or stop all nodes and start 0.7 on their data'
+advice='upgrade the older node, or stop all nodes and start 0.8 on their data'
 
 [ -x "$old" ] || [ "$release" != df4d13c ] || { [ -e /usr/include/ini.h ] && [ -e /usr/include/utlist.h ]; } || {
     echo 'release 0.1 is built with libinih-dev and uthash-dev: make release-check'
@@ -71,33 +71,22 @@ for n in 1 2; do
     SOON_HAS=$advice soon 7 cluster finalize -e "127.0.0.1:${node_clients[n]}"
 done
 QUORATE_DISCOVER=no SOON_HAS=$advice soon 3 watch -b load --once -e "127.0.0.1:${node_clients[1]}"
+if [ "$release" != c328ad15 ]; then # counters have had their present format since 0.5
+    QUORATE_DISCOVER=no SOON_HAS=$advice soon 3 counter add visits 1 -e "127.0.0.1:${node_clients[1]}"
+fi
 nodes_restart "$old" 1 2
 is_unchanged 'after the refusal'
 says 0 get upgraded --r all
-
-# A node with an empty disk learns from its peers that they are not finalized.
-if [ -n "${UNFINALIZED:-}" ]; then
-    node_stop 3
-    rm -r "$TMPDIR"/n3/{log,tree} "$TMPDIR/n3.log"
-    node_start 3 "$new"
-    SOON_HAS=$advice soon 3 cluster status -e "127.0.0.1:${node_clients[3]}"
-    logs_advice 3
-    nodes_restart "$old" 3
-    is_unchanged 'after the loss of a disk'
-fi
 
 node_stop 3
 nodes_restart "$new" 1 2
 advice='finalized: no member can return' logs_advice 1
 advice='finalized: no member can return' logs_advice 2
 
-# A member that was left behind is refused, unless it runs 0.6.
+# A member that was left behind is refused.
+rm "$TMPDIR/n3.log"
 node_start 3 "$old"
-if [ -n "${UNFINALIZED:-}" ]; then
-    is_unchanged 'beside a member that was left behind'
-else
-    advice='upgrade the older node' logs_advice 3
-fi
+logs_advice 3
 nodes_restart "$new" 3
 soon 0 cluster finalize
 is_unchanged 'after the finalization'

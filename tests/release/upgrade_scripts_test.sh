@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# Scripts that a leader with release 0.6 cannot run by itself, during a rolling upgrade. n1 and n2
+# Regional and oversized scripts during a rolling upgrade from release 0.7. n1 and n2
 # are in eu, n3 is in us, and n4 is an upgraded node that owns nothing.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
@@ -10,7 +10,7 @@ cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/released.sh
 . tests/lib/released.sh
 need redis-cli
-released_build 63d01e6e quorate-node
+released_build 7001c635 quorate-node
 node_count=4
 # shellcheck source=tests/lib/nodes.sh
 . tests/lib/nodes.sh
@@ -46,7 +46,7 @@ expect() {
 
 for n in 1 2 3 4; do
     ports[n]=$("$QUORATE_BIN/../tests/system/free_port_main")
-    start "$n" build/released/63d01e6e
+    start "$n" build/released/7001c635
 done
 node_ready 1 2 3 4 || exit 1
 soon 0 cluster init --nodes 4 --shards 4 --replicas eu=2,us=1 --if-absent
@@ -55,7 +55,7 @@ soon 0 verify --wait 1m
 upgrade 4
 expect 4 'local local' "$small" '1 1'
 expect 4 'local each' "$small" '1 1'
-expect 4 'quorum quorum' "$large" 'TRYAGAIN .*release 0.7.* 0'
+expect 4 'quorum quorum' "$large" '1 1'
 
 upgrade 1
 for n in 4 1 2; do
