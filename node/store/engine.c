@@ -269,6 +269,7 @@ int store_close(struct store *store)
     if (!store)
         return 0;
     views_end(store);
+    checkpoint_stop(store);
     err = compact_stop(store);
     if (!err)
         err = checkpoint_drain(store);

@@ -11,6 +11,7 @@
 #include "node/store/checkpoint/spool.h"
 #include "node/store/feed/feed_log.h"
 #include "node/store/index/index.h"
+#include "node/store/read/fetch.h"
 #include "node/store/read/lookup.h"
 #include "node/store/read/sums.h"
 #include "node/store/read/walk.h"
@@ -67,7 +68,7 @@ static int position_take(struct store *store, struct slice name, struct slice re
     (void)reader_slice(&reader, TREE_RECORD_HEADER_SIZE);
     store->covered = reader_u64(&reader);
     store->id = reader_u64(&reader);
-    store->marked_clean = reader_u8(&reader) == 1 && !spooled;
+    store->marked_clean = reader_u8(&reader) == 1;
     if (spooled) {
         store->spool.side = reader_u8(&reader);
         store->spool.bytes = reader_u64(&reader);
@@ -375,8 +376,9 @@ static int replay(void *data, uint64_t position, const struct log_record *record
     return ERR_DAMAGED;
 }
 
-// A log longer than the memtable's budget is checkpointed on the way. What was read was synced
-// first. On a full disk all of it stays in memory, which the length of the log bounds.
+// A log longer than the memtable's budget is checkpointed on the way, unless a slow checkpoint can
+// wait until the node serves. What was read was synced first. On a full disk all of it stays in
+// memory, which the length of the log bounds.
 static int group_end(void *data, uint64_t log, uint64_t position)
 {
     struct store *store = data;
@@ -388,7 +390,8 @@ static int group_end(void *data, uint64_t log, uint64_t position)
     if (position <= store->covered)
         return 0;
     store->log.filling_from = position;
-    if (!checkpoint_due(store))
+    if (!checkpoint_due(store) ||
+        room_may_postpone(store, room_copied(store, store->active), memtable_bytes(store->active)))
         return 0;
     checkpoint_freeze(store);
     store->log.synced = position;
@@ -400,10 +403,17 @@ static int group_end(void *data, uint64_t log, uint64_t position)
     return err;
 }
 
+static void keys_expect(void *store, const struct key *keys, size_t count)
+{
+    fetch_keys_now(store, keys, count);
+}
+
 static int log_start(struct store *store, struct store_found *found,
                      struct log_recovered *recovered)
 {
-    struct log_recovery recovery = {store->covered, store->id, replay, group_end, store};
+    struct log_recovery recovery = {
+        store->covered, store->id, replay,
+        group_end,      store,     store_cache(store)->is_partial ? keys_expect : NULL};
     struct log_settings settings = {
         .interval_ms = store->settings.interval_ms,
         .retry_ms = store->settings.retry_ms,
@@ -461,7 +471,7 @@ int store_load(struct store *store, struct store_found *found)
         // The last life may have ended before it stripped what it could.
         strip_again(store);
     }
-    store->checkpoint.requested |= store->spool.bytes > 0;
+    store->checkpoint.is_wanted = store->spool.bytes > 0;
     views_end(store);
     log_recovered_done(&recovered);
     return err;

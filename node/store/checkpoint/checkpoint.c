@@ -211,11 +211,12 @@ static void objects_gather(struct store *store, struct checkpoint_load *load)
 // transaction would have to hold.
 static bool is_for_steps(const struct store *store)
 {
+    const struct checkpoint *checkpoint = &store->checkpointer->checkpoint;
     uint64_t copied = room_copied(store, store->frozen);
 
-    return store->checkpointer->checkpoint.load.object_count > 0 &&
-           copied > 2 * store->settings.step_bytes &&
-           copied > compression_estimate(store, memtable_record_bytes(store->frozen));
+    return checkpoint->load.object_count > 0 && copied > 2 * store->settings.step_bytes &&
+           (copied > compression_estimate(store, memtable_record_bytes(store->frozen)) ||
+            (checkpoint->is_stopping && room_may_postpone(store, copied, 0)));
 }
 
 void checkpoint_freeze(struct store *store)
@@ -251,7 +252,7 @@ void checkpoint_freeze(struct store *store)
     checkpoint_hurry(store);
     store->has_spools |= checkpoint->step == STEP_HEAD;
     checkpoint->urgent = store->checkpoint.requested;
-    store->checkpoint.requested = false;
+    store->checkpoint.requested = store->checkpoint.is_wanted = false;
     checkpoint->tree = store->tree;
 }
 
@@ -300,10 +301,12 @@ static bool memtable_is_due(const struct store *store)
 
 bool checkpoint_due(const struct store *store)
 {
-    if (store->checkpoint.state != CHECKPOINT_IDLE || compact_copying(store))
+    if (store->checkpoint.state != CHECKPOINT_IDLE || compact_copying(store) ||
+        store->checkpointer->checkpoint.is_stopping)
         return false;
     return memtable_is_due(store) || feed_log_presses(store) ||
-           (store->checkpoint.requested && checkpoint_is_behind(store)) ||
+           ((store->checkpoint.requested || store->checkpoint.is_wanted) &&
+            checkpoint_is_behind(store)) ||
            store->now_ms >= room_due_ms(store);
 }
 
@@ -344,6 +347,41 @@ static void position_adopt(struct store *store)
     log_drop(&store->log, store->covered);
 }
 
+// Moves a spooled object that is not yet in its place to the active memtable, unless that has a
+// newer state or the shard was erased. The result is what a start would load.
+static void object_carry(struct store *store, const uint8_t *tree_key)
+{
+    const struct memtable_entry *old = entry_find(store, store->frozen, tree_key);
+    struct memtable_entry *entry = entry_find(store, store->active, tree_key);
+
+    if (!old)
+        return;
+    if (!entry) {
+        entry = memtable_set(store->active, tree_key, old->erasures,
+                             slice_of(old->record, old->size), old->position);
+        entry->has_rest = old->has_rest;
+    }
+    entry->beneath = entry->is_spooled = true;
+}
+
+// Returns true if a closing store leaves the remaining objects in the spool. The last checkpoint
+// replaces any earlier spool, so it takes over that spool's objects.
+static bool spool_leave(struct store *store)
+{
+    const struct checkpoint *checkpoint = &store->checkpointer->checkpoint;
+    const struct checkpoint_load *load = &checkpoint->load;
+    uint64_t all = load->object_count, left = all - load->from;
+    uint64_t bytes = memtable_bytes(store->frozen) * left / all + memtable_bytes(store->active);
+
+    if (!checkpoint->is_stopping ||
+        !room_may_postpone(store, room_copied(store, store->frozen) * left / all,
+                           checkpoint->clean ? 0 : bytes))
+        return false;
+    for (size_t i = load->from; i < all && !checkpoint->clean; i++)
+        object_carry(store, load->objects[i].entry->tree_key);
+    return true;
+}
+
 // Takes over what a job has done. Returns whether another one follows, which is prepared then.
 static bool step_adopt(struct store *store)
 {
@@ -364,6 +402,8 @@ static bool step_adopt(struct store *store)
         sums_merge(store->sums, store->shards);
     load->from = load->to;
     if (load->from < load->object_count) {
+        if (spool_leave(store))
+            return false;
         checkpoint->step = STEP_OBJECTS;
         sums_gather_more(store, &load->sums);
         return true;
@@ -477,6 +517,11 @@ uint64_t checkpoint_retry_due(const struct store *store)
     return store->checkpoint.state == CHECKPOINT_WAITING
                ? store->checkpointer->checkpoint.retry_at_ms
                : UINT64_MAX;
+}
+
+void checkpoint_stop(struct store *store)
+{
+    store->checkpointer->checkpoint.is_stopping = true;
 }
 
 void checkpoint_mark_clean(struct store *store)

@@ -19,6 +19,7 @@ enum { LARGE_OBJECTS = 1024 };
 static int object_write(struct tree *tree, struct memtable_entry *entry)
 {
     struct slice key = slice_of(entry->tree_key, TREE_KEY_SIZE);
+    uint64_t records = entry->is_spooled ? tree->calls->count(tree).after : 0;
     int err;
 
     if (entry->record)
@@ -27,6 +28,8 @@ static int object_write(struct tree *tree, struct memtable_entry *entry)
         err = tree->calls->remove(tree, TREE_OBJECTS, key);
     if (err)
         return err;
+    if (entry->is_spooled) // a put has added no record, or a removal has found one
+        entry->beneath = tree->calls->count(tree).after < records + (entry->record != NULL);
     if (entry->record && entry->has_rest)
         return tree->calls->put(tree, TREE_RESTS, key, slice_of("", 0));
     return tree->calls->remove(tree, TREE_RESTS, key);

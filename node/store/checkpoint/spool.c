@@ -155,7 +155,7 @@ static int object_load(struct store *store, const uint8_t *tree_key, struct slic
     }
     entry = memtable_set(store->active, tree_key, replica_of(store, tree_key)->erasures,
                          buffer_slice(&store->scratch), 0);
-    entry->beneath = tree_has(store, tree_key);
+    entry->beneath = entry->is_spooled = true;
     entry->has_rest = object.rest.count > 0;
     if (entry->has_rest)
         memtable_rest_push(store->active, entry);

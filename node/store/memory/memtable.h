@@ -23,8 +23,9 @@ struct memtable_entry {
     uint32_t grains;                        // of memory that the record lies in
     bool in_rest;                           // is in the list of records with a rest
     bool has_rest;
-    uint8_t noted; // enum index_noted
-    bool beneath;  // there was a record of this key below (tree or frozen table) when it came
+    uint8_t noted;       // enum index_noted
+    bool beneath : 1;    // there was a record of this key below (tree or frozen table) when it came
+    bool is_spooled : 1; // `beneath` is only assumed; the checkpoint finds out as it writes the key
 };
 
 struct memtable;

@@ -4,6 +4,7 @@
 #include "base/err.h"
 #include "node/data/hash.h"
 #include "node/store/memory/state.h"
+#include "node/store/tree/cache.h"
 
 enum {
     FEW_SHARE = 4,    // of a memtable's budget: with fewer free bytes puts are refused,
@@ -58,6 +59,19 @@ uint64_t room_copied(const struct store *store, const struct memtable *table)
     uint64_t keys = memtable_keys(table);
 
     return keys * pages / (keys + pages) * page_bytes;
+}
+
+// The next memtable then comes on top of two, which is more than the reserve for a full disk covers.
+bool room_may_postpone(const struct store *store, uint64_t copied, uint64_t bytes)
+{
+    enum { CACHED_BYTES_MIN = 64 << 20, FREE_MEMTABLES = 16 };
+    uint64_t budget = store->settings.memtable_bytes;
+    struct tree *tree = store->tree;
+    bool is_partial = tree->cache && tree->cache->status.is_partial;
+
+    return copied > (is_partial ? 2 * store->settings.step_bytes : CACHED_BYTES_MIN) &&
+           bytes <= 2 * budget + budget / 4 && !room_is_short(store) &&
+           tree->calls->disk_free(tree) / FREE_MEMTABLES > budget;
 }
 
 // What a checkpoint of the table takes at most: its values, in pages of their own where they are

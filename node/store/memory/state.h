@@ -41,10 +41,11 @@ enum checkpoint_state {
     CHECKPOINT_WAITING,
 };
 
-// What the subsystems below checkpoint/ know of it. They write only `requested`.
+// What the subsystems below checkpoint/ know of it. They write only the two requests.
 struct checkpoint_status {
     enum checkpoint_state state;
     bool requested;
+    bool is_wanted;              // like `requested`, but nothing waits for it, so it is paced
     const struct spread *spread; // of a checkpoint in steps; otherwise NULL
     uint64_t moved_ms;           // when it began, or was last seen to be further
     bool is_copying;             // a compaction has the tree

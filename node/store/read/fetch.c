@@ -104,6 +104,22 @@ uint64_t store_fetch_key(struct store *store, const struct key *key, size_t *out
     return fetch_object(store, tree_key, out_bytes);
 }
 
+// Each round loads one more level of the tree.
+void fetch_keys_now(struct store *store, const struct key *keys, size_t count)
+{
+    enum { ROUNDS_MAX = 8 };
+
+    for (int round = 0; round < ROUNDS_MAX; round++) {
+        uint64_t ticket = 0;
+
+        for (size_t i = 0; i < count; i++)
+            ticket |= store_fetch_key(store, &keys[i], &(size_t){0});
+        if (!ticket)
+            return;
+        store->tree->cache->calls->wait(store->tree->cache);
+    }
+}
+
 uint64_t store_fetch_verify(struct store *store, const struct key *key)
 {
     uint8_t tree_key[TREE_KEY_SIZE];

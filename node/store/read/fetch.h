@@ -28,6 +28,9 @@ static inline bool range_is_cached(struct store *store, const struct key_range *
     return fetch_range(store, range, items_max, BYTES_MAX) == 0;
 }
 
+// Loads the pages of these keys in parallel, and blocks until they have arrived.
+void fetch_keys_now(struct store *store, const struct key *keys, size_t count);
+
 // Starts the fetches of this turn.
 void fetch_turn_end(struct store *store);
 

@@ -31,6 +31,8 @@ struct cache_calls {
     uint64_t (*fetched)(struct cache *cache);
     // Starts the fetches of this turn, and updates `is_partial`.
     void (*turn_end)(struct cache *cache, uint64_t now_ms);
+    // Blocks until all fetches have completed.
+    void (*wait)(struct cache *cache);
 };
 
 struct cache {

@@ -57,9 +57,15 @@ static void turn_end(struct cache *cache, uint64_t now_ms)
         memory->resident &= rng_u64(&memory->rng);
 }
 
+static void wait_all(struct cache *cache)
+{
+    while (cache_memory_complete(memory_of(cache)))
+        continue;
+}
+
 void cache_memory_init(struct cache_memory *memory, uint64_t seed, uint32_t evictions)
 {
-    static const struct cache_calls calls = {fetch_key, fetch_span, fetched, turn_end};
+    static const struct cache_calls calls = {fetch_key, fetch_span, fetched, turn_end, wait_all};
 
     *memory = (struct cache_memory){.cache = {.calls = &calls, .status.is_partial = true},
                                     .evictions = evictions};

@@ -248,9 +248,17 @@ static void turn_end(struct cache *cache, uint64_t now_ms)
     resident_turn(resident, now_ms);
 }
 
+static void wait_all(struct cache *cache)
+{
+    struct resident *resident = &cache_of(cache)->resident;
+
+    resident->fetched = fetcher_wait(resident->fetcher);
+    resident->period += 1; // these reads may have evicted other pages
+}
+
 void lmdb_cache_open(struct tree_lmdb *lmdb, const struct engine_place *place)
 {
-    static const struct cache_calls calls = {fetch_key, fetch_span, fetched, turn_end};
+    static const struct cache_calls calls = {fetch_key, fetch_span, fetched, turn_end, wait_all};
     struct lmdb_cache *cache;
 
     if (!lmdb->ahead.places)

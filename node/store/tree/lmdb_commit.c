@@ -11,6 +11,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 // ---------------------------------------------------------------- all records of a table
@@ -19,6 +20,7 @@ struct walk {
     const struct lmdb_view *view;
     struct lmdb_flaw *flaw;
     int (*visit)(struct walk *walk, const struct lmdb_node *node, uint64_t at); // page's place
+    bool prefetches;
 };
 
 static int leaf_walk(struct walk *walk, const struct lmdb_page *page)
@@ -29,6 +31,19 @@ static int leaf_walk(struct walk *walk, const struct lmdb_page *page)
     for (uint32_t i = 0; i < lmdb_page_nodes(page) && !err; i++)
         err = walk->visit(walk, lmdb_page_node(page, i), at);
     return err;
+}
+
+// Requests the children of a branch, or the large values of a leaf, from the disk in parallel.
+static void children_prefetch(const struct lmdb_view *view, const struct lmdb_page *page)
+{
+    for (uint32_t i = 0; i < lmdb_page_nodes(page); i++) {
+        const struct lmdb_node *node = lmdb_page_node(page, i);
+        uint64_t size = view->page_size, number = lmdb_node_child(page, node, &size);
+
+        if (number < view->size / view->page_size)
+            (void)madvise((void *)(uintptr_t)(view->bytes + number * view->page_size), size,
+                          MADV_WILLNEED);
+    }
 }
 
 // Depth first, without recursion: `path` has the page and the next child to go to on each level.
@@ -47,6 +62,8 @@ static int pages_walk(struct walk *walk, const struct lmdb_table *table)
                                                kind, walk->flaw);
         if (!path[level] || (kind == LMDB_LEAF && leaf_walk(walk, path[level])))
             return ERR_DAMAGED;
+        if (walk->prefetches && next[level] == 0)
+            children_prefetch(walk->view, path[level]);
         if (kind == LMDB_BRANCH && next[level] < lmdb_page_nodes(path[level])) {
             number = lmdb_node_page(lmdb_page_node(path[level], next[level]++));
             next[++level] = 0;
@@ -155,7 +172,7 @@ static int tables_open(struct lmdb_commit *commit, struct lmdb_flaw *flaw)
 static int free_check(struct lmdb_commit *commit, struct lmdb_flaw *flaw)
 {
     const struct lmdb_view *view = &commit->view;
-    struct free_list list = {.walk = {view, flaw, free_visit}};
+    struct free_list list = {.walk = {view, flaw, free_visit, false}};
     int err = table_walk(&list.walk, &view->meta.free);
 
     if (err)
@@ -220,7 +237,7 @@ static int count_visit(struct walk *walk, const struct lmdb_node *node, uint64_t
 
 int lmdb_commit_count(const struct lmdb_commit *commit, const char *name, struct lmdb_flaw *flaw)
 {
-    struct counting counting = {.walk = {&commit->view, flaw, count_visit}};
+    struct counting counting = {.walk = {&commit->view, flaw, count_visit, true}};
     struct lmdb_table table;
     int err = lmdb_commit_table(commit, name, &table, flaw);
 

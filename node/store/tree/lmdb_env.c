@@ -136,6 +136,8 @@ static int commit_check(const uint8_t *bytes, uint64_t size, const struct lmdb_s
         err = lmdb_commit_count(&commit, lmdb_env_names[TREE_CLOCKS], flaw);
     if (!err && commit.tables)
         err = lmdb_commit_count(&commit, lmdb_env_names[TREE_META], flaw);
+    if (!err && commit.tables) // only loads the pages: the store can start with corrupt dots
+        (void)lmdb_commit_count(&commit, lmdb_env_names[TREE_DOTS], &(struct lmdb_flaw){0});
     return err;
 }
 
@@ -152,6 +154,7 @@ static int file_check(int fd, const struct lmdb_seal *seal, struct lmdb_flaw *fl
     bytes = mmap(NULL, (size_t)status.st_size, PROT_READ, MAP_SHARED, fd, 0);
     if (bytes == MAP_FAILED)
         return os_err(errno);
+    (void)madvise(bytes, (size_t)status.st_size, MADV_RANDOM);
     err = commit_check(bytes, (uint64_t)status.st_size, seal, flaw);
     munmap(bytes, (size_t)status.st_size);
     return err;

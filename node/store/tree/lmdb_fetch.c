@@ -116,6 +116,17 @@ uint64_t fetcher_poll(struct fetcher *fetcher)
     return fetcher->done;
 }
 
+// The workers count a batch only when the starter has passed it on, so workers_wait would not do.
+uint64_t fetcher_wait(struct fetcher *fetcher)
+{
+    enum { POLL_US = 200 };
+
+    fetcher_flush(fetcher);
+    while (fetcher_poll(fetcher) < fetcher->started)
+        (void)usleep(POLL_US);
+    return fetcher->done;
+}
+
 // Without the advice, a pread that misses would also load the pages after its own.
 void fetcher_switch(struct fetcher *fetcher, int fd)
 {

@@ -30,4 +30,7 @@ void fetcher_flush(struct fetcher *fetcher);
 // The newest ticket that has been reached.
 uint64_t fetcher_poll(struct fetcher *fetcher);
 
+// Starts the reads that were added, waits for all reads, and returns the newest ticket.
+uint64_t fetcher_wait(struct fetcher *fetcher);
+
 #endif

@@ -129,4 +129,20 @@ static inline bool lmdb_value_is_large(const void *value, size_t page_bytes)
 int lmdb_node_value(const struct lmdb_view *view, const struct lmdb_node *node, struct slice *out,
                     struct lmdb_flaw *flaw);
 
+// The page that a node of a validated page points to, or LMDB_NO_PAGE. For a large value, also sets
+// *size to its bytes from the start of that page.
+static inline uint64_t lmdb_node_child(const struct lmdb_page *page, const struct lmdb_node *node,
+                                       uint64_t *size)
+{
+    uint64_t number = LMDB_NO_PAGE;
+
+    if (page->kind == LMDB_BRANCH)
+        return lmdb_node_page(node);
+    if (node->flags & LMDB_NODE_LARGE) {
+        memcpy(&number, node->key + node->key_size, sizeof number);
+        *size = (uint64_t)LMDB_PAGE_HEAD + lmdb_node_value_size(node);
+    }
+    return number;
+}
+
 #endif

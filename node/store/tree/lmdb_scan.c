@@ -32,15 +32,10 @@ static void nodes_prefetch(const struct scanning *scanning, const struct lmdb_pa
 
     for (uint32_t at = first; at < lmdb_page_nodes(page) && budget > 0; at++) {
         const struct lmdb_node *node = lmdb_page_node(page, at);
-        uint64_t number = lmdb_node_page(node);
-        uint64_t size = page_bytes;
+        uint64_t size = page_bytes, number = lmdb_node_child(page, node, &size);
 
-        if (page->kind == LMDB_LEAF) {
-            if (!(node->flags & LMDB_NODE_LARGE))
-                continue;
-            memcpy(&number, node->key + node->key_size, sizeof number);
-            size = (uint64_t)LMDB_PAGE_HEAD + lmdb_node_value_size(node);
-        }
+        if (number == LMDB_NO_PAGE)
+            continue;
         lmdb_env_prefetch(scanning->scan->env, number * page_bytes, size);
         budget -= (int64_t)size;
     }

@@ -86,6 +86,8 @@ struct log_recovery {
     // After each group replayed, with the id of the log's store.
     int (*group_end)(void *data, uint64_t store, uint64_t position);
     void *data;
+    // Announces keys that are about to be replayed. Only their hashes are valid. May be NULL.
+    void (*expect)(void *data, const struct key *keys, size_t count);
 };
 
 struct log_recovered {

@@ -190,11 +190,38 @@ static int group_replay(struct scan *scan, const struct scanned *file,
                                group->position + group_size(payload.size));
 }
 
+// Announces the keys of the next groups. Returns the offset at which those groups end.
+static size_t groups_expect(struct scan *scan, const struct scanned *file, size_t offset)
+{
+    enum { KEYS = 256 };
+    struct buffer keys = {0};
+    struct group_header group;
+    struct log_record record;
+    struct slice payload;
+
+    while (keys.size < KEYS * sizeof record.key &&
+           !group_read(rest_of(scan, offset), &file->header, &group, &payload)) {
+        struct reader reader = reader_of(payload);
+
+        while (group.position >= scan->recovery->covered && reader_left(&reader) &&
+               !log_record_decode(&reader, &scan->arena, &record)) {
+            if (record.type == LOG_APPLY || record.type == LOG_EXPIRE ||
+                record.type == LOG_FILL_ITEM)
+                buffer_add(&keys, &record.key, sizeof record.key);
+            arena_reset(&scan->arena);
+        }
+        offset += group_size(payload.size);
+    }
+    scan->recovery->expect(scan->recovery->data, (void *)keys.data, keys.size / sizeof record.key);
+    buffer_done(&keys);
+    return offset;
+}
+
 // Replays the groups of a segment up to `limit`; `out_end` is where they end.
 static int groups_replay(struct scan *scan, const struct scanned *file, uint64_t limit,
                          uint64_t *out_end)
 {
-    size_t offset = SEGMENT_HEADER_SIZE;
+    size_t offset = SEGMENT_HEADER_SIZE, expected = 0;
     uint64_t position = file->header.base;
     struct group_header group;
     struct slice payload;
@@ -204,6 +231,8 @@ static int groups_replay(struct scan *scan, const struct scanned *file, uint64_t
         if (group_read(rest_of(scan, offset), &file->header, &group, &payload) ||
             group.position != position)
             break;
+        if (offset >= expected && scan->recovery->expect)
+            expected = groups_expect(scan, file, offset);
         err = group_replay(scan, file, &group, payload);
         offset += group_size(payload.size);
         position += group_size(payload.size);

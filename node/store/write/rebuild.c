@@ -121,6 +121,7 @@ static void beneath_look(struct store *store, const struct key_range *block)
 
     while ((entry = memtable_next(store->active, &left))) {
         entry->beneath = tree_has(store, entry->tree_key);
+        entry->is_spooled = false;
         range_pass(&left, entry->tree_key);
     }
 }
