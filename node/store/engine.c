@@ -262,6 +262,13 @@ static int checkpoint_drain(struct store *store)
     return err;
 }
 
+static int checkpoint_clean(struct store *store)
+{
+    checkpoint_mark_clean(store);
+    checkpoint_freeze(store);
+    return checkpoint_drain(store);
+}
+
 int store_close(struct store *store)
 {
     int err;
@@ -273,11 +280,11 @@ int store_close(struct store *store)
     err = compact_stop(store);
     if (!err)
         err = checkpoint_drain(store);
-    if (!err && !(store->marked_clean && !checkpoint_is_behind(store))) {
-        checkpoint_mark_clean(store);
-        checkpoint_freeze(store);
-        err = checkpoint_drain(store);
-    }
+    if (!err && !(store->marked_clean && !checkpoint_is_behind(store)))
+        err = checkpoint_clean(store);
+    // A checkpoint learns filters too. No data depends on this one, but it would discard a spool.
+    if (!err && !store->spool.bytes && sums_have_unsaved_filters(store))
+        (void)checkpoint_clean(store);
     store_abandon(store);
     return err;
 }

@@ -398,6 +398,7 @@ static bool step_adopt(struct store *store)
         position_adopt(store);
     broken_take(store, buffer_slice(&load->sums.broken));
     absence_adopt_all(store, &load->sums.cuts);
+    absence_adopt_deferred(store);
     if (store->sums && !key_set_count(&store->broken))
         sums_merge(store->sums, store->shards);
     load->from = load->to;
@@ -424,7 +425,7 @@ static void finish(struct store *store)
     compression_written(store);
     memtable_free(store->frozen);
     store->frozen = NULL;
-    absence_drop_deferred(store);
+    absence_adopt_deferred(store);
     store->checkpoint.spread = NULL;
     relax_later(store, checkpoint->load.object_count);
     checkpoint_done(checkpoint);

@@ -119,15 +119,18 @@ static int records_write(struct tree *tree, struct checkpoint_load *load)
 // leaves a tree that lacks some of an erased shard's records at a position before the erasing; the
 // log has that erasing on stable storage, and whatever its replay makes of the rest before, it
 // makes nothing of it then.
-static struct sums_change change_of(const struct checkpoint_load *load)
+static struct sums_change change_of(const struct checkpoint *checkpoint)
 {
-    return (struct sums_change){load->objects + load->from, load->to - load->from, load->voids,
-                                load->void_count, load->from == 0};
+    const struct checkpoint_load *load = &checkpoint->load;
+
+    return (struct sums_change){
+        load->objects + load->from, load->to - load->from, load->voids,
+        load->void_count,           load->from == 0,       checkpoint->tight};
 }
 
 static int sums_commit(struct checkpoint *checkpoint)
 {
-    struct sums_change change = change_of(&checkpoint->load);
+    struct sums_change change = change_of(checkpoint);
 
     return sums_write(checkpoint->tree, checkpoint->sums, &change, &checkpoint->load.sums);
 }
@@ -135,7 +138,7 @@ static int sums_commit(struct checkpoint *checkpoint)
 static int void_purge(const struct checkpoint *checkpoint, const struct checkpoint_void *gone,
                       enum tree_table table)
 {
-    const struct sums_change change = change_of(&checkpoint->load);
+    const struct sums_change change = change_of(checkpoint);
     struct tree *tree = checkpoint->tree;
     uint32_t removed;
     int err;
@@ -157,7 +160,7 @@ static int void_purge(const struct checkpoint *checkpoint, const struct checkpoi
 
 static int voids_verify(const struct checkpoint *checkpoint)
 {
-    const struct sums_change change = change_of(&checkpoint->load);
+    const struct sums_change change = change_of(checkpoint);
     struct tree *tree = checkpoint->tree;
     int err = tree->calls->begin(tree);
 

@@ -67,9 +67,8 @@ bool room_may_postpone(const struct store *store, uint64_t copied, uint64_t byte
     enum { CACHED_BYTES_MIN = 64 << 20, FREE_MEMTABLES = 16 };
     uint64_t budget = store->settings.memtable_bytes;
     struct tree *tree = store->tree;
-    bool is_partial = tree->cache && tree->cache->status.is_partial;
 
-    return copied > (is_partial ? 2 * store->settings.step_bytes : CACHED_BYTES_MIN) &&
+    return copied > (tree_is_partial(tree) ? 2 * store->settings.step_bytes : CACHED_BYTES_MIN) &&
            bytes <= 2 * budget + budget / 4 && !room_is_short(store) &&
            tree->calls->disk_free(tree) / FREE_MEMTABLES > budget;
 }

@@ -21,6 +21,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "node/store/read/read_state.h"
+#include "node/store/tree/cache.h"
 
 #include <stdlib.h>
 
@@ -35,7 +36,8 @@ void absence_adopt(struct store *store, const struct buffer *blocks)
 
 // A read cannot cut a block while a checkpoint owns the sums. Yet a block can have any size when
 // that checkpoint has just committed, or after a restart. The first read therefore keeps the parts
-// here, and later reads verify only one part.
+// here, and later reads verify only one part. The parts and their filters are adopted between
+// the transactions, because under sustained writes a checkpoint is always running.
 struct deferred_cut {
     struct key_range keys;
     uint32_t sum, count;
@@ -45,11 +47,11 @@ struct deferred_cut {
 static void deferred_add(struct store *store, const struct sum_range *block,
                          const struct buffer *parts)
 {
-    enum { PARTS_MIN = 8 };
+    enum { PARTS_MIN = 8, SMALL_CUTS_MAX = 1 << 14 };
     uint32_t count = (uint32_t)(parts->size / sizeof(struct sum_block));
     struct deferred_cut *cut;
 
-    if (count < PARTS_MIN)
+    if (!count || (count < PARTS_MIN && store->reads->deferred.count >= SMALL_CUTS_MAX))
         return;
     cut = memory_new(sizeof *cut + parts->size);
     *cut = (struct deferred_cut){block->keys, block->sum, count};
@@ -114,6 +116,23 @@ void absence_adopt_all(struct store *store, const struct buffer *blocks)
             memcmp(all[at].first, block.keys.first, TREE_KEY_SIZE) == 0)
             sums_cut(store->sums, &all[at], (uint32_t)(end - at));
     }
+}
+
+// If a transaction has added a key to one of these blocks, it has verified the block, which is then
+// sized or broken. So the filters adopted here lack no key, even if two sums are equal by chance.
+void absence_adopt_deferred(struct store *store)
+{
+    size_t at = 0;
+
+    for (const struct deferred_cut *cut; (cut = table_next(&store->reads->deferred, &at));) {
+        struct sum_range block;
+
+        sums_find(store->sums, cut->keys.first, &block);
+        if (!block.is_sized && block.sum == cut->sum && !is_broken(store, &block) &&
+            memcmp(&block.keys, &cut->keys, sizeof block.keys) == 0)
+            sums_cut(store->sums, cut->parts, cut->count);
+    }
+    absence_drop_deferred(store);
 }
 
 void absence_follow(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE], bool has_record)
@@ -213,11 +232,11 @@ bool store_suspects_strays(const struct store *store)
     return key_set_count(&store->broken) || !(sums->ahead ? sums->was_exact : sums->is_exact);
 }
 
-// The filter would slow the reads of existing keys, so it is used only while searches miss.
+// The filter would slow cached reads of existing keys, so those use it only while searches miss.
 bool absence_is_known(const struct store *store, const uint8_t tree_key[TREE_KEY_SIZE])
 {
-    return store->reads->has_missed && store->sums && !store_suspects_strays(store) &&
-           sums_exclude(store->sums, tree_key);
+    return (store->reads->has_missed || tree_is_partial(store->tree)) && store->sums &&
+           !store_suspects_strays(store) && sums_exclude(store->sums, tree_key);
 }
 
 int absence_look(struct store *store, struct key_range *range)

@@ -39,7 +39,9 @@ void absence_adopt(struct store *store, const struct buffer *blocks);
 // that is broken, or that they do not add up to, stays as it is.
 void absence_adopt_all(struct store *store, const struct buffer *blocks);
 
-// Frees the cuts that reads have made during a checkpoint.
+// Adopts or frees the cuts that reads have made during a checkpoint. Adopting follows
+// absence_adopt_all after every transaction.
+void absence_adopt_deferred(struct store *store);
 void absence_drop_deferred(struct store *store);
 
 #endif

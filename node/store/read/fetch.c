@@ -3,6 +3,7 @@
 // in vain or by the loop itself, and no result changes.
 #include "node/store/read/fetch.h"
 
+#include "node/store/read/absence.h"
 #include "node/store/read/lookup.h"
 #include "node/store/read/sums.h"
 #include "node/store/tree/cache.h"
@@ -63,6 +64,8 @@ uint64_t fetch_object(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE]
         *out_bytes = entry->record ? entry->size : 0;
         return 0;
     }
+    if (absence_is_known(store, tree_key))
+        return 0;
     ticket = cache->calls->fetch_key(cache, tree_key, out_bytes);
     if (ticket || *out_bytes)
         return ticket;

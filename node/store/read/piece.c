@@ -129,6 +129,8 @@ bool piece_cut(struct sum_piece *piece, const struct sum_block *blocks, uint32_t
         chunk->blocks[at + i] = blocks[i];
         sum -= blocks[i].sums[SUM_NOW];
     }
+    chunk->learned =
+        (uint8_t)(chunk->learned + count < UINT8_MAX ? chunk->learned + count : UINT8_MAX);
     chunk->changed |= sum != 0;
     piece->changed |= sum != 0;
     piece->count += count - 1;
@@ -231,6 +233,8 @@ void piece_adopt(struct sum_piece *piece, bool is_chained)
     for (struct sum_chunk *chunk = piece->chunks; chunk < piece_end(piece); chunk++) {
         if (chunk->next)
             sums_copy(chunk, SUM_NOW, SUM_NEXT);
+        if (chunk->next || chunk->changed)
+            chunk->learned = 0;
         chunk->next = false;
         chunk->changed = !is_chained;
     }

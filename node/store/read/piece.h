@@ -16,9 +16,10 @@ struct sum_chunk {
     uint8_t first[TREE_KEY_SIZE]; // of its first block
     struct sum_block *blocks;
     uint32_t count;
-    bool changed; // the next write of the piece must include it
-    bool next;    // the running checkpoint has set SUM_NEXT in its blocks
-    bool shrunk;  // it has lost keys since piece_merge
+    bool changed;    // the next write of the piece must include it
+    bool next;       // the running checkpoint has set SUM_NEXT in its blocks
+    bool shrunk;     // it has lost keys since piece_merge
+    uint8_t learned; // filters since it was last written, up to UINT8_MAX
 };
 
 // No block has keys of two shards.

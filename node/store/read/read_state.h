@@ -18,6 +18,7 @@ struct sums {
     bool is_chained; // each chunk gets its own record, which release 0.5 cannot read
 
     atomic_uint_fast64_t finished; // the last serial whose sums a job has finished with
+    uint64_t generation;           // of the stored filters (filters.h)
 };
 
 // See count.h.

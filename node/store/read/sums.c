@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "node/store/memory/state.h"
+#include "node/store/read/filters.h"
 #include "node/store/read/read_state.h"
 
 #include <stdlib.h>
@@ -198,6 +199,9 @@ void sums_adopt(struct sums *sums)
 #define EXACT_NAME "sums-exact"
 enum { EXACT_SIZE = 16 };
 
+// This record confirms the generation of the filters in the same way.
+#define GENERATION_NAME "sums-filters"
+
 // How a piece stands in the head.
 enum { PIECE_UNKNOWN, PIECE_EMPTY, PIECE_STORED };
 
@@ -221,6 +225,8 @@ void sums_gather(struct store *store, uint64_t position, struct sums_load *load)
     check(!store->sums->ahead);
     store->sums->ahead = true;
     store->sums->is_chained |= store->format >= CHAINED_FORMAT;
+    if (!store->sums->generation)
+        store->sums->generation = store->settings.actor;
     store->sums->is_exact &= key_set_count(&store->broken) == 0;
     store->sums->was_exact = store->sums->is_exact;
     record_begin(head);
@@ -254,7 +260,47 @@ bool sums_behind(const struct store *store)
     return behind;
 }
 
+bool sums_have_unsaved_filters(const struct store *store)
+{
+    const struct sums *sums = store->sums;
+
+    if (!sums || (!sums->is_chained && store->format < CHAINED_FORMAT) || room_is_short(store))
+        return false;
+    for (const struct sum_piece *piece = sums->pieces; piece < sums->pieces + sums->count;
+         piece++) {
+        for (const struct sum_chunk *chunk = piece->chunks; chunk < piece_end(piece); chunk++) {
+            if (piece->known && filters_are_unsaved(chunk))
+                return true;
+        }
+    }
+    return false;
+}
+
 // ---------------------------------------------------------------- on the tree's thread
+
+// Adds chunks to the transaction whose checksums need no write, but whose filters do.
+static void filters_take(struct sums *sums)
+{
+    enum { CHUNKS_MAX = 2048 }; // about 6 MiB of pages
+    uint32_t taken = 0;
+
+    for (struct sum_piece *piece = sums->pieces; piece < sums->pieces + sums->count; piece++) {
+        for (struct sum_chunk *chunk = piece->chunks; chunk < piece_end(piece); chunk++) {
+            if (piece->known && filters_are_unsaved(chunk) && taken++ < CHUNKS_MAX)
+                piece_touch(piece, chunk);
+        }
+    }
+}
+
+static int piece_store(struct tree *tree, const struct sums *sums, const struct sum_piece *piece,
+                       const struct sums_change *change)
+{
+    int err = piece_write(piece, tree, sums->is_chained);
+
+    if (err || !sums->is_chained)
+        return err;
+    return filters_write(piece, tree, change->is_tight ? 0 : sums->generation);
+}
 
 static void voids_take(struct sums *sums, const struct sums_change *change)
 {
@@ -299,6 +345,15 @@ static int exact_write(struct tree *tree, const struct buffer *head)
     return record_put(tree, TREE_META, slice_of_text(EXACT_NAME), record, sizeof record);
 }
 
+static int generation_write(struct tree *tree, const struct buffer *head, uint64_t generation)
+{
+    uint8_t record[TREE_RECORD_HEADER_SIZE + EXACT_SIZE + 8];
+
+    memcpy(record, head->data, sizeof record - 8);
+    bytes_put_u64(record + sizeof record - 8, generation);
+    return record_put(tree, TREE_META, slice_of_text(GENERATION_NAME), record, sizeof record);
+}
+
 int sums_purge(struct tree *tree, struct sums *sums, const struct sums_change *change)
 {
     int err = sums->is_exact ? 0 : exact_remove(tree);
@@ -306,7 +361,7 @@ int sums_purge(struct tree *tree, struct sums *sums, const struct sums_change *c
     voids_take(sums, change);
     for (uint32_t i = 0; i < sums->count && !err; i++) {
         if (sums->pieces[i].next && sums->pieces[i].stored)
-            err = piece_write(&sums->pieces[i], tree, sums->is_chained);
+            err = piece_store(tree, sums, &sums->pieces[i], change);
     }
     return err;
 }
@@ -418,13 +473,17 @@ int sums_write(struct tree *tree, struct sums *sums, const struct sums_change *c
     sums->is_exact &= head->size == bare;
     if (!err)
         err = sums->is_exact ? exact_write(tree, head) : exact_remove(tree);
+    if (!err && sums->is_chained)
+        err = generation_write(tree, head, sums->generation);
+    if (sums->is_chained && change->is_first && !change->is_tight)
+        filters_take(sums);
     for (uint32_t i = 0; i < sums->count && !err; i++) {
         const struct sum_piece *piece = &sums->pieces[i];
         bool stored = piece->stored || piece->next;
 
         buffer_add_u8(head, !piece->known ? PIECE_UNKNOWN : stored ? PIECE_STORED : PIECE_EMPTY);
         if (piece->next)
-            err = piece_write(piece, tree, sums->is_chained);
+            err = piece_store(tree, sums, piece, change);
     }
     atomic_store(&sums->finished, sums->serial + 1);
     return err ? err
@@ -521,6 +580,23 @@ static int piece_load(struct store *store, struct sum_piece *piece, uint8_t stan
     return err == ERR_IO ? err : 0;
 }
 
+// Sums that are not exact get no filters, so that every block is verified again.
+static void filters_load(struct store *store, struct slice head)
+{
+    struct sums *sums = store->sums;
+    struct slice body;
+
+    if (!sums->is_exact || record_load(store, GENERATION_NAME, &body) ||
+        body.size != EXACT_SIZE + 8 || memcmp(body.data, head.data, EXACT_SIZE) != 0)
+        return;
+    sums->generation = bytes_u64(body.data + EXACT_SIZE);
+    sums->is_chained = true; // or that record would not exist
+    for (uint32_t i = 0; i < sums->count; i++) {
+        if (sums->pieces[i].stored)
+            filters_read(&sums->pieces[i], store->tree, sums->generation);
+    }
+}
+
 static int head_read(struct store *store, struct slice head)
 {
     struct reader reader = reader_of(head);
@@ -541,6 +617,7 @@ static int head_read(struct store *store, struct slice head)
     store->sums->is_exact = !err && slice_equal(exact, slice_of(head.data, EXACT_SIZE));
     for (uint32_t i = 0; i < store->sums->count; i++)
         store->sums->is_exact &= !store->sums->pieces[i].changed; // its record was corrupt
+    filters_load(store, head);
     if (!broken.size)
         sums_merge(store->sums, store->shards);
     return err;

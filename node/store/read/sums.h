@@ -32,7 +32,7 @@ enum {
 struct sum_block {
     uint8_t first[TREE_KEY_SIZE]; // up to the next one's
     uint32_t sums[2];             // of the tree, and of the running checkpoint
-    // These are only in memory, and are learned whenever the block is verified.
+    // These are learned whenever the block is verified, and are stored separately (filters.h).
     uint8_t sizes[2];         // 1 + the number of keys in each sum; 0: unknown, as is the filter
     struct key_filter filter; // has every key in the sums
 };
@@ -93,6 +93,7 @@ struct sums_change {
     const struct checkpoint_void *voids;
     size_t void_count;
     bool is_first; // of its checkpoint
+    bool is_tight; // the disk is full, so no filters are stored
 };
 
 // What a checkpoint writes of the sums. The checkpoint owns it.
@@ -116,6 +117,9 @@ void broken_take(struct store *store, struct slice keys);
 
 // Whether the tree lacks something of them that no checkpoint is writing.
 bool sums_behind(const struct store *store);
+
+// Whether another checkpoint would store filters. It examines every chunk.
+bool sums_have_unsaved_filters(const struct store *store);
 
 // In its transaction.
 int sums_write(struct tree *tree, struct sums *sums, const struct sums_change *change,

@@ -10,7 +10,7 @@
 #define NODE_STORE_TREE_CACHE_H
 
 #include "node/core/store.h"
-#include "node/store/common/keys.h"
+#include "node/store/tree/tree.h"
 
 // The first records of a range.
 struct cache_span {
@@ -39,5 +39,10 @@ struct cache {
     const struct cache_calls *calls;
     struct store_cache status;
 };
+
+static inline bool tree_is_partial(const struct tree *tree)
+{
+    return tree->cache && tree->cache->status.is_partial;
+}
 
 #endif

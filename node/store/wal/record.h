@@ -80,6 +80,9 @@
 //                   at its end, u32 sum. (Programs without sums pass these names by.) From format 6
 //                   on, it may end with 0xff and a tree key: the next blocks are in the record
 //                   whose name has that key after the digits
+//                   "sums-filters": u64 serial and u64 position as in "sums", u64 generation
+//                   "filters:" + the first tree key of a "sums:" record: u64 digest (filters.h),
+//                   and for each block u8 1 + its keys (0: unknown), 5 u16 of its filter
 //                   "terms:" + eight hex digits of a shard: acceptor (data/term.h)
 //                   "index": u64 position, u64 id of the index that belongs to it, u64 its last run
 //                   "dictionary:" + a or b + a hex digit: u64 wall_ms when built, zstd dictionary
