@@ -125,6 +125,7 @@ int store_open(const struct store_settings *settings, struct disk *disk, struct 
     store->tree = tree;
     store->passes = memory_new(sizeof *store->passes);
     store->passes->period_ms = settings->recount_ms;
+    store->passes->reads_per_s = PASS_READS_DEFAULT;
     read_state_init(store);
     index_state_init(store);
     feed_log_init(store);

@@ -13,6 +13,7 @@
 #include "node/store/index/index.h"
 #include "node/store/read/fetch.h"
 #include "node/store/read/lookup.h"
+#include "node/store/read/recount.h"
 #include "node/store/read/sums.h"
 #include "node/store/read/walk.h"
 #include "node/store/write/acceptors.h"
@@ -120,6 +121,8 @@ static int meta_take(struct store *store, struct slice name, struct slice record
     if (slice_is(name, RECLAIM_NAME) && !record_open(TREE_META, name, record, &body) &&
         body.size == 8)
         reclaim_load(store, (int64_t)bytes_u64(body.data));
+    if (slice_is(name, SCRUB_NAME) && !record_open(TREE_META, name, record, &body))
+        recount_load(store, body);
     if (acceptor_name_read(name, &shard))
         return record_open(TREE_META, name, record, &body) || acceptor_load(store, shard, body)
                    ? ERR_DAMAGED

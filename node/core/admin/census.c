@@ -20,6 +20,7 @@
 
 enum {
     STEP_RECORDS = 1024,
+    UNCACHED_RECORDS = 128, // in a page, so that requests do not queue behind many disk reads
     FIRST_RECORDS = 8 * STEP_RECORDS,
     // Between passes. Unless a client sets `start`, passes run for a tenth of the time at most.
     PAUSE_US = 100000,
@@ -41,7 +42,8 @@ struct pass {
 struct census {
     struct pass last, running;
     bool has_last, is_running;
-    bool is_awaited; // the request that started the pass has waited for its pages
+    bool is_awaited;   // the request that started the pass has waited for its pages
+    bool is_requested; // a client has asked for a new count
     uint32_t page_records;
     uint64_t due_us;
     uint64_t review_us; // when census_stored next considers a pass; 0: it was never called
@@ -181,12 +183,23 @@ static struct store_scan scan_of(const struct census *census, uint32_t shard)
 }
 
 // Uncached records are left to a later step, except for the first ones, which an estimate needs.
+// A pass that only refreshes the previous result is a routine check.
 static bool shard_waits(struct node *node, const struct census *census, uint32_t shard)
 {
     const struct store_scan scan = scan_of(census, shard);
+    struct passes *passes = store_passes(node->store);
+    struct pass_reads *reads = &passes->each[PASS_SIZES].reads;
+    uint64_t before = store_cache(node->store)->reads, now_ms = node->now_us / 1000;
+    bool is_first = census->running.records < STEP_RECORDS;
+    struct pass_fetch fetch;
 
-    return !census->is_awaited && store_fetch_scan(node->store, &scan, NULL) &&
-           census->running.records >= STEP_RECORDS;
+    if (census->is_awaited || (!is_first && now_ms < reads->due_ms))
+        return !census->is_awaited;
+    fetch.is_cached = !store_fetch_scan(node->store, &scan, NULL) || is_first;
+    fetch.reads = store_cache(node->store)->reads - before;
+    reads->is_routine = !census->is_requested && census->last.served == census->running.served &&
+                        census->last.is_followed == census->running.is_followed;
+    return !passes_admit(passes, reads, fetch, now_ms);
 }
 
 // Returns the work that it took, in records.
@@ -227,7 +240,7 @@ static void pass_end(struct node *node, struct census *census)
     census->last.ended_us = node->now_us;
     census->running = (struct pass){0};
     census->has_last = true;
-    census->is_running = false;
+    census->is_running = census->is_requested = false;
     passes_end(store_passes(node->store), PASS_SIZES);
 }
 
@@ -237,6 +250,8 @@ static void pass_step(struct node *node, struct census *census, struct pass_step
     uint64_t before = census->running.records;
 
     census->page_records = step.work < STEP_RECORDS ? step.work : STEP_RECORDS;
+    if (before >= STEP_RECORDS && store_cache(node->store)->is_partial)
+        census->page_records = UNCACHED_RECORDS;
     while ((shard = shard_next(census, shards)) != UINT32_MAX && work < step.work) {
         bool is_served = node_serves(node, shard);
 
@@ -373,6 +388,7 @@ void census_list(struct node *node, const struct request *request, struct reply 
     uint64_t idle_us = node->now_us - census->last.ended_us;
 
     node->admin->census = census;
+    census->is_requested |= request->list.recount;
     if (request->list.recount || idle_us > 2 * pause_us(census) + STALE_US)
         census->has_last = false;
     if (pass_is_due(node, request))

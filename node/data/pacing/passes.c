@@ -4,6 +4,7 @@
 enum {
     HURRIED_MS = 2,
     RECORD_BYTES = 1024, // that the steps in pass_rows allow for
+    ATTEMPTS_MAX = 16,   // a small cache can evict the pages of a step again and again
     WAITS_PER_HALVING = 16,
     WAITS_MAX = 8 * WAITS_PER_HALVING
 };
@@ -37,7 +38,9 @@ static uint64_t earned_ms(const struct passes *passes, const struct pass_progres
 
 static uint64_t age_ms(const struct pass_progress *pass, uint64_t now_ms)
 {
-    return now_ms > pass->began_ms ? now_ms - pass->began_ms : 0;
+    uint64_t from_ms = pass->began_ms + pass->reads.granted_ms;
+
+    return now_ms > from_ms ? now_ms - from_ms : 0;
 }
 
 // The schedule keeps a quarter of the period in reserve for busy times. Steps shrink while the disk
@@ -68,6 +71,43 @@ void passes_advance(struct passes *passes, enum pass_kind kind, uint32_t work)
 void passes_end(struct passes *passes, enum pass_kind kind)
 {
     passes->each[kind].is_running = false;
+}
+
+// The pause follows the step, because pages that were read before a pause could be evicted in it.
+bool passes_admit(struct passes *passes, struct pass_reads *reads, struct pass_fetch fetch,
+                  uint64_t now_ms)
+{
+    enum { YIELD_MS_MAX = 1000 };
+    uint64_t waited_ms;
+
+    if (!reads->count)
+        reads->since_ms = now_ms;
+    reads->count += fetch.reads;
+    reads->attempts += fetch.reads > 0;
+    if (!fetch.is_cached && reads->attempts < ATTEMPTS_MAX)
+        return false;
+    waited_ms = now_ms - reads->since_ms;
+    if (reads->count && reads->is_routine) {
+        if (passes->spent_us < reads->since_ms * 1000)
+            passes->spent_us = reads->since_ms * 1000;
+        passes->spent_us += reads->count * 1000000 / passes->reads_per_s;
+        reads->due_ms = passes->spent_us / 1000;
+        reads->granted_ms += reads->due_ms - reads->since_ms;
+    } else if (reads->count && !passes->is_idle) {
+        reads->due_ms = now_ms + (waited_ms < YIELD_MS_MAX ? waited_ms : YIELD_MS_MAX);
+    }
+    reads->count = reads->attempts = 0;
+    return true;
+}
+
+uint64_t passes_period_ms(const struct passes *passes, enum pass_kind kind, uint64_t now_ms)
+{
+    const struct pass_progress *pass = &passes->each[kind];
+    uint64_t took_ms = 0;
+
+    if (pass->is_running && pass->done && now_ms > pass->began_ms)
+        took_ms = (now_ms - pass->began_ms) * (pass->resumed + pass->total) / pass->done;
+    return took_ms > passes->period_ms ? took_ms : passes->period_ms;
 }
 
 uint64_t passes_lag_ms(const struct passes *passes, enum pass_kind kind, uint64_t now_ms)

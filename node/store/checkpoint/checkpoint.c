@@ -17,6 +17,7 @@
 #include "node/store/memory/state.h"
 #include "node/store/read/absence.h"
 #include "node/store/read/lookup.h"
+#include "node/store/read/recount.h"
 #include "node/store/write/acceptors.h"
 #include "node/store/write/provisional.h"
 #include "node/store/write/split.h"
@@ -110,6 +111,7 @@ static void metas_gather(struct store *store, struct checkpoint_load *load)
 {
     uint8_t index[INDEX_HEAD_SIZE];
     struct slice head = index_head(store, load->position, index);
+    struct slice scrub = recount_gather(store);
     struct buffer provisional = {0};
     uint8_t position[17];
     uint8_t shards[4];
@@ -136,6 +138,8 @@ static void metas_gather(struct store *store, struct checkpoint_load *load)
     buffer_done(&provisional);
     if (head.size)
         meta_gather(load, INDEX_HEAD_NAME, head);
+    if (scrub.size)
+        meta_gather(load, SCRUB_NAME, scrub);
     acceptors_gather(store, load);
     if (store->settings.reclaim_bytes) {
         bytes_put_u64(budget, (uint64_t)store->checkpointer->reclaim.budget);
@@ -289,7 +293,7 @@ bool checkpoint_is_behind(const struct store *store)
 {
     return log_end(&store->log) > store->covered || memtable_keys(store->active) > 0 ||
            sums_behind(store) || index_is_behind(store) || compression_is_behind(store) ||
-           store->checkpointer->reclaim.is_unsaved;
+           recount_is_behind(store) || store->checkpointer->reclaim.is_unsaved;
 }
 
 // A full memtable waits for a running sweep, so that its expired keys never reach the data file.

@@ -4,6 +4,7 @@
 #define NODE_STORE_CHECKPOINT_CHECKPOINTER_H
 
 #include "node/data/compaction.h"
+#include "node/data/pacing/passes.h"
 #include "node/store/checkpoint/compressor.h"
 #include "node/store/index/index.h"
 #include "node/store/memory/state.h"
@@ -147,6 +148,7 @@ struct compression {
     uint64_t step_ms;
     uint64_t batch_bytes;     // copied to the active memtable
     uint64_t converted_bytes; // of all copied records that were not compressed
+    struct pass_reads reads;
 };
 
 struct checkpointer {

@@ -78,7 +78,7 @@ static int rewrite_step(struct store *store, struct compression *state)
 
     memcpy(passed.first, state->left.first, TREE_KEY_SIZE);
     ahead = passed;
-    if (!range_is_cached(store, &ahead, STEP_RECORDS))
+    if (!fetch_step(store, &state->reads, &ahead, STEP_RECORDS, PASS_BYTES_MAX))
         return 0;
     while (count < STEP_RECORDS && !(err = walk_key(store, TREE_OBJECTS, &ahead, keys[count])))
         range_pass(&ahead, keys[count++]);

@@ -413,13 +413,13 @@ static void job_give(struct index *index, uint64_t first, uint64_t last)
         index_job_do(job);
 }
 
-// Until a part is full, or all is gathered. Only a small step may block on the disk.
+// Until a part is full, or all is gathered.
 static void part_gather(struct store *store)
 {
     struct index *index = store->index;
     struct pass_step step = passes_next(store->passes, PASS_INDEX, store->now_ms);
-    bool may_read = step.work <= pass_rows[PASS_INDEX].gentle ||
-                    range_is_cached(store, &index->left, step.work);
+    bool may_read = fetch_step(store, &store->passes->each[PASS_INDEX].reads, &index->left,
+                               step.work, PASS_BYTES_MAX);
     uint32_t done = 0;
     int err = 0;
 

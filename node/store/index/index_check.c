@@ -51,6 +51,7 @@ static uint32_t object_check(struct store *store)
 void index_check_turn(struct store *store)
 {
     struct index_check *check = &store->index->check;
+    struct pass_reads *reads = &store->passes->each[PASS_INDEX_CHECK].reads;
     struct pass_step step;
     uint32_t done = 0;
 
@@ -59,9 +60,10 @@ void index_check_turn(struct store *store)
     if (!check->is_running) {
         *check = (struct index_check){.is_running = true, .left = shard_range(0, 1)};
         count_begin_pass(store, PASS_INDEX_CHECK);
+        reads->is_routine = true;
     }
     step = passes_next(store->passes, PASS_INDEX_CHECK, store->now_ms);
-    if (range_is_cached(store, &check->left, step.work)) {
+    if (fetch_step(store, reads, &check->left, step.work, PASS_BYTES_MAX)) {
         for (uint32_t cost = 0; cost < step.work && check->is_running; done++)
             cost += object_check(store);
         arena_reset(&store->arena);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // An empty cell holds 0, which is the deadline "never" here as in a version.
+//
+// A large store has millions of cells. Each array of cells is therefore followed by the lowest bound
+// of every group of GROUP_CELLS, and searches skip the groups that are not due.
 #include "node/store/memory/timetable.h"
 
 #include "base/check.h"
@@ -9,9 +12,17 @@
 
 #include <stdlib.h>
 
+enum { GROUP_CELLS = 32 };
+
 static size_t cell_count(const struct timetable *timetable)
 {
     return (size_t)1 << timetable->bits;
+}
+
+// The index of the bound of a cell's group.
+static size_t group_of(const struct timetable *timetable, size_t cell)
+{
+    return cell_count(timetable) + cell / GROUP_CELLS;
 }
 
 static size_t cell_of(const struct timetable *timetable, const uint8_t *tree_key)
@@ -50,11 +61,15 @@ void timetable_reset(struct timetable *timetable, uint32_t shards, uint8_t bits)
 void timetable_add(struct timetable *timetable, const uint8_t tree_key[TREE_KEY_SIZE],
                    enum expiry_kind kind, uint64_t deadline_ms)
 {
+    size_t cell = cell_of(timetable, tree_key);
+
     if (!deadline_ms)
         return;
     if (!timetable->cells[kind])
-        timetable->cells[kind] = memory_new(cell_count(timetable) * sizeof(uint64_t));
-    bound_lower(&timetable->cells[kind][cell_of(timetable, tree_key)], deadline_ms);
+        timetable->cells[kind] =
+            memory_new((group_of(timetable, cell_count(timetable)) + 1) * sizeof(uint64_t));
+    bound_lower(&timetable->cells[kind][cell], deadline_ms);
+    bound_lower(&timetable->cells[kind][group_of(timetable, cell)], deadline_ms);
     bound_lower(&timetable->earliest_ms[kind], deadline_ms);
     if (deadline_ms > timetable->latest_ms[kind])
         timetable->latest_ms[kind] = deadline_ms;
@@ -185,9 +200,15 @@ bool timetable_next(const struct timetable *timetable, const uint8_t from[TREE_K
     uint64_t within = UINT64_MAX >> timetable->prefix_bits, start = bytes_u64_big(from) & ~within;
     size_t origin = cell_of(timetable, from), first = origin, last;
 
-    while (first < cell_count(timetable) && !cell_is_due(timetable, first, due_ms))
-        first += 1;
-    if (first == cell_count(timetable))
+    while (first < cell_count(timetable)) {
+        if (first % GROUP_CELLS == 0 && !cell_is_due(timetable, group_of(timetable, first), due_ms))
+            first += GROUP_CELLS;
+        else if (!cell_is_due(timetable, first, due_ms))
+            first += 1;
+        else
+            break;
+    }
+    if (first >= cell_count(timetable))
         return false;
     last = first;
     while (last + 1 < cell_count(timetable) && cell_is_due(timetable, last + 1, due_ms))
@@ -199,24 +220,39 @@ bool timetable_next(const struct timetable *timetable, const uint8_t from[TREE_K
     return true;
 }
 
+static uint64_t bounds_lowest(const uint64_t *bounds_ms, size_t count)
+{
+    uint64_t lowest_ms = 0;
+
+    for (size_t i = 0; i < count; i++)
+        bound_lower(&lowest_ms, bounds_ms[i]);
+    return lowest_ms;
+}
+
 void timetable_clear(struct timetable *timetable, const struct key_range *run)
 {
     size_t first = cell_of(timetable, run->first), last = cell_of(timetable, run->last);
+    size_t size = cell_count(timetable) < GROUP_CELLS ? cell_count(timetable) : GROUP_CELLS;
 
     check(first <= last);
     for (int kind = 0; kind < EXPIRY_KINDS; kind++) {
-        if (timetable->cells[kind])
-            memset(timetable->cells[kind] + first, 0, (last - first + 1) * sizeof(uint64_t));
+        uint64_t *cells = timetable->cells[kind];
+
+        if (!cells)
+            continue;
+        memset(cells + first, 0, (last - first + 1) * sizeof *cells);
+        for (size_t at = first - first % GROUP_CELLS; at <= last; at += GROUP_CELLS)
+            cells[group_of(timetable, at)] = bounds_lowest(cells + at, size);
     }
 }
 
 void timetable_refresh(struct timetable *timetable)
 {
     for (int kind = 0; kind < EXPIRY_KINDS; kind++) {
-        uint64_t earliest_ms = 0;
+        const uint64_t *cells = timetable->cells[kind];
+        size_t count = cell_count(timetable);
 
-        for (size_t cell = 0; timetable->cells[kind] && cell < cell_count(timetable); cell++)
-            bound_lower(&earliest_ms, timetable->cells[kind][cell]);
-        timetable->earliest_ms[kind] = earliest_ms;
+        timetable->earliest_ms[kind] =
+            cells ? bounds_lowest(cells + count, count / GROUP_CELLS + 1) : 0;
     }
 }

@@ -70,7 +70,7 @@ bool timetable_next(const struct timetable *timetable, const uint8_t from[TREE_K
 // Empties the cells of such a run.
 void timetable_clear(struct timetable *timetable, const struct key_range *run);
 
-// Makes `earliest_ms` exact. It reads every cell.
+// Makes `earliest_ms` exact.
 void timetable_refresh(struct timetable *timetable);
 
 #endif

@@ -158,7 +158,8 @@ void count_turn(struct store *store)
     most = passes_next(store->passes, PASS_COUNT, store->now_ms).work;
     if (STEP_RECORDS_MIN + count->more > most)
         count->more = most - STEP_RECORDS_MIN;
-    if (count->running && !range_is_cached(store, &count->left, STEP_RECORDS_MIN + count->more)) {
+    if (count->running && !fetch_step(store, &store->passes->each[PASS_COUNT].reads, &count->left,
+                                      STEP_RECORDS_MIN + count->more, PASS_BYTES_MAX)) {
         passes_advance(store->passes, PASS_COUNT, 0);
         count->due_ms = store->now_ms + 1;
         return;

@@ -99,6 +99,27 @@ uint64_t fetch_range(struct store *store, const struct key_range *range, uint32_
     return ticket_join(ticket, fetch_block(store, range->first));
 }
 
+uint64_t fetch_records(struct store *store, const struct key_range *range, uint32_t items_max)
+{
+    struct cache_span span = {*range, items_max, PASS_BYTES_MAX};
+    struct cache *cache = store->tree->cache;
+
+    return is_on_disk(store, range->first) ? cache->calls->fetch_span(cache, &span) : 0;
+}
+
+bool fetch_step(struct store *store, struct pass_reads *reads, const struct key_range *range,
+                uint32_t items_max, size_t bytes_max)
+{
+    uint64_t before = store_cache(store)->reads;
+    struct pass_fetch fetch;
+
+    if (store->now_ms < reads->due_ms)
+        return false;
+    fetch.is_cached = !fetch_range(store, range, items_max, bytes_max);
+    fetch.reads = store_cache(store)->reads - before;
+    return passes_admit(store->passes, reads, fetch, store->now_ms);
+}
+
 uint64_t store_fetch_key(struct store *store, const struct key *key, size_t *out_bytes)
 {
     uint8_t tree_key[TREE_KEY_SIZE];

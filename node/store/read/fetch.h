@@ -4,6 +4,7 @@
 #ifndef NODE_STORE_READ_FETCH_H
 #define NODE_STORE_READ_FETCH_H
 
+#include "node/data/pacing/passes.h"
 #include "node/store/memory/state.h"
 
 // For object_find. *out_bytes is as in store_fetch_key.
@@ -19,14 +20,15 @@ uint64_t fetch_object_proven(struct store *store, const uint8_t tree_key[TREE_KE
 uint64_t fetch_range(struct store *store, const struct key_range *range, uint32_t items_max,
                      size_t bytes_max);
 
-// For background work, which reads values and is done in a later turn instead of waiting.
-static inline bool range_is_cached(struct store *store, const struct key_range *range,
-                                   uint32_t items_max)
-{
-    enum { BYTES_MAX = 4 << 20 };
+// For a walk that reads values and verifies no blocks.
+uint64_t fetch_records(struct store *store, const struct key_range *range, uint32_t items_max);
 
-    return fetch_range(store, range, items_max, BYTES_MAX) == 0;
-}
+enum { PASS_BYTES_MAX = 4 << 20 }; // of the values in one step
+
+// As fetch_range, for a step of a background job and within its limits. Returns false if the step
+// must be left to a later turn.
+bool fetch_step(struct store *store, struct pass_reads *reads, const struct key_range *range,
+                uint32_t items_max, size_t bytes_max);
 
 // Loads the pages of these keys in parallel, and blocks until they have arrived.
 void fetch_keys_now(struct store *store, const struct key *keys, size_t count);

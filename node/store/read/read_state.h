@@ -43,7 +43,11 @@ struct recount {
     uint64_t records;
     struct cutting cutting;
     struct buffer blocks;
-    uint64_t lacking; // see struct store_totals
+    uint64_t lacking;             // see struct store_totals
+    uint8_t saved[TREE_KEY_SIZE]; // where the scrub would resume after a restart
+    uint64_t saved_ms;            // when a checkpoint last took that position
+    bool began_suspecting;        // this round began while the store suspected strays
+    bool has_searched;            // such a round has ended, and the suspicion remains
 };
 
 struct read_state {

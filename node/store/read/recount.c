@@ -137,14 +137,69 @@ static bool round_is_running(const struct store *store)
     return store->passes->each[PASS_SCRUB].is_running;
 }
 
+static const uint8_t first_key[TREE_KEY_SIZE];
+
+// Only the first round after a start can begin in the middle.
 static void round_begin(struct store *store)
 {
-    struct pass_size size = {0};
+    struct recount *recount = &store->reads->recount;
+    uint64_t blocks = 0, passed = 0;
 
-    for (uint32_t i = 0; i < store->sums->count; i++)
-        size.work += store->sums->pieces[i].count;
-    store->reads->recount.round = shard_range(0, 1);
-    passes_begin(store->passes, PASS_SCRUB, size, store->now_ms);
+    recount->began_suspecting = store_suspects_strays(store);
+    if (recount->began_suspecting)
+        recount->round = shard_range(0, 1);
+    memset(recount->round.last, 0xff, TREE_KEY_SIZE);
+    for (uint32_t i = 0; i < store->sums->count; i++) {
+        if (i == sums_piece_of(store->sums, recount->round.first))
+            passed = blocks;
+        blocks += store->sums->pieces[i].count;
+    }
+    passes_begin(store->passes, PASS_SCRUB, (struct pass_size){blocks - passed, 0}, store->now_ms);
+    store->passes->each[PASS_SCRUB].resumed = passed;
+    recount->saved_ms = store->now_ms;
+}
+
+bool recount_is_behind(const struct store *store)
+{
+    const struct recount *recount = &store->reads->recount;
+
+    return memcmp(recount->saved, recount->round.first, TREE_KEY_SIZE) != 0 &&
+           !room_is_short(store);
+}
+
+struct slice recount_gather(struct store *store)
+{
+    struct recount *recount = &store->reads->recount;
+
+    if (!recount_is_behind(store))
+        return (struct slice){0};
+    recount->saved_ms = store->now_ms;
+    return slice_of(memcpy(recount->saved, recount->round.first, TREE_KEY_SIZE), TREE_KEY_SIZE);
+}
+
+void recount_load(struct store *store, struct slice body)
+{
+    struct recount *recount = &store->reads->recount;
+
+    if (body.size != TREE_KEY_SIZE || memcmp(body.data, first_key, TREE_KEY_SIZE) == 0)
+        return;
+    memcpy(recount->saved, body.data, TREE_KEY_SIZE);
+    memcpy(recount->round.first, body.data, TREE_KEY_SIZE);
+    recount->due_ms = 1;
+}
+
+// A suspicion of strays lifts the budget for one whole round. More rounds would not end it.
+static bool round_fetch(struct store *store, uint32_t blocks)
+{
+    struct pass_reads *reads = &store->passes->each[PASS_SCRUB].reads;
+    struct recount *recount = &store->reads->recount;
+    bool suspects = store_suspects_strays(store);
+
+    recount->has_searched &= suspects;
+    reads->is_routine = !suspects || recount->has_searched;
+    if (reads->granted_ms && store->now_ms > recount->saved_ms + store->settings.recount_ms)
+        store->checkpoint.is_wanted = true; // stores the position and the new filters
+    return fetch_step(store, reads, &recount->round, blocks * SUMS_BLOCK_MAX, 0);
 }
 
 // Returns when the next step is due. A block that is corrupt has been noted, and one that cannot be
@@ -153,7 +208,7 @@ static uint64_t round_step(struct store *store)
 {
     struct pass_step step = passes_next(store->passes, PASS_SCRUB, store->now_ms);
     struct key_range *left = &store->reads->recount.round;
-    bool is_cached = !fetch_range(store, left, step.work * SUMS_BLOCK_MAX, 0);
+    bool is_cached = round_fetch(store, step.work);
     uint32_t done = 0;
     int err = 0;
 
@@ -162,6 +217,8 @@ static uint64_t round_step(struct store *store)
     passes_advance(store->passes, PASS_SCRUB, done);
     if (!range_is_empty(left))
         return store->now_ms + (err == ERR_IO ? store->settings.retry_ms : step.interval_ms);
+    *left = shard_range(0, 1);
+    store->reads->recount.has_searched = store->reads->recount.began_suspecting;
     passes_end(store->passes, PASS_SCRUB);
     return store->passes->each[PASS_SCRUB].began_ms + store->settings.recount_ms;
 }
@@ -212,7 +269,7 @@ static bool sums_are_known(const struct store *store)
     return true;
 }
 
-// A round avoids checkpoints while it can, because blocks do not learn their sizes during one.
+// A round avoids checkpoints while it can, because blocks learn their sizes less cheaply during one.
 static bool round_is_urgent(const struct store *store)
 {
     if (round_is_running(store))

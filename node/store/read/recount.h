@@ -9,7 +9,9 @@
 #ifndef NODE_STORE_READ_RECOUNT_H
 #define NODE_STORE_READ_RECOUNT_H
 
-#include <stdint.h>
+#include "base/slice.h"
+
+#define SCRUB_NAME "scrub"
 
 struct store;
 
@@ -18,6 +20,12 @@ void recount_restart(struct store *store);
 
 // See struct store_totals.
 uint64_t recount_lacking(const struct store *store);
+
+// The position of the scrub, which checkpoints store. recount_gather returns an empty slice if the
+// stored one is current.
+bool recount_is_behind(const struct store *store);
+struct slice recount_gather(struct store *store);
+void recount_load(struct store *store, struct slice body);
 
 // One step if it is due; within the turn.
 void recount_turn(struct store *store);

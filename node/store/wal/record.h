@@ -83,6 +83,7 @@
 //                   "sums-filters": u64 serial and u64 position as in "sums", u64 generation
 //                   "filters:" + the first tree key of a "sums:" record: u64 digest (filters.h),
 //                   and for each block u8 1 + its keys (0: unknown), 5 u16 of its filter
+//                   "scrub": the tree key at which the scrub resumes
 //                   "terms:" + eight hex digits of a shard: acceptor (data/term.h)
 //                   "index": u64 position, u64 id of the index that belongs to it, u64 its last run
 //                   "dictionary:" + a or b + a hex digit: u64 wall_ms when built, zstd dictionary

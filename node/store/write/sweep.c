@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // A round passes through the shards, and examines the keys that their timetables
 // (memory/timetable.h) show as due. It surveys a whole shard if the timetable is missing or has too
-// few cells, and now and then to find records that corruption had hidden.
+// few cells, and now and then to find records that corruption had hidden. On a large store
+// that is not cached, a slow *patrol* replaces those periodic surveys.
 #include "node/store/write/sweep.h"
 
 #include "base/err.h"
@@ -20,11 +21,14 @@ enum {
     SURVEY_MS_PER_KEY = 10, // the time between surveys grows with the store
     SURVEY_ITEMS = 4096,    // a round that has surveyed this many postpones periodic surveys
     CELL_KEYS_MIN = 2,
-    CELLS_SHARE = 8,      // the cells of one kind may take this part of a memtable's size
-    CELLS_PER_ITEM = 256, // searching them costs as much as examining a record
+    CELLS_SHARE = 8,          // the cells of one kind may take this part of a memtable's size
+    CELL_BYTES_MIN = 6 << 10, // or more, to keep a cell near this much of the data file
+    CELLS_PER_ITEM = 4096,    // searching them costs as much as examining a record
     FETCH_MS_MAX = 5000,
-    FETCH_RUNS = 64,
-    FETCH_RUN_ITEMS = 16,
+    FETCH_RUNS = 32,
+    FETCH_RUN_ITEMS = 64,
+    FETCH_ITEMS = 128, // of the current run
+    FETCH_ENTRIES = 64,
     LAPSED_BYTES_MAX = 2 << 20,
     LAPSED_RECORDS_MAX = 256
 };
@@ -302,7 +306,7 @@ static void runs_fetch(struct store *store, const struct step *step)
     struct key_range left = store->writes->sweep.left, run;
 
     for (int i = 0; i < FETCH_RUNS && run_find(store, step, &left, &run); i++)
-        (void)range_is_cached(store, &run, FETCH_RUN_ITEMS);
+        (void)fetch_records(store, &run, FETCH_RUN_ITEMS);
 }
 
 static void range_clear(struct key_range *range)
@@ -310,19 +314,33 @@ static void range_clear(struct key_range *range)
     *range = (struct key_range){.first = {1}};
 }
 
-// Examines the run until it ends or the step is used up. Returns false if it has to wait.
+// A small cache can evict the pages before each next step, which must not stop the sweep.
+static bool may_wait(const struct store *store)
+{
+    return store->now_ms < store->writes->sweep.moved_ms + FETCH_MS_MAX;
+}
+
+static bool run_is_cached(struct store *store, const struct step *step)
+{
+    struct sweep_round *sweep = &store->writes->sweep;
+
+    if (sweep->is_survey)
+        return fetch_step(store, &sweep->reads, &sweep->run, FETCH_ITEMS, PASS_BYTES_MAX);
+    if (!fetch_records(store, &sweep->run, FETCH_ITEMS))
+        return true;
+    runs_fetch(store, step);
+    return false;
+}
+
+// Examines the next records of the run. Returns false if it has to wait.
 static bool run_continue(struct store *store, struct step *step)
 {
     struct sweep_round *sweep = &store->writes->sweep;
     uint64_t *survey_ms = &store->replicas[sweep->shard].timetable.survey_ms;
 
-    // A small cache can evict the pages before each next step, which must not stop the sweep.
-    if (store->now_ms < sweep->moved_ms + FETCH_MS_MAX &&
-        !range_is_cached(store, &sweep->run, (uint32_t)step->items)) {
-        runs_fetch(store, step);
+    if (may_wait(store) && !run_is_cached(store, step))
         return false;
-    }
-    while (step->items > 0 && !range_is_empty(&sweep->run)) {
+    for (int i = 0; i < FETCH_ITEMS && step->items > 0 && !range_is_empty(&sweep->run); i++) {
         struct key_range left = sweep->run;
         struct walk_item walk;
         int err = walk_step(store, &left, &walk);
@@ -343,8 +361,21 @@ static bool run_continue(struct store *store, struct step *step)
 
 // ---- queues -------------------------------------------------------------------------------------
 
-// Examines the shard's next due entry. Returns false if there is none. From the first uncached key
-// on, the entries move to the cells instead, whose runs are read from the disk in parallel.
+// If the first key is not cached, this also loads the due keys near the top of the heap.
+static bool queue_is_cached(struct store *store, const struct expiry_queue *queue, uint64_t due_ms)
+{
+    size_t bytes;
+
+    if (!fetch_object(store, queue->entries->tree_key, &bytes))
+        return true;
+    for (uint32_t i = 1; i < queue->count && i < FETCH_ENTRIES; i++) {
+        if (queue->entries[i].deadline_ms <= due_ms)
+            (void)fetch_object(store, queue->entries[i].tree_key, &bytes);
+    }
+    return false;
+}
+
+// Examines the shard's next due entry, or waits for its page. Returns false if there is none.
 static bool queue_advance(struct store *store, struct step *step)
 {
     struct sweep_round *sweep = &store->writes->sweep;
@@ -353,24 +384,25 @@ static bool queue_advance(struct store *store, struct step *step)
     struct expiry_entry entry;
     enum expiry_kind kind;
     struct walk_item walk;
-    size_t bytes;
 
     due_times(replica, step->wall_ms, due_ms);
     kind = timetable_due_queue(&replica->timetable, due_ms);
     if (kind == EXPIRY_KINDS)
         return false;
+    if (may_wait(store) &&
+        !queue_is_cached(store, &replica->timetable.queues[kind], due_ms[kind])) {
+        sweep->status.state = SWEEP_WAITING;
+        return true;
+    }
     entry = expiry_queue_pop(&replica->timetable.queues[kind]);
     step->items -= 1;
-    sweep->is_uncached = sweep->is_uncached || fetch_object(store, entry.tree_key, &bytes);
-    if (!sweep->is_uncached) {
-        memcpy(walk.tree_key, entry.tree_key, TREE_KEY_SIZE);
-        walk.damaged = object_find(store, entry.tree_key, &walk.found) != 0;
-        if (record_sweep(store, step, &walk) == 0) {
-            sweep->status.examined += 1;
-            return true;
-        }
-        sweep->status.state = SWEEP_WAITING;
+    memcpy(walk.tree_key, entry.tree_key, TREE_KEY_SIZE);
+    walk.damaged = object_find(store, entry.tree_key, &walk.found) != 0;
+    if (record_sweep(store, step, &walk) == 0) {
+        sweep->status.examined += 1;
+        return true;
     }
+    sweep->status.state = SWEEP_WAITING;
     revisit(store, entry.tree_key, kind, entry.deadline_ms);
     return true;
 }
@@ -408,8 +440,11 @@ static uint8_t cell_bits(const struct store *store, const struct replica *replic
     uint64_t cells_max = store->settings.memtable_bytes / CELLS_SHARE / sizeof(uint64_t) + 1;
     uint64_t recent = memtable_keys(store->active) / store->shards;
     uint64_t keys = replica->keys > recent ? replica->keys : recent;
-    uint64_t cells = keys / (CELL_KEYS_MIN + store->writes->sweep.keys / cells_max);
+    uint64_t cells;
 
+    if (cells_max < store->room.live / CELL_BYTES_MIN)
+        cells_max = store->room.live / CELL_BYTES_MIN;
+    cells = keys / (CELL_KEYS_MIN + store->writes->sweep.keys / cells_max);
     return (uint8_t)(63 - __builtin_clzll((cells < cells_max ? cells : cells_max) | 1));
 }
 
@@ -430,7 +465,7 @@ static void survey_advance(const struct sweep_round *sweep, uint64_t *survey_ms,
 
 static bool survey_is_due(const struct sweep_round *sweep, uint64_t survey_ms, uint64_t wall_ms)
 {
-    if (survey_ms && sweep->status.surveyed - sweep->surveyed >= SURVEY_ITEMS)
+    if (survey_ms && (sweep->patrols || sweep->status.surveyed - sweep->surveyed >= SURVEY_ITEMS))
         return false;
     return survey_ms <= wall_ms;
 }
@@ -454,7 +489,6 @@ static bool shard_enter(struct store *store, struct step *step)
     sweep->is_survey = survey_is_due(sweep, replica->timetable.survey_ms, step->wall_ms) ||
                        (is_due && cell_bits(store, replica) > replica->timetable.bits);
     sweep->uses_cells = sweep->is_survey || is_due;
-    sweep->is_uncached = false;
     if (!sweep->uses_cells)
         return timetable_due_queue(&replica->timetable, due_ms) != EXPIRY_KINDS;
     sweep->run = sweep->left = shard_range(sweep->shard, store->shards);
@@ -491,6 +525,36 @@ static void round_seek(struct store *store, struct step *step)
     memcpy(sweep->status.swept_ms, sweep->swept_ms, sizeof sweep->swept_ms);
 }
 
+// Examines a few records, as slowly as periodic surveys would on average, and within the budget of
+// routine checks. It only has to remove the expired records that the timetable lacks.
+static void patrol_step(struct store *store, struct step *step)
+{
+    struct sweep_patrol *patrol = &store->writes->patrol;
+    struct key_range left = shard_range(key_tree_shard(patrol->next, store->shards), store->shards);
+    struct walk_item walk;
+    bool more = replica_of(store, patrol->next)->expiring > 0;
+
+    memcpy(left.first, patrol->next, TREE_KEY_SIZE);
+    patrol->reads.is_routine = true;
+    if (store->now_ms < patrol->due_ms ||
+        (more && !fetch_step(store, &patrol->reads, &left, FETCH_ITEMS, PASS_BYTES_MAX)))
+        return;
+    memcpy(patrol->next, left.last, TREE_KEY_SIZE);
+    patrol->due_ms = store->now_ms;
+    for (size_t i = 0, bytes = 0; more && i < FETCH_ITEMS && bytes < PASS_BYTES_MAX; i++) {
+        more = !range_is_empty(&left) && walk_step(store, &left, &walk) == 0;
+        if (more && !walk.damaged) {
+            bytes += walk.found.body.size;
+            (void)record_sweep(store, step, &walk);
+        }
+        patrol->due_ms += SURVEY_MS_PER_KEY;
+    }
+    if (more)
+        memcpy(patrol->next, walk.tree_key, TREE_KEY_SIZE);
+    if (!key_up(patrol->next))
+        memset(patrol->next, 0, TREE_KEY_SIZE);
+}
+
 static void round_begin(struct store *store, struct step *step)
 {
     struct sweep_round *sweep = &store->writes->sweep;
@@ -502,6 +566,9 @@ static void round_begin(struct store *store, struct step *step)
     for (uint32_t shard = 0; shard < store->shards; shard++)
         sweep->keys += store->replicas[shard].keys;
     store->writes->queue_budget.free_bytes = store->settings.expiry_bytes - queues_bytes(store);
+    sweep->patrols = store_cache(store)->is_partial && sweep->keys > SURVEY_ITEMS;
+    if (sweep->patrols)
+        patrol_step(store, step);
     round_seek(store, step);
 }
 

@@ -3,6 +3,7 @@
 #ifndef NODE_STORE_WRITE_WRITE_STATE_H
 #define NODE_STORE_WRITE_WRITE_STATE_H
 
+#include "node/data/pacing/passes.h"
 #include "node/store/common/key_set.h"
 #include "node/store/memory/expiry_queue.h"
 #include "node/store/write/tallies.h"
@@ -14,11 +15,18 @@ struct sweep_round {
     struct key_range left;           // of the shard, after the run
     bool is_survey;                  // the run is a whole shard
     bool uses_cells;                 // of this shard; its queues come next
-    bool is_uncached;                // the sweep has met an uncached key in those queues
+    bool patrols;                    // instead of periodic surveys
     uint64_t keys;                   // of the store, when the round began
     uint64_t surveyed;               // status.surveyed at that time
     uint64_t swept_ms[EXPIRY_KINDS]; // of the shards that it has passed
     uint64_t moved_ms;               // when it was last not waiting
+    struct pass_reads reads;         // of surveys
+};
+
+struct sweep_patrol {
+    uint8_t next[TREE_KEY_SIZE];
+    uint64_t due_ms;
+    struct pass_reads reads;
 };
 
 struct write_state {
@@ -36,6 +44,7 @@ struct write_state {
     struct arena lapsed_arena;
     struct key_set provisional;
     bool has_placeholders; // so the cluster is finalized, and the change log may have new kinds
+    struct sweep_patrol patrol;
 };
 
 #endif
