@@ -42,10 +42,50 @@ static bool is_behind(const struct fill *fill, const uint8_t *tree_key)
     return !fill_has_passed(fill, tree_key);
 }
 
-static void cursor_set(struct replica *replica, const uint8_t *tree_key)
+// The keys between the cursor and `upto`, which is included.
+static struct key_range stretch_of(const struct store *store, const uint8_t *upto)
 {
+    uint32_t shard = key_tree_shard(upto, store->shards);
+    const struct fill *fill = replica_fill(&store->replicas[shard]);
+    struct key_range stretch = shard_range(shard, store->shards);
+
+    memcpy(stretch.last, upto, TREE_KEY_SIZE);
+    range_pass(&stretch, fill->moved ? fill->cursor : NULL);
+    return stretch;
+}
+
+// A transfer cannot remove hidden keys, so it verifies each block that the cursor leaves. The pages
+// are still cached then.
+static void blocks_pass(struct store *store, const uint8_t *upto)
+{
+    struct key_range left = stretch_of(store, upto);
+    struct sum_range block;
+
+    while (!range_is_empty(&left)) {
+        sums_find(store->sums, left.first, &block);
+        if (!range_has(&left, block.keys.last))
+            return;
+        (void)absence_look(store, &left);
+    }
+}
+
+// Reading an uncached shard again could block the loop for minutes. Only its last block may be
+// unverified, if that reaches into another shard after a doubling.
+static void shard_verify(struct store *store, struct key_range range)
+{
+    uint32_t broken;
+
+    if (store_cache(store)->is_partial)
+        memcpy(range.first, range.last, TREE_KEY_SIZE);
+    (void)absence_check_range(store, &range, &broken);
+}
+
+static void cursor_set(struct store *store, const uint8_t *tree_key)
+{
+    struct replica *replica = replica_of(store, tree_key);
     struct fill *fill = replica_fill(replica);
 
+    blocks_pass(store, tree_key);
     check(!fill->moved || memcmp(fill->cursor, tree_key, TREE_KEY_SIZE) <= 0);
     memcpy(fill->cursor, tree_key, TREE_KEY_SIZE);
     fill->moved = true;
@@ -123,7 +163,7 @@ static void came_apply(struct store *store, struct meeting *meeting, uint64_t po
     struct replica *replica = replica_of(store, change->tree_key);
 
     check(replica_fill(replica) && is_behind(replica_fill(replica), change->tree_key));
-    cursor_set(replica, change->tree_key);
+    cursor_set(store, change->tree_key);
     if (!change->damaged)
         provisional_classify(store, change, &meeting->next);
     dots_enter(store, change, position);
@@ -134,18 +174,6 @@ static void came_apply(struct store *store, struct meeting *meeting, uint64_t po
 }
 
 // ---------------------------------------------------------------- what is here alone
-
-// The keys between the cursor and `upto`, which is included.
-static struct key_range stretch_of(const struct store *store, const uint8_t *upto)
-{
-    uint32_t shard = key_tree_shard(upto, store->shards);
-    const struct fill *fill = replica_fill(&store->replicas[shard]);
-    struct key_range stretch = shard_range(shard, store->shards);
-
-    memcpy(stretch.last, upto, TREE_KEY_SIZE);
-    range_pass(&stretch, fill->moved ? fill->cursor : NULL);
-    return stretch;
-}
 
 // Merges all keys here up to `upto` with nothing. Whatever is empty by now, though it may still be
 // stored, is passed by: whether it is stored depends on when it was stripped.
@@ -170,7 +198,7 @@ static int stretch_apply(struct store *store, const uint8_t *upto, const struct 
     }
     if (err != ERR_NOT_FOUND)
         return err;
-    cursor_set(replica_of(store, upto), upto);
+    cursor_set(store, upto);
     return 0;
 }
 
@@ -403,7 +431,6 @@ int fill_end_replay(struct store *store, const struct log_record *record)
     struct key_range range;
     struct replica *replica;
     struct fill *fill;
-    uint32_t broken;
 
     if (record->number >= store->shards)
         return ERR_DAMAGED;
@@ -416,7 +443,7 @@ int fill_end_replay(struct store *store, const struct log_record *record)
     store_skip(store, record->number, clock_last(&fill->start, store->actor));
     replica_end_fill(replica, &store->dot_log, record->number);
     born_apply(store, record->number);
-    (void)absence_check_range(store, &range, &broken);
+    shard_verify(store, range);
     return 0;
 }
 
@@ -443,7 +470,6 @@ int store_fill_leave(struct store *store, uint32_t shard, const struct clock *co
                      uint64_t *out_position)
 {
     struct key_range range = shard_range(shard, store->shards);
-    uint32_t broken;
     int err;
 
     check(shard < store->shards);
@@ -455,7 +481,7 @@ int store_fill_leave(struct store *store, uint32_t shard, const struct clock *co
     store->replicas[shard].filling = false;
     store->replicas[shard].changed = true;
     replica_drop_fills(&store->replicas[shard]);
-    (void)absence_check_range(store, &range, &broken);
+    shard_verify(store, range);
     return 0;
 }
 

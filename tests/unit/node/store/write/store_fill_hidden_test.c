@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A fill of a replica whose tree hides a record.
+#include "node/store/tree/cache_memory.h"
 #include "tests/lib/store_kit.h"
 
 #include <setjmp.h>
@@ -27,8 +28,8 @@ static void what_a_fill_passed_over_is_unknown(void **state)
     uint64_t position;
     struct kit kit;
 
-    (void)state;
     kit_init(&kit, 64 << 10);
+    kit.tree->cache = *state;
     assert_int_equal(kit_put(&kit, "k", slice_of_text("red")), 0);
     assert_int_equal(kit_checkpoint(&kit), 0);
     key_tree(&key, tree_key);
@@ -50,9 +51,12 @@ static void what_a_fill_passed_over_is_unknown(void **state)
 
 int main(void)
 {
+    static struct cache_memory partial;
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_a_fill_passed_over_is_unknown),
+        cmocka_unit_test_prestate(what_a_fill_passed_over_is_unknown, &partial.cache),
     };
 
+    cache_memory_init(&partial, 1, 0);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
