@@ -283,9 +283,9 @@ int store_close(struct store *store)
         err = checkpoint_drain(store);
     if (!err && !(store->marked_clean && !checkpoint_is_behind(store)))
         err = checkpoint_clean(store);
-    // A checkpoint learns filters too. No data depends on this one, but it would discard a spool.
+    // That checkpoint may have learned filters. Another one would discard a spool that it has left.
     if (!err && !store->spool.bytes && sums_have_unsaved_filters(store))
-        (void)checkpoint_clean(store);
+        err = checkpoint_clean(store) == ERR_IO ? ERR_IO : 0; // they need not fit on the disk
     store_abandon(store);
     return err;
 }

@@ -3,6 +3,7 @@
 // compared with a naive model. After every crash the store must be what the model is after some
 // prefix of the operations, and that prefix holds everything that was durable.
 #include "base/err.h"
+#include "node/store/tree/cache_memory.h"
 #include "tests/lib/store_random.h"
 
 #include <setjmp.h>
@@ -156,11 +157,14 @@ static void step_crash(struct world *world)
     random_compare(world);
 }
 
+static uint32_t spooled_stops;
+
 static void step_close(struct world *world)
 {
     assert_int_equal(store_close(world->store), 0);
     random_start(world);
     assert_true(world->found.clean);
+    spooled_stops += world->store->spool.bytes > 0;
     assert_int_equal(world->found.replayed, 0);
     random_compare(world);
 }
@@ -245,11 +249,15 @@ static uint32_t unanswered;
 
 static void history_run(uint64_t seed, uint32_t steps, uint32_t done[MODEL_KINDS])
 {
+    struct cache_memory cache;
     struct world world;
-
     uint64_t share; // of what shards go through, in some histories most of all
 
     random_open(&world, seed);
+    cache_memory_init(&cache, seed, 0);
+    cache.resident = UINT64_MAX;
+    if (seed % 3 == 0) // lookups then rely on the filters, and a stop can leave a spool
+        world.tree->cache = &cache.cache;
     share = random_below(&world, 2) ? 40 : 200;
     for (uint32_t i = 0; i < steps; i++) {
         uint64_t dice = random_below(&world, 210 + share);
@@ -311,6 +319,7 @@ static void test_histories_match_the_model(void **state)
     for (int kind = 0; kind < MODEL_KINDS; kind++)
         assert_true(done[kind] > count / 4);
     assert_true(unanswered > count);
+    assert_true(spooled_stops > count / 20);
 }
 
 int main(void)

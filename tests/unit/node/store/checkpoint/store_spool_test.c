@@ -5,6 +5,7 @@
 #include "node/store/checkpoint/checkpointer.h"
 #include "node/store/checkpoint/spool.h"
 #include "node/store/read/absence.h"
+#include "node/store/tree/cache_memory.h"
 #include "tests/lib/store_kit.h"
 #include "tests/lib/store_site.h"
 
@@ -249,6 +250,56 @@ static void test_a_new_index_has_spooled_names(void **state)
     kit_done(&kit);
 }
 
+// Closes an uncached store so many turns into a checkpoint, with newer states of some spooled keys.
+// The given commit fails. Returns whether a clean stop has left a spool.
+static bool stop_and_start(int turns, uint32_t commit, int failure)
+{
+    struct cache_memory cache;
+    struct kit kit;
+    bool is_spooled;
+    char name[16];
+    int err;
+
+    kit_changed(&kit);
+    cache_memory_init(&cache, 1, 0);
+    kit.tree->cache = &cache.cache;
+    for (int i = 2; i < KEYS; i += 101) {
+        kit_key_number(i, name);
+        assert_int_equal(kit_delete(&kit, name), 0);
+    }
+    for (int i = 0; i < turns; i++)
+        kit_turn(&kit);
+    for (int i = 2; i < KEYS; i += 101) {
+        kit_key_number(i, name);
+        assert_int_equal(kit_put(&kit, name, slice_of_text(value_of(i))), 0);
+    }
+    tree_memory_fail(kit.tree, commit, failure, failure == ERR_IO);
+    err = store_close(kit.store);
+    tree_memory_fail(kit.tree, 0, 0, false);
+    is_spooled = !err && position_read(&kit) == ERR_STALE;
+    assert_int_equal(kit_open(&kit), 0);
+    assert_true(err || kit.found.clean);
+    all_is_right(&kit);
+    assert_int_equal(kit_put(&kit, "key0", slice_of_text(value_of(0))), 0);
+    checkpoint_to_its_end(&kit);
+    nothing_is_left(&kit);
+    assert_false(store_suspects_strays(kit.store));
+    kit_done(&kit);
+    return is_spooled;
+}
+
+static void test_a_stop_leaves_its_objects_in_the_spool(void **state)
+{
+    (void)state;
+    for (int turns = 0; turns < 8; turns += 3) {
+        assert_true(stop_and_start(turns, 0, 0));
+        for (uint32_t commit = 1; commit < 10; commit++) {
+            (void)stop_and_start(turns, commit, ERR_IO);
+            (void)stop_and_start(turns, commit, ERR_DISK_FULL);
+        }
+    }
+}
+
 // ---- LMDB ---------------------------------------------------------------------------------------
 
 static uint64_t site_checkpoint(struct site *site)
@@ -417,6 +468,7 @@ int main(void)
         cmocka_unit_test(test_a_start_ends_what_was_begun),
         cmocka_unit_test(test_a_damaged_spool_stops_the_start),
         cmocka_unit_test(test_a_new_index_has_spooled_names),
+        cmocka_unit_test(test_a_stop_leaves_its_objects_in_the_spool),
         cmocka_unit_test(test_the_file_hardly_grows),
         cmocka_unit_test(test_steps_pause_while_there_is_time),
         cmocka_unit_test(test_writers_are_held_to_the_pace_of_the_steps),

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Fetches of uncached pages, with LMDB and the kernel's page cache.
 #include "base/err.h"
+#include "node/data/pacing/passes.h"
 #include "node/store/memory/state.h"
 #include "node/store/tree/lmdb_state.h"
 #include "tests/lib/store_kit.h"
@@ -11,6 +12,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -282,6 +284,42 @@ static void fetched_missing_writes_are_read_without_the_disk(void **state)
     assert_true(resident_pages() <= pages);
 }
 
+static void the_scrub_keeps_to_its_budget_without_lagging(void **state)
+{
+    enum { SECONDS = 10, BUDGET = 20, STEP_READS = 60 };
+    struct passes *passes = store_passes(site.store);
+    uint64_t before;
+
+    (void)state;
+    evict();
+    before = store_cache(site.store)->reads;
+    passes->reads_per_s = BUDGET;
+    passes->period_ms = 1000;
+    now_ms += site.settings.recount_ms;
+    for (int i = 0; i < SECONDS * 100; i++, now_ms += 10)
+        reads_complete();
+    assert_in_range(store_cache(site.store)->reads - before, SECONDS * BUDGET * 3 / 4,
+                    SECONDS * BUDGET + STEP_READS);
+    assert_in_range(passes_lag_ms(passes, PASS_SCRUB, now_ms), 0, 1000);
+    assert_true(passes_period_ms(passes, PASS_SCRUB, now_ms) > 2 * SECONDS * 1000);
+}
+
+static void a_replay_reads_its_pages_in_parallel(void **state)
+{
+    enum { WRITES = 1000 };
+    struct rusage before, after;
+
+    (void)state;
+    site_fill(&site, WRITES, "new");
+    store_abandon(site.store);
+    assert_int_equal(posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED), 0);
+    assert_int_equal(getrusage(RUSAGE_THREAD, &before), 0);
+    assert_int_equal(site_open(&site), 0);
+    assert_int_equal(getrusage(RUSAGE_THREAD, &after), 0);
+    assert_int_equal(site.found.replayed, WRITES);
+    assert_in_range(after.ru_majflt - before.ru_majflt, 0, WRITES / 10);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -291,6 +329,8 @@ int main(void)
         cmocka_unit_test(a_fetched_scan_is_read_without_the_disk),
         cmocka_unit_test(a_fetched_listing_is_read_without_the_disk),
         cmocka_unit_test(fetched_missing_writes_are_read_without_the_disk),
+        cmocka_unit_test(the_scrub_keeps_to_its_budget_without_lagging),
+        cmocka_unit_test(a_replay_reads_its_pages_in_parallel),
         cmocka_unit_test(a_cached_file_needs_no_checks),
     };
 

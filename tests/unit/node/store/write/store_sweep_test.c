@@ -2,6 +2,7 @@
 // The cost of the expiry sweep, counted in examined records, and what interrupts it.
 #include "base/rng.h"
 #include "node/store/read/lookup.h"
+#include "node/store/tree/cache_memory.h"
 #include "node/store/write/sweep.h"
 #include "tests/lib/store_kit.h"
 
@@ -13,6 +14,7 @@
 enum { PERMANENT = 3000, SESSIONS = 40, NOW_MS = 1000, DEADLINE_MS = 5000 };
 
 static struct kit kit;
+static struct cache_memory cache;
 
 static int begin(void **state)
 {
@@ -54,6 +56,7 @@ static uint64_t round_finish(uint64_t wall_ms)
 
     do {
         (void)store_sweep(kit.store, wall_ms, 7);
+        (void)cache_memory_complete(&cache);
         kit_turn(&kit);
     } while (status->state != SWEEP_IDLE);
     return status->examined - before;
@@ -217,16 +220,61 @@ static void a_checkpoint_waits_only_within_a_margin(void **state)
     assert_non_null(kit.store->frozen);
 }
 
+static void cells_do_not_grow_with_the_store(void **state)
+{
+    (void)state;
+    kit.store->settings.expiry_bytes = 0;
+    put_many(SESSIONS, PERMANENT, 0);
+    assert_int_equal(kit_checkpoint(&kit), 0);
+    kit.store->settings.memtable_bytes = 1000;
+    kit.store->room.live = UINT64_C(2000) * PERMANENT;
+    (void)round_finish(NOW_MS);
+    put_many(0, 1, DEADLINE_MS);
+    assert_in_range(round_finish(DEADLINE_MS), 1, 16);
+}
+
+static void an_uncached_key_waits_in_its_queue(void **state)
+{
+    (void)state;
+    sessions_beside_permanent_keys();
+    assert_int_equal(kit_checkpoint(&kit), 0);
+    cache_memory_init(&cache, 1, 0);
+    kit.tree->cache = &cache.cache;
+    assert_int_equal(round_finish(DEADLINE_MS), SESSIONS);
+    assert_int_equal(keys_stored(), PERMANENT);
+}
+
+static void the_patrol_removes_what_the_timetable_lacks(void **state)
+{
+    (void)state;
+    put_many(SESSIONS + PERMANENT, PERMANENT, 0);
+    sessions_beside_permanent_keys();
+    for (uint32_t shard = 0; shard < KIT_SHARDS; shard++)
+        expiry_queue_done(&kit.store->replicas[shard].timetable.queues[EXPIRY_PLAIN]);
+    cache_memory_init(&cache, 1, 0);
+    kit.tree->cache = &cache.cache;
+    for (int round = 0; round < 1000; round++, kit.now_ms += 200)
+        assert_int_equal(round_finish(DEADLINE_MS + kit.now_ms), 0); // there is no survey
+    assert_int_equal(keys_stored(), 2 * PERMANENT);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(work_follows_the_keys_that_expire),       TEST(a_restart_costs_one_survey),
-        TEST(a_shard_that_has_grown_gets_more_cells),  TEST(doubling_in_a_round_loses_no_deadline),
-        TEST(an_erased_replica_stays_limited),         TEST(a_checkpoint_omits_expired_keys),
-        TEST(a_checkpoint_waits_only_within_a_margin), TEST(the_queue_finds_each_deadline_once),
+        TEST(work_follows_the_keys_that_expire),
+        TEST(a_restart_costs_one_survey),
+        TEST(a_shard_that_has_grown_gets_more_cells),
+        TEST(doubling_in_a_round_loses_no_deadline),
+        TEST(an_erased_replica_stays_limited),
+        TEST(a_checkpoint_omits_expired_keys),
+        TEST(a_checkpoint_waits_only_within_a_margin),
+        TEST(the_queue_finds_each_deadline_once),
         TEST(an_overflow_loses_no_deadline),
+        TEST(cells_do_not_grow_with_the_store),
+        TEST(an_uncached_key_waits_in_its_queue),
+        TEST(the_patrol_removes_what_the_timetable_lacks),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
