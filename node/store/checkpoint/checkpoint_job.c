@@ -16,20 +16,33 @@ enum { PURGE_STEP = 10000 };
 // A checkpoint of so many frees megabytes: a transaction more costs little beside it.
 enum { LARGE_OBJECTS = 1024 };
 
+// A sum of no keys reports only whether there is one, and does not go on to the next page.
+static int beneath_find(struct tree *tree, struct memtable_entry *entry)
+{
+    struct tree_sum shown = {0};
+    struct key_range key;
+    int err;
+
+    memcpy(key.first, entry->tree_key, TREE_KEY_SIZE);
+    memcpy(key.last, entry->tree_key, TREE_KEY_SIZE);
+    err = tree->calls->sum_next(tree, &key, 0, &shown);
+    entry->beneath = shown.more;
+    return err;
+}
+
 static int object_write(struct tree *tree, struct memtable_entry *entry)
 {
     struct slice key = slice_of(entry->tree_key, TREE_KEY_SIZE);
-    uint64_t records = entry->is_spooled ? tree->calls->count(tree).after : 0;
-    int err;
+    int err = entry->is_spooled ? beneath_find(tree, entry) : 0;
 
+    if (err)
+        return err;
     if (entry->record)
         err = record_put(tree, TREE_OBJECTS, key, entry->record, entry->size);
     else
         err = tree->calls->remove(tree, TREE_OBJECTS, key);
     if (err)
         return err;
-    if (entry->is_spooled) // a put has added no record, or a removal has found one
-        entry->beneath = tree->calls->count(tree).after < records + (entry->record != NULL);
     if (entry->record && entry->has_rest)
         return tree->calls->put(tree, TREE_RESTS, key, slice_of("", 0));
     return tree->calls->remove(tree, TREE_RESTS, key);

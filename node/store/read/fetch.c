@@ -64,7 +64,7 @@ uint64_t fetch_object(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE]
         *out_bytes = entry->record ? entry->size : 0;
         return 0;
     }
-    if (absence_is_known(store, tree_key))
+    if (!cache->delays_all && absence_is_known(store, tree_key))
         return 0;
     ticket = cache->calls->fetch_key(cache, tree_key, out_bytes);
     if (ticket || *out_bytes)

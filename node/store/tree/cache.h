@@ -38,6 +38,7 @@ struct cache_calls {
 struct cache {
     const struct cache_calls *calls;
     struct store_cache status;
+    bool delays_all; // a model: even keys that a filter excludes wait, as false positives would
 };
 
 static inline bool tree_is_partial(const struct tree *tree)

@@ -67,8 +67,9 @@ void cache_memory_init(struct cache_memory *memory, uint64_t seed, uint32_t evic
 {
     static const struct cache_calls calls = {fetch_key, fetch_span, fetched, turn_end, wait_all};
 
-    *memory = (struct cache_memory){.cache = {.calls = &calls, .status.is_partial = true},
-                                    .evictions = evictions};
+    *memory = (struct cache_memory){
+        .cache = {.calls = &calls, .status.is_partial = true, .delays_all = true},
+        .evictions = evictions};
     rng_init(&memory->rng, seed);
 }
 

@@ -87,6 +87,7 @@ static int costly_misses(void)
     int count = 0;
 
     cache_memory_init(&cache, 1, 0);
+    cache.cache.delays_all = false;
     for (int i = 0; i < 100; i++) {
         struct key key = kit_key_number(-1 - i, (char[16]){0});
 

@@ -228,7 +228,8 @@ static void cells_do_not_grow_with_the_store(void **state)
     assert_int_equal(kit_checkpoint(&kit), 0);
     kit.store->settings.memtable_bytes = 1000;
     kit.store->room.live = UINT64_C(2000) * PERMANENT;
-    (void)round_finish(NOW_MS);
+    (void)store_sweep(kit.store, NOW_MS, 1); // chooses the cells
+    kit.store->settings.memtable_bytes = kit.settings.memtable_bytes;
     put_many(0, 1, DEADLINE_MS);
     assert_in_range(round_finish(DEADLINE_MS), 1, 16);
 }
