@@ -110,9 +110,11 @@ struct quorate_status {
     /* When the node's or its CA's certificate expires, since 1970. 0 without TLS or before 0.7. */
     uint64_t certificate_end_ms;
     /* Releases before 0.8 report 0 and an empty cause. */
-    uint32_t avoid;         /* 1 if the node is slow, 2 if it is cut off: prefer another node */
-    char slow_cause[16];    /* "disk", "cpu" or "network" while it is slow; otherwise "none" */
-    uint64_t slow_verdicts; /* times that it has become much slower than its peers */
+    uint32_t avoid;           /* 1 if the node is slow, 2 if it is cut off: prefer another node */
+    char slow_cause[16];      /* "disk", "cpu" or "network" while it is slow; otherwise "none" */
+    uint64_t slow_verdicts;   /* times that it has become much slower than its peers */
+    uint32_t scrub_percent;   /* progress of the running scrub; 100 between scrubs */
+    uint64_t scrub_period_ms; /* between two scrubs, at the current pace */
 };
 
 #endif

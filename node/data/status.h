@@ -103,7 +103,9 @@
     X(certificate_end_ms, U64, "ms", NONE,                                                         \
       "Unix time at which its certificate expires; 0: no TLS")                                     \
     X(slow_cause, WORD, "", NODE, "why it is slower than its peers: disk, cpu, network or none")   \
-    X(slow_verdicts, TOTAL, "", NONE, "times that the node has become much slower than its peers")
+    X(slow_verdicts, TOTAL, "", NONE, "times that the node has become much slower than its peers") \
+    X(scrub_percent, U32, "", NONE, "progress of the running scrub; 100 between scrubs")           \
+    X(scrub_period_ms, U64, "ms", NONE, "between two scrubs, at the current pace")
 
 enum { STATUS_PING = 7 };
 

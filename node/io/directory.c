@@ -2,8 +2,10 @@
 #include "node/io/directory.h"
 
 #include "base/err.h"
+#include "node/data/pacing/passes.h"
 #include "node/io/config/log_text.h"
 #include "node/io/replace.h"
+#include "node/io/slow_phase.h"
 
 #include <limits.h>
 #include <stdio.h>
@@ -77,12 +79,34 @@ int directory_open(const struct directory *directory, struct store **out_store,
 {
     struct store_settings wanted = store_settings_of(directory->settings);
     struct engine_place place;
+    struct slow_phase *phase;
+    int err;
 
     if (place_find(directory, &place, why))
         return ERR_INVALID;
-    if (engine_open_directory(&place, &wanted, out_store, out_found))
+    phase = slow_phase_begin("opening the store");
+    err = engine_open_directory(&place, &wanted, out_store, out_found);
+    slow_phase_end(phase);
+    if (err)
         return option_refuse(why, "%s", out_found->error);
+    directory_retune(directory->settings, directory->settings->processes.count, *out_store);
     return 0;
+}
+
+// The processes of a node share one disk.
+void directory_retune(const struct settings *settings, uint32_t processes, struct store *store)
+{
+    store_passes(store)->reads_per_s =
+        1 + (settings->scrub_reads - 1) / (processes ? processes : 1);
+}
+
+int directory_close(struct store *store)
+{
+    struct slow_phase *phase = slow_phase_begin("closing the store");
+    int err = store_close(store);
+
+    slow_phase_end(phase);
+    return err;
 }
 
 int directory_check(const struct directory *directory, struct buffer *why)

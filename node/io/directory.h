@@ -22,4 +22,10 @@ int directory_open(const struct directory *directory, struct store **out_store,
 // The same checks without opening anything. ERR_LOCKED: they pass, and a node is running there.
 int directory_check(const struct directory *directory, struct buffer *why);
 
+// Applies the settings of the store that can be reloaded.
+void directory_retune(const struct settings *settings, uint32_t processes, struct store *store);
+
+// As store_close, with reports of its progress.
+int directory_close(struct store *store);
+
 #endif

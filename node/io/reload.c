@@ -4,6 +4,7 @@
 #include "node/io/auth/certificates.h"
 #include "node/io/auth/keys.h"
 #include "node/io/config/command_line.h"
+#include "node/io/directory.h"
 
 static void complain(const struct buffer *why, const char *what)
 {
@@ -74,6 +75,7 @@ static void apply(const struct reload *reload, const struct settings *fresh)
 
         reload_tunables(fresh, &changed);
         node_retune(node, &changed);
+        directory_retune(fresh, reload->settings->processes.count, reload->loop->turn.store);
     }
     for (const struct option_row *row = settings_table; row->text; row++) {
         if (!row->reloads)

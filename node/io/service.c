@@ -391,7 +391,7 @@ static int take_apart(struct service *service, int code)
     if (service->store)
         known_saver_flush(&service->saver, &service->known);
     node_free(node);
-    if (store_close(service->store)) {
+    if (directory_close(service->store)) {
         log_warning("the store was not closed cleanly: the next start replays its log");
         code = EXIT_FAILURE_CODE;
     }

@@ -243,6 +243,9 @@ order mark, and with any line ending. PEM files cannot be UTF-16.
 *sync-log-max* _SIZE_
 	Memory for the dot log; a replica that is further behind needs a full shard transfer (default: 1/8 of memory) [64K..64G].
 
+*scrub-reads* _N_
+	Maximum disk reads per second for the scrub and other routine checks of uncached data [10..1048576]. Default: 100. SIGHUP reloads it.
+
 *repair-rate* _SIZE_
 	Maximum anti-entropy bytes per second; reduced when requests slow down [64K..1T]. Default: 64M. SIGHUP reloads it.
 

@@ -166,7 +166,7 @@ step_scrub() {
 
 has_caught_up() { [ "$(metric expiry_lag_seconds)" -lt 5 ]; }
 
-# 200 keys expire per second. The memtable is as small, relative to the data, as the default is at 200 GB.
+# TTLs are up to 4,000 s. The memtable is as small, relative to the data, as the default is at 200 GB.
 step_expiry() {
     local before stored
     create 16 256M
@@ -176,7 +176,7 @@ keys = int(sys.argv[1])
 link = socket.create_connection(("127.0.0.1", 6379)).makefile("rwb")
 for first in range(0, keys, 250):
     for key in range(first, first + 250):
-        ttl = b"%d" % random.randint(1, keys // 200)
+        ttl = b"%d" % random.randint(1, 4000)
         words = b"SETEX", b"session:%d" % key, ttl, random.randbytes(1000)
         link.write(b"*4\r\n" + b"".join(b"$%d\r\n%s\r\n" % (len(word), word) for word in words))
     link.flush()
@@ -186,8 +186,9 @@ END
     sleep 10 # a start reads all expiring keys once
     for _ in {1..100}; do has_caught_up || sleep 3; done
     before=$(pages) stored=$(metric keys)
-    sleep 30
+    sleep 90
     result 'pages read per expired key' "($(pages) - $before) / ($stored - $(metric keys))" 8
+    result 'seconds by which expiry is behind' "$(metric expiry_lag_seconds)" 30
 }
 
 # ---- a throttled disk ---------------------------------------------------------------------------

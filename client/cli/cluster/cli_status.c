@@ -313,11 +313,18 @@ static void expiry_figures(const struct cluster_member *const *group, uint32_t c
 static const char *pass_note(const struct cluster_report *report,
                              const struct cluster_member *member)
 {
+    uint64_t hours = member->status.scrub_period_ms / 3600000;
+
     for (const struct pass_row *row = pass_rows; row < pass_rows + PASS_KINDS; row++) {
         if (slice_is(member->status.lagging_pass, row->word))
             return arena_text(report->arena, "%s is behind schedule: " PASS_LAG_ADVICE, row->text);
     }
-    return NULL;
+    if (hours < 2)
+        return NULL;
+    return arena_text(report->arena,
+                      "the scrub is %" PRIu32 "%% done, and takes about %" PRIu64
+                      " hours (scrub-reads)",
+                      member->status.scrub_percent, hours);
 }
 
 static const char *clock_note(const struct cluster_report *report,

@@ -13,6 +13,13 @@ enum {
     WARN_US = 1800000000
 };
 
+static uint32_t percent_of(const struct pass_progress *pass)
+{
+    if (!pass->is_running || pass->done >= pass->total)
+        return pass->is_running ? 99 : 100;
+    return (uint32_t)(100 * (pass->resumed + pass->done) / (pass->resumed + pass->total));
+}
+
 void background_upkeep(struct node *node)
 {
     struct passes *passes = store_passes(node->store);
@@ -22,6 +29,8 @@ void background_upkeep(struct node *node)
 
     passes->is_idle = requests - node->admin->requests <= IDLE_REQUESTS;
     node->admin->requests = requests;
+    counts->scrub_percent = percent_of(&passes->each[PASS_SCRUB]);
+    counts->scrub_period_ms = passes_period_ms(passes, PASS_SCRUB, node->now_us / 1000);
     counts->pass_lag_ms = 0;
     for (enum pass_kind kind = 0; kind < PASS_KINDS; kind++) {
         uint64_t lag_ms = passes_lag_ms(passes, kind, node->now_us / 1000);

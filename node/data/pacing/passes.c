@@ -105,7 +105,7 @@ uint64_t passes_period_ms(const struct passes *passes, enum pass_kind kind, uint
     const struct pass_progress *pass = &passes->each[kind];
     uint64_t took_ms = 0;
 
-    if (pass->is_running && pass->done && now_ms > pass->began_ms)
+    if (pass->is_running && pass->reads.granted_ms && pass->done && now_ms > pass->began_ms)
         took_ms = (now_ms - pass->began_ms) * (pass->resumed + pass->total) / pass->done;
     return took_ms > passes->period_ms ? took_ms : passes->period_ms;
 }

@@ -84,7 +84,7 @@ struct pass_fetch {
 bool passes_admit(struct passes *passes, struct pass_reads *reads, struct pass_fetch fetch,
                   uint64_t now_ms);
 
-// The expected time between the starts of two passes.
+// The time between the starts of two passes. If the budget slows one, this is an extrapolation.
 uint64_t passes_period_ms(const struct passes *passes, enum pass_kind kind, uint64_t now_ms);
 
 // How far the pass is behind one that takes exactly the period; 0 if it does not run.

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "node/data/hash.h"
+#include "node/data/pacing/passes.h"
 #include "node/data/process.h"
 #include "node/data/region.h"
 #include "node/data/security/secrets.h"
@@ -414,6 +415,10 @@ const struct option_row settings_table[] = {
      "(default: 1/8 of memory)",
      option_size, AT(store.dot_log_bytes), NULL, 64 * KIB, 64 * GIB, .rare = true,
      .repeat = OPTION_LAST},
+    {"scrub-reads", "N",
+     "Maximum disk reads per second for the scrub and other routine checks of uncached data",
+     option_number, AT(scrub_reads), TEXT_OF(PASS_READS_DEFAULT), 10, 1 << 20, .rare = true,
+     .later = 8, .reloads = true, .repeat = OPTION_LAST},
     {"repair-rate", "SIZE",
      "Maximum anti-entropy bytes per second; reduced when requests slow down", option_size,
      AT(repair_rate), TEXT_OF(REPAIR_MIB_DEFAULT) "M", 64 * KIB, 1024 * GIB, .rare = true,

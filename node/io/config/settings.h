@@ -180,6 +180,7 @@ struct settings {
     uint64_t hedge_min_ms;
 
     uint64_t slow_ms;
+    uint64_t scrub_reads;
     enum log_level log_level;
     bool log_json;
     // The command line, to be read again on SIGHUP.

@@ -3,6 +3,7 @@
 // What a node tells a service manager: that it is ready, once it is, by the socket in
 // NOTIFY_SOCKET.
 
+#include "node/io/slow_phase.h"
 #include "tests/lib/cluster.h"
 
 #include <setjmp.h>
@@ -11,6 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/time.h>
 #include <sys/un.h>
@@ -40,12 +42,15 @@ static int listen_at(const char *name)
 
 static void check_readiness(struct cluster *cluster, const char *name)
 {
-    char state[64] = "";
+    char state[256];
     uint32_t node = cluster_add(cluster);
     int fd = listen_at(name);
 
     cluster_node_launch(cluster, node);
-    assert_int_equal(recv(fd, state, sizeof state - 1, 0), strlen("READY=1"));
+    do { // a slow start reports its progress first
+        memset(state, 0, sizeof state);
+        assert_true(recv(fd, state, sizeof state - 1, 0) > 0);
+    } while (strncmp(state, "STATUS=", strlen("STATUS=")) == 0);
     assert_string_equal(state, "READY=1");
     assert_int_equal(access(cluster->nodes[node].port_file, R_OK), 0);
     assert_true(recv(fd, state, sizeof state, MSG_DONTWAIT) < 0); // once
@@ -84,11 +89,40 @@ static void a_manager_that_is_gone_does_no_harm(void **state)
     cluster_pass(cluster);
 }
 
+static void a_slow_phase_that_writes_extends_the_timeout(void **state)
+{
+    struct cluster *cluster = *state;
+    char name[FILES_PATH_SIZE + 8], text[256] = "";
+    struct rusage before, after;
+    struct slow_phase *phase;
+    FILE *file;
+    int fd;
+
+    snprintf(name, sizeof name, "@quorate-phase-test-%d", (int)getpid());
+    fd = listen_at(name);
+    phase = slow_phase_begin("testing");
+    getrusage(RUSAGE_SELF, &before);
+    snprintf(name, sizeof name, "%s/file", cluster->folder);
+    file = fopen(name, "w");
+    assert_true(file && fputs("text", file) >= 0 && fclose(file) == 0);
+    getrusage(RUSAGE_SELF, &after);
+    if (after.ru_oublock > before.ru_oublock)
+        assert_true(recv(fd, text, sizeof text - 1, 0) > 0);
+    slow_phase_end(phase);
+    close(fd);
+    cluster_pass(cluster);
+    if (!text[0])
+        skip(); // a file system in memory counts no writes
+    assert_non_null(strstr(text, "STATUS=still testing after "));
+    assert_non_null(strstr(text, "\nEXTEND_TIMEOUT_USEC=60000000"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         CLUSTER_TEST(readiness_goes_to_a_path),
         CLUSTER_TEST(readiness_goes_to_an_abstract_name),
+        CLUSTER_TEST(a_slow_phase_that_writes_extends_the_timeout),
         CLUSTER_TEST(a_manager_that_is_gone_does_no_harm),
     };
 

@@ -226,11 +226,10 @@ static void cells_do_not_grow_with_the_store(void **state)
     kit.store->settings.expiry_bytes = 0;
     put_many(SESSIONS, PERMANENT, 0);
     assert_int_equal(kit_checkpoint(&kit), 0);
+    put_many(0, 1, DEADLINE_MS);
     kit.store->settings.memtable_bytes = 1000;
     kit.store->room.live = UINT64_C(2000) * PERMANENT;
-    (void)store_sweep(kit.store, NOW_MS, 1); // chooses the cells
-    kit.store->settings.memtable_bytes = kit.settings.memtable_bytes;
-    put_many(0, 1, DEADLINE_MS);
+    (void)store_sweep(kit.store, NOW_MS, PERMANENT);
     assert_in_range(round_finish(DEADLINE_MS), 1, 16);
 }
 
