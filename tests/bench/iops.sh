@@ -286,4 +286,4 @@ for keys in ${KEYS:-90000 900000}; do
         "step_$part"
     done
 done
-exit $failed
+[ "$failed" = 0 ]

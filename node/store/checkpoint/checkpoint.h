@@ -44,7 +44,7 @@ uint64_t checkpoint_position(const struct store *store);
 // When a checkpoint that waits for disk space is tried again; UINT64_MAX: none waits.
 uint64_t checkpoint_retry_due(const struct store *store);
 
-// The store is closing. No checkpoint begins by itself any more, and a large one ends as soon as its
+// The store is closing. No checkpoint begins by itself any more, and a large one ends once its
 // spool is committed.
 void checkpoint_stop(struct store *store);
 

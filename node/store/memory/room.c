@@ -61,7 +61,7 @@ uint64_t room_copied(const struct store *store, const struct memtable *table)
     return keys * pages / (keys + pages) * page_bytes;
 }
 
-// The next memtable then comes on top of two, which is more than the reserve for a full disk covers.
+// The next memtable then comes on top of two, which the reserve for a full disk does not cover.
 bool room_may_postpone(const struct store *store, uint64_t copied, uint64_t bytes)
 {
     enum { CACHED_BYTES_MIN = 64 << 20, FREE_MEMTABLES = 16 };

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // An empty cell holds 0, which is the deadline "never" here as in a version.
 //
-// A large store has millions of cells. Each array of cells is therefore followed by the lowest bound
+// A large store has millions of cells. Each array is therefore followed by the lowest bound
 // of every group of GROUP_CELLS, and searches skip the groups that are not due.
 #include "node/store/memory/timetable.h"
 

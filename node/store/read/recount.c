@@ -269,7 +269,7 @@ static bool sums_are_known(const struct store *store)
     return true;
 }
 
-// A round avoids checkpoints while it can, because blocks learn their sizes less cheaply during one.
+// A round avoids checkpoints while it can, because fewer blocks learn their sizes during one.
 static bool round_is_urgent(const struct store *store)
 {
     if (round_is_running(store))
