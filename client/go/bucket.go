@@ -33,11 +33,13 @@ func (b *Bucket) Get(ctx context.Context, key string, options *ReadOptions) (*En
 
 // get also returns the node that answered.
 func (b *Bucket) get(ctx context.Context, key string, options *ReadOptions) (*Entry, *node, error) {
-	res, err := b.client.do(ctx, options.request(b.path(key)))
+	req := options.request(b.path(key))
+	req.mayHedge = options == nil || options.R != Local // The next endpoint may be in another region.
+	res, err := b.client.do(ctx, req)
 	if err != nil {
 		return nil, nil, err
 	}
-	entry, err := parseEntry(res.body)
+	entry, err := parseEntry(res.body, res.replicas())
 	return entry, res.node, err
 }
 

@@ -11,17 +11,15 @@ import (
 	"bytes"
 	"context"
 	"crypto/tls"
-	"crypto/x509"
-	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
 	"net/http/httptrace"
 	"net/url"
-	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 )
@@ -49,7 +47,7 @@ type Config struct {
 	// context to limit its total time.
 	Timeout time.Duration
 	// Secrets, in place of TLS, is a directory from "quorate secrets", such as secrets/admin. The
-	// client trusts its ca.crt, and presents its admin.pem if there is one.
+	// client trusts its ca.crt, and presents its admin.pem if there is one. It reloads changed files.
 	Secrets string
 	// MaxConnections limits the requests in flight, and so the connections to each node: 128 by
 	// default. Further calls wait, and their Timeout starts when it is their turn.
@@ -58,12 +56,15 @@ type Config struct {
 
 // Client is safe for concurrent use.
 type Client struct {
-	config    Config
-	nodes     []*node
-	slots     chan struct{} // one element for each request in flight
-	budget    retryBudget
-	transport *http.Transport
-	expiry    time.Time // of the client certificate, if there is one
+	config     Config
+	nodes      []*node
+	slots      chan struct{} // one element for each request in flight
+	budget     retryBudget
+	dialer     dialer
+	transport  atomic.Pointer[transport]
+	reloading  sync.Mutex                // held until the secrets may be read again
+	degradedAt atomic.Pointer[time.Time] // when a node last lacked an owner
+	meanRead   atomic.Int64              // in nanoseconds
 }
 
 // New checks the configuration. It does not connect yet.
@@ -90,19 +91,11 @@ func New(config Config) (*Client, error) {
 		if config.TLS, err = loadSecrets(config.Secrets); err != nil {
 			return nil, invalid("cannot use the secrets in %s: %v", config.Secrets, err)
 		}
+		config.Secrets, _ = filepath.Abs(config.Secrets)
 	}
-	// With its own dialer, a transport speaks only HTTP/1.1. It then resends only GET requests,
-	// and requests of which it has not written a byte.
-	client := &Client{config: config, transport: &http.Transport{
-		DialContext:         (&net.Dialer{Timeout: config.Timeout}).DialContext,
-		TLSClientConfig:     config.TLS.Clone(),
-		TLSHandshakeTimeout: config.Timeout,
-		MaxIdleConnsPerHost: config.MaxConnections,
-		MaxConnsPerHost:     config.MaxConnections + 1, // one for a probe
-		IdleConnTimeout:     30 * time.Second,
-	}}
+	client := &Client{config: config, dialer: dialer{timeout: config.Timeout}}
+	client.transport.Store(client.newTransport(config.TLS))
 	client.slots = make(chan struct{}, config.MaxConnections)
-	client.expiry = certificateExpiry(config.TLS)
 	for i, endpoint := range config.Endpoints {
 		base, ok := baseURL(endpoint, config.TLS != nil)
 		if !ok { // The endpoint is not quoted, because it may contain a password.
@@ -112,33 +105,6 @@ func New(config Config) (*Client, error) {
 		client.nodes = append(client.nodes, &node{url: base})
 	}
 	return client, nil
-}
-
-func loadSecrets(directory string) (*tls.Config, error) {
-	config := &tls.Config{RootCAs: x509.NewCertPool()}
-	authority, err := os.ReadFile(filepath.Join(directory, "ca.crt"))
-	if err != nil {
-		return nil, err
-	}
-	if !config.RootCAs.AppendCertsFromPEM(authority) {
-		return nil, errors.New("ca.crt holds no certificate")
-	}
-	path := filepath.Join(directory, "admin.pem")
-	certificate, err := tls.LoadX509KeyPair(path, path)
-	if errors.Is(err, os.ErrNotExist) {
-		return config, nil
-	}
-	config.Certificates = []tls.Certificate{certificate}
-	return config, err
-}
-
-func certificateExpiry(config *tls.Config) time.Time {
-	if config != nil && len(config.Certificates) > 0 && len(config.Certificates[0].Certificate) > 0 {
-		if leaf, err := x509.ParseCertificate(config.Certificates[0].Certificate[0]); err == nil {
-			return leaf.NotAfter
-		}
-	}
-	return time.Time{}
 }
 
 func baseURL(endpoint string, secure bool) (base string, ok bool) {
@@ -157,7 +123,7 @@ func baseURL(endpoint string, secure bool) (base string, ok bool) {
 
 // Close closes the idle connections.
 func (c *Client) Close() {
-	c.transport.CloseIdleConnections()
+	c.transport.Load().CloseIdleConnections()
 }
 
 type request struct {
@@ -169,6 +135,11 @@ type request struct {
 	extraWaits int   // how many more times the node may wait for the whole timeout
 	first      *node // the node to ask first, if any
 	isSearch   bool  // another node has answered that it lacks the key's owners
+	mayDecline bool  // a node that reaches too few owners answers with a report
+	isCheck    bool  // the node does nothing, and answers with a report
+	mayHedge   bool
+	onReply    func()    // called when a reply from owners begins to arrive
+	answered   *Replicas // see WriteOptions.Answered
 }
 
 type response struct {
@@ -186,9 +157,10 @@ func (r *response) isFallbackOnly() bool {
 // A proxy may repeat a PUT or DELETE and report only the last attempt, so both are sent as POST.
 // Release 0.6 refuses that without writing anything.
 func (c *Client) attempt(ctx context.Context, n *node, req request) (*response, *Error) {
-	start, state := time.Now(), n.load()
+	c.reloadSecrets()
+	start, state, expiry := time.Now(), n.load(), c.transport.Load().expiry
 	// A write can miss the alert that rejects its certificate, so a read finds that out first.
-	if req.method != http.MethodGet && !c.expiry.IsZero() && start.After(c.expiry) {
+	if req.method != http.MethodGet && !expiry.IsZero() && start.After(expiry) {
 		_, failure := c.send(ctx, n, (&ReadOptions{}).request("/healthz"), false)
 		if failure != nil && failure.cause != nil {
 			return nil, failure
@@ -209,7 +181,8 @@ func (c *Client) attempt(ctx context.Context, n *node, req request) (*response, 
 			failure = &Error{Code: "CONNECT", Node: n.url, lasting: true, Message: "this is the " +
 				"native port, but the Go client needs its HTTP port: see quorate-node --http"}
 		}
-	case failure != nil && classOf(failure.Code) != badRequest, res != nil && res.isFallbackOnly():
+	case failure != nil && classOf(failure.Code) != badRequest && failure.report.needed == 0,
+		res != nil && res.isFallbackOnly():
 		n.observe(refusing, start)
 	default:
 		n.observe(serving, start)
@@ -219,14 +192,11 @@ func (c *Client) attempt(ctx context.Context, n *node, req request) (*response, 
 
 // send bypasses http.Client, which would send a write again after a redirect.
 func (c *Client) send(ctx context.Context, n *node, req request, asPost bool) (*response, *Error) {
-	timeout, grace, writes := c.config.Timeout, replyGrace, req.method != http.MethodGet
-	if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) < timeout {
-		timeout = time.Until(deadline)
-	}
+	timeout, grace := c.timeLeft(ctx), replyGrace
+	writes := req.method != http.MethodGet && !req.isCheck
 	if req.isSearch && !writes { // A silent node must leave time for the others.
 		timeout, grace = timeout/3, 0
 	}
-	req.query.Set("timeout", milliseconds(timeout))
 	ctx, cancel := context.WithTimeout(ctx, timeout*time.Duration(1+req.extraWaits)+grace)
 	defer cancel()
 
@@ -236,7 +206,11 @@ func (c *Client) send(ctx context.Context, n *node, req request, asPost bool) (*
 		GetConn: func(string) { connected.Store(false) },
 		GotConn: func(httptrace.GotConnInfo) { connected.Store(true) },
 	})
-	method, query := req.method, req.query.Encode()
+	method, query := req.method, strings.TrimPrefix(req.query.Encode()+"&timeout=", "&")
+	query += milliseconds(timeout)
+	if req.isCheck {
+		query, req.body = query+"&owners=check", nil
+	}
 	if asPost {
 		method, query = http.MethodPost, "method="+strings.ToLower(method)+"&"+query
 	}
@@ -246,20 +220,37 @@ func (c *Client) send(ctx context.Context, n *node, req request, asPost bool) (*
 		return nil, invalid("%v", err)
 	}
 	c.setHeaders(out, req.header)
+	if req.mayDecline {
+		out.Header.Set("Quorate-Owners", "first")
+	}
 
 	var body []byte
-	in, err := c.transport.RoundTrip(out)
+	in, err := c.roundTrip(n, out)
 	if err == nil {
 		defer in.Body.Close()
+		if req.onReply != nil && succeeded(req.method, in) &&
+			in.Header.Get("Quorate-Fallbacks")+in.Header.Get("Quorate-Fallback-Only") == "" {
+			req.onReply()
+		}
 		body, err = io.ReadAll(in.Body)
 	}
 	switch {
 	case err != nil:
 		return nil, transportError(ctx, n.url, err, connected.Load(), writes)
 	case !succeeded(req.method, in):
-		return nil, responseError(n.url, in, body, writes)
+		failure := responseError(n.url, in, body, writes)
+		failure.report = parseReport(n, in.Header)
+		return nil, failure
 	}
 	return &response{n, in.Header, body}, nil
+}
+
+// timeLeft returns the time for one request.
+func (c *Client) timeLeft(ctx context.Context) time.Duration {
+	if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) < c.config.Timeout {
+		return time.Until(deadline)
+	}
+	return c.config.Timeout
 }
 
 func (c *Client) setHeaders(out *http.Request, header http.Header) {

@@ -74,7 +74,7 @@ func pair(t *testing.T, faulty http.HandlerFunc) (*Client, *atomic.Int32) {
 		endpoints = append(endpoints, server.URL)
 	}
 	client := open(t, Config{Endpoints: endpoints, Timeout: time.Minute})
-	_, err := client.Bucket("b").Get(ctx, "warm", nil)
+	_, err := client.Bucket("b").Get(ctx, "warm", &ReadOptions{R: Local}) // is never hedged
 	expect(t, err, nil)
 	return client, &requests
 }
@@ -166,6 +166,27 @@ func TestRetriesContinueWithoutHoldingASlot(t *testing.T) {
 	_, err := client.Bucket("b").Get(ctx, "k", nil) // The put succeeds only after this read.
 	expect(t, err, nil)
 	expect(t, <-retried, nil)
+}
+
+func TestReadPassesSilentNode(t *testing.T) {
+	client, _ := pair(t, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
+	call, cancel := context.WithTimeout(ctx, 20*time.Second)
+	defer cancel()
+	_, err := client.Bucket("b").Get(call, "k", nil)
+	expect(t, err, nil)
+}
+
+func TestSlowNodeIsAvoided(t *testing.T) {
+	var requests atomic.Int32
+	client, _ := pair(t, func(w http.ResponseWriter, r *http.Request) {
+		requests.Add(1)
+		w.Header().Set("Quorate-Avoid", "slow")
+		healthy(w, r)
+	})
+	for _, write := range writes {
+		expect(t, write(client), nil)
+	}
+	equal(t, requests.Load(), 1)
 }
 
 func TestRelease06GetsPutAndDelete(t *testing.T) {

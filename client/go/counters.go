@@ -20,7 +20,7 @@ func (c *Client) Counters(name string) *Counters {
 	return &Counters{c.Bucket("$redis." + name)}
 }
 
-// Add changes a counter and returns its total. Of the options, only W, PW and Strict apply.
+// Add changes a counter and returns its total. Only the options W, PW, Strict and Answered apply.
 func (c *Counters) Add(ctx context.Context, key string, amount int64,
 	options *WriteOptions) (int64, error) {
 	req, err := options.request(http.MethodPost, c.bucket.path(key), nil)

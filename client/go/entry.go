@@ -21,6 +21,8 @@ type Entry struct {
 	Expires time.Time
 	// FallbackOnly reports that no owner of the key answered, so stored values may be missing.
 	FallbackOnly bool
+	// Answered counts the owners and fallback nodes that answered.
+	Answered Replicas
 }
 
 // Value returns the only value. It fails with [ErrConflict] if there are several. If there is none,
@@ -37,7 +39,7 @@ func (e *Entry) Value() ([]byte, error) {
 	return nil, ErrNotFound
 }
 
-func parseEntry(body []byte) (*Entry, error) {
+func parseEntry(body []byte, answered Replicas) (*Entry, error) {
 	var reply struct {
 		Values []struct {
 			Value, Encoding string
@@ -49,7 +51,7 @@ func parseEntry(body []byte) (*Entry, error) {
 	if json.Unmarshal(body, &reply) != nil || reply.Values == nil {
 		return nil, malformed(body, false)
 	}
-	entry := &Entry{Context: reply.Context, FallbackOnly: reply.FallbackOnly}
+	entry := &Entry{Context: reply.Context, FallbackOnly: reply.FallbackOnly, Answered: answered}
 	seen, permanent := map[string]bool{}, false
 	for _, version := range reply.Values {
 		value, err := decode(version.Value, version.Encoding)

@@ -36,6 +36,7 @@ type Error struct {
 	Unknown bool   // see ErrUnknownOutcome
 	cause   error
 	lasting bool // a fault of configuration, which a pause does not cure
+	report  report
 }
 
 func (e *Error) Error() string {

@@ -22,6 +22,7 @@ type health int
 
 const (
 	serving  health = iota
+	slow            // It reports itself as slow.
 	refusing        // It answered, but could not serve a request.
 	silent          // It did not answer.
 	down            // It did not answer a probe either.
@@ -29,6 +30,7 @@ const (
 
 type nodeState struct {
 	health     health
+	declared   health    // by the header Quorate-Avoid of its latest response
 	failedAt   time.Time // zero while it is serving
 	answeredAt time.Time
 	probeAt    time.Time // no probe starts before this
@@ -67,8 +69,27 @@ func (n *node) observe(seen health, start time.Time) {
 		state.health, state.failedAt = seen, time.Now()
 		if seen == serving {
 			state.failedAt = time.Time{}
+			state.health = state.declared
 		}
 	})
+}
+
+// roundTrip records whether the node asks to be avoided.
+func (c *Client) roundTrip(n *node, out *http.Request) (*http.Response, error) {
+	in, err := c.transport.Load().RoundTrip(out)
+	if err == nil {
+		n.update(func(state *nodeState) {
+			switch in.Header.Get("Quorate-Avoid") {
+			case "":
+				state.declared = serving
+			case "slow":
+				state.declared = slow
+			default:
+				state.declared = refusing
+			}
+		})
+	}
+	return in, err
 }
 
 // ranked returns first, which may be nil, then the serving nodes in their configured order, and
@@ -103,7 +124,7 @@ func (c *Client) probe(n *node) {
 	if out, err := http.NewRequestWithContext(ctx, http.MethodGet, n.url+"/readyz", nil); err == nil {
 		c.setHeaders(out, nil)
 		out.Close = true // The client may be closed by the time of the answer.
-		if in, err := c.transport.RoundTrip(out); err == nil {
+		if in, err := c.roundTrip(n, out); err == nil {
 			in.Body.Close()
 			if seen = serving; in.StatusCode >= http.StatusInternalServerError {
 				seen = refusing
@@ -119,7 +140,7 @@ func (c *Client) isNativePort(ctx context.Context, n *node) bool {
 	ctx, cancel := context.WithTimeout(ctx, c.config.Timeout)
 	defer cancel()
 	_, address, _ := strings.Cut(n.url, "://")
-	conn, err := c.transport.DialContext(ctx, "tcp", address)
+	conn, err := c.dialer.dial(ctx, "tcp", address)
 	if err != nil {
 		return false
 	}

@@ -52,6 +52,8 @@ type WriteOptions struct {
 	TTL     time.Duration // of a put; 0 selects the bucket's default
 	// Overwrite makes a put without a context replace the values that its coordinator has.
 	Overwrite bool
+	// Answered, unless it is nil, receives the counts of a successful write.
+	Answered *Replicas
 }
 
 func levelQuery(name string, all, owners Level, strict bool) url.Values {
@@ -114,5 +116,6 @@ func (o *WriteOptions) request(method, path string, value []byte) (request, erro
 	}
 	// The transport may still read the body after a failed call has returned, so it gets a copy.
 	body := append([]byte(nil), value...)
-	return request{method: method, path: path, query: query, header: header, body: body}, nil
+	return request{method: method, path: path, query: query, header: header, body: body,
+		answered: o.Answered}, nil
 }

@@ -42,7 +42,7 @@ func (c *Client) do(ctx context.Context, req request) (*response, error) {
 	}
 	c.budget.add(0.1)
 	giveUp := time.Now().Add(c.config.Timeout)
-	res, failure := c.round(ctx, req)
+	res, failure := c.ownersFirst(ctx, req)
 	req.first = nil
 	for retry := 1; res == nil; retry++ {
 		if failure.final(ctx) || failure.lasting || time.Now().After(giveUp) {
@@ -57,9 +57,12 @@ func (c *Client) do(ctx context.Context, req request) (*response, error) {
 		if failure := c.acquireSlot(ctx, failure); failure != nil {
 			return nil, failure
 		}
-		if res, failure = c.round(ctx, req); res != nil {
+		if res, failure = c.ownersFirst(ctx, req); res != nil {
 			c.budget.add(2)
 		}
+	}
+	if req.answered != nil {
+		*req.answered = res.replicas()
 	}
 	return res, nil
 }
@@ -91,10 +94,9 @@ func (c *Client) isStalledSince(since time.Time) bool {
 
 // round asks each node at most once. A node that answers from fallback nodes alone may be cut off
 // from the key's owners, so its response counts only if no other node does better.
-// It releases the caller's slot, so that other calls can run during a backoff.
 func (c *Client) round(ctx context.Context, req request) (fallback *response, reported *Error) {
-	defer func() { <-c.slots }()
-	for _, n := range c.ranked(req.first) {
+	nodes := c.ranked(req.first)
+	for i, n := range nodes {
 		if err := ctx.Err(); err != nil {
 			return fallback, interrupted(err, reported)
 		}
@@ -102,14 +104,21 @@ func (c *Client) round(ctx context.Context, req request) (fallback *response, re
 		if req.isSearch && n.load().health == down {
 			continue
 		}
-		res, failure := c.attempt(ctx, n, req)
+		var res *response
+		var failure *Error
+		if req.mayHedge && i == 0 && len(nodes) > 1 {
+			res, failure = c.hedge(ctx, n, nodes[1], req)
+		} else {
+			res, failure = c.attempt(ctx, n, req)
+		}
 		switch {
 		case failure == nil && !res.isFallbackOnly():
 			return res, nil
 		case failure == nil && fallback == nil:
 			fallback = res
 		case failure == nil:
-		case failure.final(ctx) || failure.Code == "OVERLOADED" && fallback == nil:
+		case failure.final(ctx), failure.report.needed > 0,
+			failure.Code == "OVERLOADED" && fallback == nil:
 			return fallback, failure
 		case reported == nil || failure.Code != "CONNECT": // A node's reason says more.
 			reported = failure

@@ -9,8 +9,9 @@
 const { performance } = require('perf_hooks');
 const { Directory } = require('./directory');
 const { Discovery } = require('./discovery');
-const { QuorateError, pack, stamp } = require('./wire');
-const { SILENCE_MS, codeAndText, wayOf } = require('./link');
+const { ownersOf, readFromOwners, survey } = require('./owners');
+const { QuorateError, lastOptionsAt, pack, stamp, withOwnersFirst } = require('./wire');
+const { NO_ANSWER, SILENCE_MS, codeAndText, wayOf } = require('./link');
 
 const TIMEOUT_MS = 2000;
 const TIMEOUT_MS_MAX = 60000;
@@ -18,11 +19,13 @@ const OPERATIONS_MAX = 1024; // under way at once; the others wait for their tur
 const QUEUE_MS_MAX = 60000;
 const SWEEP_MS = 20;
 const STALL_MS = 100; // for so long the program itself was busy
+const STALLS_MAX = 10; // of one operation; enough turns to connect, log in and get an answer
 const GRACE_MS = 100; // a node's TIMEOUT, which can tell more, comes before ours
 const PATIENCE_MS = 50; // a node has at least so long before another is asked
 const DOUBT_MS = 500; // silent so long, its connection is given up too
 const PAUSE_MS_MAX = 400;
 const ATTEMPTS_MAX = 6; // that reach a node
+const RESEND_MAX = 64 << 10; // a larger request is never sent to a node that may decline it
 const CHANGES = ['put', 'delete', 'expire', 'add', 'bucket_set'];
 const KEYED = ['get', 'put', 'delete', 'expire', 'add', 'group'];
 const REGIONAL = [...KEYED, 'changes'];
@@ -108,15 +111,20 @@ class Operation {
         this.only = only; // this site, or undefined
         this.source = options.source; // for the put of an update, the site that served its read
         this.member = options.member; // the id of the node that must answer; others relay to it
-        this.request = this.member && { params, options };
+        this.request = { params, options };
         this.isRelayed = false;
         this.lostLogins = null; // the nodes that have asked for a new login
         this.startedAt = performance.now();
         this.timeout = timeoutOf(options);
         this.bytes = pack(method, params, options, this.isTimed, cluster.valueMax);
+        this.optionsAt = lastOptionsAt();
+        this.seeksOwners = Boolean(this.route) && !only && !options.if &&
+            (cluster.discovery.isOn || cluster.directory.endpoints.length > 1);
+        this.isOnce = false; // a step of another operation, which is not retried
+        this.hedges = 0; // slow nodes that were left for another one
+        this.stalls = 0;
         this.tried = []; // sites
         this.attempts = 0; // that a node heard of
-        this.wasSlow = false; // a node that was left for another one
         this.failure = null; // the last
         this.firstReply = null; // during a search, the arguments of take() that started it
         this.hasSearched = false;
@@ -171,7 +179,42 @@ class Operation {
             const node = this.isRelayed ? this.member : undefined;
             this.bytes = pack(this.method, params, { ...options, node }, this.isTimed);
         }
-        return stamp(this.bytes, this.id, this.deadline - now, this.isTimed);
+        return stamp(this.bytesFor(this.link), this.id, this.deadline - now, this.isTimed);
+    }
+
+    // A node that reaches too few owners declines a write, and reports how many it reaches.
+    bytesFor({ hello }) {
+        if (this.isRead || !this.seeksOwners || this.firstReply || !hello.owners_option)
+            return this.bytes;
+        if (this.bytes.length <= RESEND_MAX)
+            return withOwnersFirst(this.bytes, this.optionsAt);
+        if (!hello.degraded && !this.cluster.directory.topology?.down.size)
+            return this.bytes;
+        const options = { ...this.request.options, owners: 'check' };
+        return pack(this.method, this.keyParams, options, true);
+    }
+
+    get keyParams() {
+        return this.method === 'put' ? [...this.route, ''] : this.route;
+    }
+
+    // Repeats a read at one site or, with 'check', asks for its report. A failure gives {}.
+    askOnce(site, ms, owners) {
+        const options = { ...this.request.options, owners, timeout: Math.max(Math.floor(ms), 1) };
+        const step = new Operation(this.cluster, this.method, this.keyParams, options, site);
+        step.isOnce = step.hasSearched = true;
+        if (!owners) // The application may have reused the buffer of its key.
+            step.bytes = Buffer.from(this.bytes);
+        this.cluster.operations.add(step);
+        step.start(performance.now());
+        return step.promise.catch(({ result }) => (owners ? result : {}));
+    }
+
+    async declined(site, { owners_reachable: reached = 0, owners_needed: needed, region }) {
+        [this.seeksOwners, this.alarm, this.tried] = [false, Infinity, []];
+        const better = reached < needed && await survey(this, site, reached, region);
+        if (!this.isOver)
+            this.try(performance.now(), better || site);
     }
 
     // The node has said its first word: true where this may leave.
@@ -184,7 +227,9 @@ class Operation {
         if (this.cluster.directory.allows(this, this.link.site))
             return true;
         this.link.forget(this);
-        if (this.firstReply)
+        if (this.isOnce)
+            this.fail(new Failure('CONNECT', 'the node is in another region', {}));
+        else if (this.firstReply)
             this.search(performance.now());
         else
             this.try(performance.now());
@@ -204,7 +249,8 @@ class Operation {
     // Sets when to look again for an answer.
     wait(now) {
         const left = this.deadline - now;
-        const patience = this.link.isUp ? Math.min(left / 2, this.cluster.patience()) : left / 8;
+        const usual = Math.max(this.cluster.patience(), PATIENCE_MS);
+        const patience = this.link.isUp ? Math.min(left / 2, usual * 2 ** this.hedges) : left / 8;
         this.alarm = this.deadline + GRACE_MS;
         if (this.mayLeaveInSearch())
             this.alarm = now + left / 3;
@@ -212,7 +258,15 @@ class Operation {
             this.alarm = now + Math.max(patience, PATIENCE_MS);
     }
 
+    // After the program was busy, the replies that came since the previous sweep may be unread.
+    isDueInStall(now, previous) {
+        return ++this.stalls > STALLS_MAX && previous >= this.alarm &&
+            (previous >= this.deadline || now < this.deadline);
+    }
+
     ring(now) {
+        if (this.link?.isDelivering(now, this.deadline))
+            return;
         if (this.mayLeaveInSearch())
             this.searchSilent(now);
         else if (this.link === null)
@@ -234,7 +288,7 @@ class Operation {
         if (!isWell || link.isUp && !isLost && !cluster.spend())
             return false;
         link.forget(this, link.isUp && now - this.askedAt >= DOUBT_MS);
-        this.wasSlow = this.wasSlow || link.isUp;
+        this.hedges += link.isUp;
         if (link.isUp)
             this.attempts++;
         else
@@ -244,11 +298,13 @@ class Operation {
     }
 
     late(now) {
-        const { address } = this.link.site;
+        const { site: { address }, socket, obstacle } = this.link;
         const text = `no answer from ${address} in ${Math.round(now - this.startedAt)} ms`;
+        const failure = !socket.connecting ? new Failure('TIMEOUT', text, { sent: this.isSent })
+            : new Failure('CONNECT', `cannot connect to ${address}: ${obstacle}`, {});
         this.link.forget(this, true);
         this.link = null;
-        this.fail(new Failure('TIMEOUT', text, { sent: this.isSent }));
+        this.fail(failure);
     }
 
     // ---- searching
@@ -300,7 +356,9 @@ class Operation {
             this.cluster.discovery.notice(result);
         const lacksOwners = error ? error.startsWith('UNAVAILABLE ') && !result.acks
             : result.fallback_only;
-        if (lacksOwners && this.route && !this.hasSearched) {
+        if (result.owners_needed && this.seeksOwners) {
+            this.declined(link.site, result);
+        } else if (lacksOwners && this.route && !this.hasSearched) {
             if (!this.firstReply) // Owners that were only slow get another chance.
                 [this.firstReply, this.tried] = [[link, error, result], [link.site]];
             this.search(performance.now());
@@ -320,6 +378,18 @@ class Operation {
             this.cluster.learn(performance.now() - this.askedAt);
             result.source = link.site;
         }
+        if (this.route && !result.fallbacks)
+            result.fallbacks = 0;
+        const owners = this.isRead && this.seeksOwners && result.fallbacks && ownersOf(result);
+        if (owners > 0 && owners < (result.r || Infinity)) {
+            this.alarm = Infinity;
+            readFromOwners(this, link.site, result).then((best) => this.succeed(best));
+        } else {
+            this.succeed(result);
+        }
+    }
+
+    succeed(result) {
         this.cluster.ended(this);
         this.resolve(result);
     }
@@ -329,7 +399,7 @@ class Operation {
         const isOld = this.isRelayed && code === 'INVALID' && text.includes(': no option ');
         const isLoginLost = code === 'DENIED' && text.endsWith('log in again') && site.way.login;
         this.failure = new Failure(code, text, { answered: true, result });
-        if ([...OF_NODE, 'UNAVAILABLE', 'STALE'].includes(code))
+        if ([...OF_NODE, 'UNAVAILABLE', 'STALE'].includes(code) && !this.isOnce)
             this.cluster.discovery.isOutdated = true;
         if (code === 'SHUTDOWN')
             site.failed();
@@ -355,12 +425,13 @@ class Operation {
         this.link = null;
         if (isAnswer || this.isSent || !this.failure || !this.failure.answered && !member)
             this.failure = new Failure(code, text, { answered: isAnswer, sent: this.isSent });
-        this.again(true);
+        this.again(true, code === 'CONNECT' && !member && text.endsWith(NO_ANSWER));
     }
 
     // Asks again where that does no harm and there is hope. Where the way or the node was at fault:
     // at once, and for free, a node that was not asked yet. Else after a pause, within the budget.
-    again(isOfSite) {
+    // `isSilent`: connecting has timed out, which is retried until the deadline.
+    again(isOfSite, isSilent = false) {
         const { cluster, failure, tried } = this;
         const now = performance.now();
         const isReadLate = this.isRead && failure.code === 'TIMEOUT';
@@ -368,14 +439,14 @@ class Operation {
             this.search(now);
             return;
         }
-        const isFree = isOfSite && !this.only &&
-            cluster.directory.choices(this, now).some((site) => !tried.includes(site));
+        const isFree = isOfSite && !this.only && (isSilent ||
+            cluster.directory.choices(this, now).some((site) => !tried.includes(site)));
         if (!isFree || failure.answered || failure.sent)
             this.attempts++;
         const pause = 1 + Math.random() * Math.min(10 << this.attempts, PAUSE_MS_MAX);
         this.alarm = now + (isFree ? 0 : pause);
-        const isLasting = failure.isLasting() && !this.wasSlow;
-        if (!failure.isRetryable(this.isRead) || this.attempts >= ATTEMPTS_MAX ||
+        const isLasting = failure.isLasting() && this.hedges === 0;
+        if (!failure.isRetryable(this.isRead) || this.attempts >= ATTEMPTS_MAX || this.isOnce ||
             this.alarm >= this.deadline || !isFree && (isLasting || !cluster.spend()))
             this.fail(failure);
         else if (isFree)
@@ -551,16 +622,19 @@ class Cluster {
     sweep() {
         const now = performance.now();
         this.findTorn(); // an endpoint may have connected in the background
-        const isStalled = now - this.swept > STALL_MS;
+        const [isStalled, previous] = [now - this.swept > STALL_MS, this.swept];
         this.swept = now;
-        if (isStalled) // what has come meanwhile is read first
-            return;
         for (const operation of this.operations) {
-            if (now >= operation.alarm)
+            if (isStalled ? operation.isDueInStall(now, previous) : now >= operation.alarm)
                 operation.ring(now);
         }
+        if (isStalled)
+            return;
         for (const operation of this.line.all())
             operation.queue(now);
+        // The checks that outlive their survey must not keep the process alive.
+        if (this.line.size === 0 && [...this.operations].every(({ isOnce }) => isOnce))
+            this.operations.forEach((step) => step.fail(new Failure('CLOSED', 'abandoned', {})));
         for (const link of this.directory.links())
             link.sweep(now, this.operations.size === 0);
         if (this.operations.size === 0) {

@@ -126,12 +126,18 @@ class Directory {
             .sort((a, b) => topology.down.has(a) - topology.down.has(b));
     }
 
-    // The next node that may reach the key's owners, unless all were tried or keep failing.
-    chooseUntried(operation, withEndpoints, now) {
+    // The nodes that may reach the key's owners. Those that have failed are probed.
+    candidates(operation, withEndpoints, now) {
         const owners = this.ownerIds(operation.route).map((id) => this.members.get(id));
-        const sites = [...owners, ...withEndpoints ? this.endpoints : []].filter(
-            (site) => !operation.tried.includes(site) && this.allows(operation, site));
+        const sites = new Set([...owners, ...withEndpoints ? this.endpoints : []]);
         sites.forEach((site) => site.probe(now));
+        return [...sites].filter((site) => this.allows(operation, site));
+    }
+
+    // The next of them, unless all were tried or keep failing.
+    chooseUntried(operation, withEndpoints, now) {
+        const sites = this.candidates(operation, withEndpoints, now).filter(
+            (site) => !operation.tried.includes(site));
         return sites.find((site) => site.isPrompt(now)) || sites.find((site) => site.failures < 2);
     }
 

@@ -231,6 +231,8 @@ export interface Entry {
      * such a read throws UNAVAILABLE instead.
      */
     readonly fallbackOnly: boolean;
+    /** How many of the `replies` came from fallback nodes rather than owners. */
+    readonly fallbacks?: number;
     readonly explain?: Explanation;
 }
 
@@ -239,6 +241,8 @@ export interface Written {
     context: Buffer | null;
     /** How many replicas stored the write durably, of the `w` that were required. */
     acks: number;
+    /** How many of those are fallback nodes rather than owners. */
+    fallbacks?: number;
     w: number;
     /** Identifies this write. */
     dot: string;
@@ -353,7 +357,11 @@ export class Bucket {
         change: (value: Buffer | undefined) => Bytes | undefined | Promise<Bytes | undefined>,
         options?: UpdateOptions,
     ): Promise<Buffer | undefined>;
-    /** Like `update`, but `change` works on decoded JSON values. `merge` still works on bytes. */
+    /**
+     * Like `update`, but `change` works on decoded JSON values. `merge` still works on bytes.
+     * `change` sees integers beyond 2^53 rounded, but they keep their stored digits. Only if two of
+     * them round to the same Number are they written rounded, with a warning.
+     */
     updateJson<T>(
         key: Bytes,
         change: (value: T | undefined) => T | undefined | Promise<T | undefined>,

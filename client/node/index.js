@@ -85,6 +85,32 @@ function fromJson(bytes) {
     }
 }
 
+// Replaces the numbers of a JSON text that are too large for a Number to hold every digit.
+function mapUnsafeNumbers(text, replace) {
+    let isInString = false;
+    return text.replace(/\\.|"|-?\d[\d.eE+-]*/g, (token) => {
+        isInString = isInString !== (token === '"');
+        return !isInString && Math.abs(token) > Number.MAX_SAFE_INTEGER ? replace(token) : token;
+    });
+}
+
+// Gives the integers that JSON.parse has rounded the digits that they have in the stored value.
+function restoreIntegers(text, stored) {
+    const originals = new Map();
+    if (!/\d{16}/.test(stored))
+        return text;
+    mapUnsafeNumbers(String(stored), (token) => {
+        originals.set(Number(token), (originals.get(Number(token)) || new Set()).add(token));
+    });
+    return mapUnsafeNumbers(text, (token) => {
+        const [original, other] = originals.get(Number(token)) || [token];
+        if (other)
+            process.emitWarning(`updateJson: ${original} and ${other} are both written as ${
+                token}; store such integers as strings, or use update()`);
+        return other ? token : original;
+    });
+}
+
 // Rejects a single key, which JavaScript would iterate character by character.
 function listOf(what, items) {
     if (typeof items === 'string' || items instanceof Uint8Array || !Object(items)[Symbol.iterator])
@@ -128,6 +154,7 @@ class Entry {
         this.versions = result.values;
         this.context = result.context;
         this.replies = result.replies;
+        this.fallbacks = result.fallbacks || 0;
         this.r = result.r;
         this.unanimous = result.unanimous;
         this.fallbackOnly = result.fallback_only === true;
@@ -255,7 +282,7 @@ class Bucket {
             if (changed === undefined && !isDeepStrictEqual(decoded, fromJson(bytes)))
                 process.emitWarning('updateJson: the function changed its argument but returned ' +
                     'undefined, so nothing was written; return the new value');
-            return changed === undefined ? undefined : toJson(changed);
+            return changed === undefined ? undefined : restoreIntegers(toJson(changed), bytes);
         }, options));
     }
 

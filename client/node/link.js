@@ -8,14 +8,23 @@
 // is answered, and may be taken elsewhere meanwhile. What is asked in one turn leaves in one write.
 'use strict';
 
+const { X509Certificate } = require('crypto');
+const dns = require('dns');
 const fs = require('fs');
 const net = require('net');
 const tls = require('tls');
+const { resolve } = require('path');
 const { performance } = require('perf_hooks');
+const { setTimeout: sleep } = require('timers/promises');
 const { QuorateError, pack, readMessage, stamp } = require('./wire');
 
 const REPLY_MAX = 256 << 20;
-const CONNECT_MS = 1000;
+const UNWANTED_MAX = 256 << 10; // a larger unwanted reply costs more than a new connection
+const CONNECT_MS = 1000; // for the last address of a name
+const ADDRESS_MS = 250; // for each earlier address; both grow after a failure
+const LOOKUP_MS = 1000; // after this, the result of the previous lookup is used
+const PING_MS = 1000; // between pings, while a node is a candidate for requests
+const NO_ANSWER = 'no answer in time';
 const LOGIN_MS = 10000; // a node may have many to check, and rejects a password a second late
 const SILENCE_MS = 100; // a node that owes answers and says nothing for so long is not preferred
 const AVOID_MS = 250; // after a failure, doubled each time up to AVOID_MS_MAX
@@ -27,11 +36,12 @@ const PING = pack('ping', [], {}, false); // its id is 0, which no question has
 
 class Link {
     constructor(site) {
-        const { host, port, way: { secure } } = site;
         this.site = site;
         this.isUp = false;
         this.isKnown = false; // the node has answered the ping: a login is under way
         this.nodeId = undefined; // from that answer
+        this.hello = {}; // the latest answer to a ping
+        this.pingedAt = performance.now();
         this.warmAt = 0;
         this.isEnded = false;
         this.questions = new Map(); // operations by id, oldest first
@@ -40,11 +50,32 @@ class Link {
         this.leaving = []; // operations, at the end of the turn
         this.heard = 0; // how often bytes came
         this.since = performance.now(); // it has been silent, if it owes anything
-        this.until = this.since + CONNECT_MS; // it must be up
         this.chunks = []; // of an answer that has not come whole
         this.size = 0;
         this.wanted = 1;
-        const to = { host, port, noDelay: true, autoSelectFamily: true };
+        this.arriving = 0; // the id of that answer, if it is known
+        this.arrivingSince = 0;
+        this.connect(site);
+    }
+
+    connect({ host, port, failures, way: { secure } }) {
+        const addressMs = ADDRESS_MS * (failures ? 4 : 1);
+        const allowTime = (addresses) => {
+            const ms = CONNECT_MS * (failures ? 2 : 1) + addressMs * (addresses - 1);
+            [this.until, this.obstacle] = [performance.now() + ms, NO_ANSWER];
+        };
+        const lookup = (name, options, done) => {
+            [this.until, this.obstacle] = [Infinity, 'the name lookup has not finished'];
+            this.site.lookUp(options).then((results) => {
+                allowTime([results[1]].flat().length);
+                done(...results);
+            });
+        };
+        const to = { host, port, lookup, noDelay: true, autoSelectFamily: true,
+            autoSelectFamilyAttemptTimeout: addressMs };
+        allowTime(1);
+        if (secure?.reload)
+            secure.reload();
         this.socket = secure ? tls.connect({ ...to, ...secure }) : net.connect(to);
         this.socket.unref(); // operations keep the process alive, see Cluster.sweep
         this.socket.on(secure ? 'secureConnect' : 'connect', () => this.greet());
@@ -80,6 +111,22 @@ class Link {
         this.since = performance.now();
         this.isOwing = true;
         this.socket.write(stamp(Buffer.from(PING), this.nextId()));
+    }
+
+    // 1 if the node reports itself as slow, and 2 if cut off. Renews an old report.
+    avoidance(now) {
+        if (now > this.pingedAt + PING_MS && this.hello.owners_option) { // since release 0.8
+            this.pingedAt = now;
+            this.socket.write(PING);
+        }
+        return Math.min(this.hello.avoid || 0, 2);
+    }
+
+    // A wanted answer is arriving. Once its rate is known, that must meet the deadline.
+    isDelivering(now, deadline) {
+        const [took, left] = [now - this.arrivingSince, deadline - now];
+        return this.questions.has(this.arriving) && now - this.since < left / 4 &&
+            (took < left / 2 || took * (this.wanted - this.size) < left * this.size);
     }
 
     ask(operation) {
@@ -138,6 +185,9 @@ class Link {
         this.since = performance.now();
         this.chunks.push(bytes);
         this.size += bytes.length;
+        const isLarge = this.arriving && Math.max(this.size, this.wanted) > UNWANTED_MAX;
+        if (isLarge && !this.questions.has(this.arriving))
+            this.retire(); // Only closing stops the transfer.
         if (this.size < this.wanted)
             return;
         const all = this.chunks.length === 1 ? bytes : Buffer.concat(this.chunks);
@@ -156,6 +206,7 @@ class Link {
             if (end === undefined)
                 break;
             at = end;
+            this.arriving = 0;
             this.answered(...message);
         }
         return at;
@@ -169,6 +220,8 @@ class Link {
                 throw new Error('too large');
             if (read.end !== undefined)
                 checkAnswer(read.message);
+            else if (!this.arriving)
+                [this.arriving, this.arrivingSince] = [idOf(bytes, at), this.since];
             return read;
         } catch (error) {
             this.end('PROTOCOL',
@@ -180,7 +233,9 @@ class Link {
     answered(type, id, error, answer) {
         const result = answer || {};
         const operation = this.questions.get(id);
-        if (id === 0) {
+        if (id === 0 && !error && (this.isUp || !this.isKnown)) // not the login
+            this.hello = result;
+        if (id === 0 && !this.isUp) {
             this.greeted(error, result);
         } else if (operation) { // else it was given up
             this.forget(operation);
@@ -233,7 +288,7 @@ class Link {
     sweep(now, isIdle) {
         const isWaited = !this.socket.connecting && this.questions.size > 0;
         if (!this.isUp && !isWaited && (now >= this.until || isIdle && this.socket.connecting))
-            this.broke('no answer in time');
+            this.broke(this.obstacle);
         else if (this.isOwing && this.questions.size === 0 && now - this.since > CONNECT_MS)
             this.broke('the node stopped responding');
     }
@@ -265,6 +320,11 @@ class Link {
     }
 }
 
+// The id of an incomplete answer, if that has arrived.
+function idOf(bytes, at) {
+    return readMessage(bytes, at + 2).message;
+}
+
 function checkAnswer([type, , error]) {
     if (type !== 1 || error !== null && typeof error !== 'string')
         throw new Error('no answer');
@@ -276,13 +336,34 @@ function codeAndText(error) {
     return [code, error.slice(code.length + 1)];
 }
 
+// Options for tls.connect from the paths of the CA, certificate and key, each of which is optional.
+// Their reload() keeps the working context while a file is missing or invalid.
+function tlsOfFiles(...names) {
+    const paths = names.map((name) => name && resolve(name));
+    const read = () => paths.map((path) => (path ? fs.readFileSync(path) : undefined));
+    const contextOf = ([ca, cert, key = cert]) => tls.createSecureContext({ ca, cert, key });
+    return {
+        secureContext: contextOf(read()),
+        reload() {
+            try {
+                // A pipe can be read only once, and a context accepts a CA without a certificate.
+                if (paths.some((path) => path && !fs.statSync(path).isFile()))
+                    return;
+                const files = read();
+                if (!files[0] || new X509Certificate(files[0]))
+                    this.secureContext = contextOf(files);
+            } catch (error) {
+                // The next connection tries again.
+            }
+        },
+    };
+}
+
 // A node's directory has no client certificate, but still serves a user with a password.
 function tlsOfSecrets(directory) {
     try {
         const path = `${directory}/admin.pem`;
-        const cert = fs.existsSync(path) ? fs.readFileSync(path) : undefined;
-        const ca = fs.readFileSync(`${directory}/ca.crt`);
-        return { secureContext: tls.createSecureContext({ ca, cert, key: cert }) };
+        return tlsOfFiles(`${directory}/ca.crt`, fs.existsSync(path) && path);
     } catch (error) {
         throw new QuorateError('INVALID', `secrets: cannot use ${directory}: ${error.message}`);
     }
@@ -290,14 +371,11 @@ function tlsOfSecrets(directory) {
 
 // What the environment says, as to the command line; undefined: no TLS.
 function secureNamed({ env } = process) {
-    const [ca, cert, key] = ['CA', 'CERT', 'KEY'].map((name) => {
-        const path = env[`QUORATE_TLS_${name}`];
-        return path ? fs.readFileSync(path) : undefined;
-    });
+    const [ca, cert, key] = ['CA', 'CERT', 'KEY'].map((name) => env[`QUORATE_TLS_${name}`]);
     if (!ca && !cert && env.QUORATE_TLS !== 'no' && env.QUORATE_SECRETS)
         return { ...tlsOfSecrets(env.QUORATE_SECRETS), advice: SECRETS_ADVICE };
     const isWanted = ca || cert || !['', 'no', undefined].includes(env.QUORATE_TLS);
-    return isWanted ? { ca, cert, key: key || cert } : undefined;
+    return isWanted ? tlsOfFiles(ca, cert, key) : undefined;
 }
 
 // The same of who logs in; undefined: nobody does.
@@ -328,6 +406,8 @@ class Site {
         this.host = v6 || name;
         this.port = Number(port);
         this.link = null;
+        this.lookup = null; // in progress
+        this.resolved = null; // the results of the last successful one
         this.clusterId = ''; // of the node that was met here last
         this.nodeId = undefined;
         this.failures = 0; // since it last answered
@@ -342,6 +422,19 @@ class Site {
     open() {
         this.link = this.link || new Link(this);
         return this.link;
+    }
+
+    // Gives the arguments for the callback of dns.lookup. A lookup outlives its link, so that a
+    // later one can connect while a name server is down.
+    lookUp(options) {
+        this.lookup = this.lookup || new Promise((done) => {
+            dns.lookup(this.host, options, (...results) => done(results));
+        }).then((results) => {
+            [this.lookup, this.resolved] = [null, results[0] ? this.resolved : results];
+            return results;
+        });
+        return !this.resolved ? this.lookup
+            : Promise.race([this.lookup, sleep(LOOKUP_MS, this.resolved, { ref: false })]);
     }
 
     // Explains why the answer to the first ping does not come from the expected member.
@@ -386,15 +479,15 @@ class Site {
 
     isPrompt(now) {
         return this.isUp && now >= Math.max(this.avoidUntil, this.link.warmAt) &&
-            !this.isSilent(now);
+            !this.link.avoidance(now) && !this.isSilent(now);
     }
 
     // The lower the better.
     cost(now) {
         const owed = this.link ? this.link.questions.size : 0;
         return (this.failures ? 1e12 : 0) + (this.isSilent(now) ? 1e9 : 0) +
-            owed + (this.isUp ? 0 : BUSY);
+            owed + (this.isUp ? this.link.avoidance(now) * 1e5 : BUSY);
     }
 }
 
-module.exports = { Site, codeAndText, tlsOfSecrets, wayOf, SILENCE_MS };
+module.exports = { Site, codeAndText, tlsOfSecrets, wayOf, NO_ANSWER, SILENCE_MS };

@@ -7,6 +7,7 @@
 const VALUE_MAX = 8 << 20; // unless nodes are configured otherwise
 const SCRATCH = 1 << 14;
 const DEPTH_MAX = 16;
+const OWNERS_FIRST = Buffer.from('\xa6owners\xa5first', 'latin1');
 
 class QuorateError extends Error {
     constructor(code, text, unknown = false) {
@@ -88,6 +89,9 @@ class Packer {
             this.room(9);
             this.bytes[this.at] = 0xcb;
             this.at = this.bytes.writeDoubleBE(value, this.at + 1);
+        } else if (typeof value !== 'string' && /^(amount|ttl|max_.*)$/.test(name)) {
+            throw new QuorateError('INVALID',
+                `${name} must be a whole Number, not ${typeof value}`);
         } else {
             this.data(value, name, 0, name === 'cursor' ? Infinity : 1 << 20);
         }
@@ -140,6 +144,7 @@ const WIRE = {
     parts: 'parts',
     marks: 'mark_ms',
     waitMs: 'wait_ms',
+    owners: 'owners',
 };
 
 // What stands before the options, with its least and most bytes.
@@ -159,6 +164,7 @@ function pack(method, params, options, isTimed, valueMax = VALUE_MAX) {
         const [what, least, most] = (method === 'login' ? LOGIN_PARAMS : PARAMS)[i];
         packer.data(data, what, least, i === 2 ? valueMax : most);
     });
+    packer.optionsAt = packer.at;
     packer.byte(0x80 | names.length + isTimed);
     for (const name of names) {
         packer.text(WIRE[name]);
@@ -172,6 +178,19 @@ function pack(method, params, options, isTimed, valueMax = VALUE_MAX) {
     }
     return packer.take();
 }
+
+// A copy of a packed write that a node declines if it reaches too few owners.
+function withOwnersFirst(request, optionsAt) {
+    const copy = Buffer.allocUnsafe(request.length + OWNERS_FIRST.length);
+    copy.set(request);
+    copy.copyWithin(optionsAt + OWNERS_FIRST.length, optionsAt);
+    copy.set(OWNERS_FIRST, optionsAt + 1);
+    copy[optionsAt]++;
+    return copy;
+}
+
+// Where the options of the request that was packed last begin.
+const lastOptionsAt = () => packer.optionsAt;
 
 function stamp(request, id, leftMs, isTimed) {
     request.writeUInt32BE(id, 3);
@@ -295,4 +314,6 @@ function readMessage(bytes, at) {
     }
 }
 
-module.exports = { QuorateError, VALUE_MAX, pack, stamp, checkBucket, readMessage };
+module.exports = {
+    QuorateError, VALUE_MAX, pack, stamp, checkBucket, lastOptionsAt, readMessage, withOwnersFirst,
+};

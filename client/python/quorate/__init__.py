@@ -28,7 +28,7 @@ from quorate._async import AsyncClient
 from quorate._errors import (ConflictError, DeniedError, Error, GapError, InvalidError,
                              NetworkError, PreconditionError, RequestTimeoutError, UnavailableError)
 from quorate._lock import AsyncLease
-from quorate._thread import Thread
+from quorate._thread import Thread, for_caller
 from quorate._update import Update, run_here
 from quorate._version import version
 from quorate._watch import Event, feed_options
@@ -275,7 +275,7 @@ class Client:
         never repeats a fencing number. Do not delete or write the key in any other way. After an
         Error with `unknown`, the lock may stay taken for `ttl`."""
         check_callback("lock: on_lost", on_lost)
-        notify = threading.Thread(target=on_lost, daemon=True).start if on_lost else None
+        notify = on_lost and for_caller(threading.Thread(target=on_lost, daemon=True).start)
         lease = self._wait(self._calls.lock(key, ttl, wait=wait, renew=renew, on_lost=notify,
                                             timeout=timeout))
         return Lease(lease, self._thread)

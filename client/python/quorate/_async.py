@@ -148,7 +148,7 @@ class AsyncClient:
         await self.close()
 
     async def close(self) -> None:
-        self._clusters.close()
+        await self._clusters.close()
         await asyncio.sleep(0)  # the loop closes the sockets
 
     def _params(self, key: Bytes, *others: Any) -> list[Any]:
@@ -259,7 +259,7 @@ class AsyncClient:
         bucket = copy.copy(self)
         bucket._levels = {}  # a lock always uses a majority
         lease = AsyncLease(bucket, key, ttl, timeout)
-        await lease._acquire(wait)
+        await lease._shield(lease._acquire(wait))
         if renew or on_lost:
             lease._keeper = self._cluster.spawn(lease._keep(renew, on_lost))
         return lease

@@ -7,12 +7,12 @@ import contextlib
 import math
 import random
 import struct
-import threading
 import time
 import weakref
 from collections.abc import AsyncIterator, Coroutine
 from typing import Any, NamedTuple
 
+from quorate._dial import stagger
 from quorate._directory import Directory
 from quorate._errors import LASTING, OF_NODE, Error, judge
 from quorate._link import Link, Member, Node, Outcome, Way
@@ -27,6 +27,7 @@ IN_FLIGHT_MAX = 1024  # further requests wait in a queue
 REFRESH = 30.0  # the topology is fetched at this interval,
 REFRESH_UNSETTLED = 2.0  # or at this one while it is unknown or a member is down,
 REFRESH_OUTDATED = 0.25  # or at this one after signs of a change
+RESEND_MAX = 64 << 10  # a larger value is never sent to a node that may decline it
 KEYED = {"get", "put", "delete", "expire", "add", "group"}
 REGIONAL = KEYED | {"changes"}
 TIMED = KEYED | {"bucket_set", "bucket_show"}
@@ -58,11 +59,19 @@ class Ask:
         self.tried: list[Node] = []
         self.failure: Error | None = None  # the last one
         self.searched: list[Node] = []  # the node that caused a search, and those that it asked
+        self.owners = ""  # the protocol's option, for nodes that have it: "first" or "check"
+        self.has_surveyed = False
+        self.hedges = 0
         # of the present attempt
         self.link: Link
         self.heard = 0.0  # when the node had last said something
         self.future: asyncio.Future[Outcome]
         self.timer: asyncio.TimerHandle
+
+    def copy(self, owners: str) -> Ask:
+        other = Ask(self.method, self.params)
+        other.owners, other.deadline = owners, self.deadline
+        return other
 
     def is_relayed(self) -> bool:
         return self.member not in ("", self.link.node_id)
@@ -72,6 +81,9 @@ class Ask:
         params = self.params
         if self.is_relayed():
             params = [*params[:-1], params[-1] | {"node": self.member}]
+        if self.owners and "owners_option" in self.link.hello:
+            value = [b""] if self.owners == "check" and self.method == "put" else params[2:-1]
+            params = [*params[:2], *value, params[-1] | {"owners": self.owners}]
         if self.method in TIMED or self.is_relayed():
             left = {"timeout_ms": max(1, round((self.deadline - now) * 1000))}
             params = [*params[:-1], params[-1] | left]
@@ -87,23 +99,30 @@ class Clusters:
     def __init__(self, settings: Settings) -> None:
         self.newest = Cluster(settings)  # reports bad endpoints before the first request
         self.by_loop: dict[asyncio.AbstractEventLoop, Cluster] = {}
-        self.lock = threading.Lock()
+        self.cleanups: set[asyncio.Task[None]] = set()  # releasing the locks of cancelled calls
         self.is_closed = False
 
     def current(self) -> Cluster:
         loop = asyncio.get_running_loop()
         if self.is_closed:
             raise Error("CLOSED", "the client was closed")
-        if loop not in self.by_loop:
-            with self.lock:
-                live = {one: its for one, its in self.by_loop.items() if not one.is_closed()}
-                self.newest = self.newest.branch()
-                self.by_loop = live | {loop: self.newest}
+        if loop not in self.by_loop:  # This takes no lock, which a fork could leave held.
+            for ended in [one for one in list(self.by_loop) if one.is_closed()]:
+                self.by_loop.pop(ended, None)
+            self.by_loop[loop] = self.newest = self.newest.branch()
         return self.by_loop[loop]
 
-    def close(self) -> None:
+    async def close(self) -> None:
+        loop = asyncio.get_running_loop()
+        try:
+            if cleanups := [task for task in list(self.cleanups) if task.get_loop() is loop]:
+                await asyncio.wait(cleanups, timeout=self.newest.timeout)
+        finally:
+            self._close_now()
+
+    def _close_now(self) -> None:
         self.is_closed = True
-        for loop, cluster in self.by_loop.items():
+        for loop, cluster in self.by_loop.copy().items():
             if loop is asyncio.get_running_loop():
                 cluster.close()
             else:
@@ -265,9 +284,11 @@ class Cluster:
         ask.half_time, ask.deadline = now + timeout / 2, now + timeout
         self.budget = min(self.budget + 0.1, 50)
         while True:
-            outcome = await self._attempt(ask, await self._choose(ask))
+            outcome = await self._attempt_owners_first(ask, await self._choose(ask))
             if ask.method in KEYED and not ask.searched and lacks_owners(outcome):
                 outcome = await self._search(ask) or outcome
+            if ask.is_read and ask.method in KEYED and outcome[0] is None:
+                outcome = await self._read_from_owners(ask, outcome[1]) or outcome
             error, result, sent = outcome
             topology = self.directory.topology
             if topology and ask.method in KEYED and isinstance(result, dict):
@@ -279,6 +300,65 @@ class Cluster:
             if error != ELSEWHERE and not await self._may_repeat(ask, error, result, sent):
                 assert ask.failure
                 raise ask.failure
+
+    # Owners first: see "Routing" in client/README.md.
+
+    async def _attempt_owners_first(self, ask: Ask, node: Node) -> Outcome:
+        """A node that reaches too few owners declines a write, and reports how many it reaches."""
+        if (ask.is_read or ask.method not in KEYED or ask.has_surveyed or "if" in ask.params[-1]
+                or not self.settings.discover and len(ask.nodes) == 1):
+            return await self._attempt(ask, node)
+        topology = self.directory.topology
+        if ask.method != "put" or len(ask.params[2]) <= RESEND_MAX:
+            ask.owners = "first"
+        elif topology and topology.down or node.link and node.link.hello.get("degraded"):
+            ask.owners = "check"
+        outcome = _, report, _ = await self._attempt(ask, node)
+        ask.owners = ""
+        if not count_of(report, "owners_needed"):
+            return outcome
+        if (reached := count_of(report, "owners_reachable")) < report["owners_needed"]:
+            node = await self._survey(ask, node, reached, report.get("region")) or node
+        ask.has_surveyed, ask.tried = True, [node] if node.link else []
+        return await self._attempt(ask, node if node.link else await self._choose(ask))
+
+    async def _read_from_owners(self, ask: Ask, reply: dict[str, Any]) -> Outcome | None:
+        """Repeats a read that needed fallback nodes at a node that reaches more owners, if any."""
+        if not reply.get("fallbacks") or not 0 < owners_of(reply) < reply.get("r", math.inf):
+            return None
+        node = await self._survey(ask, ask.link.node, owners_of(reply), reply.get("region"))
+        if not node or not node.link:
+            return None
+        outcome = await self._attempt(ask, node, (node.link.loop.time() + ask.deadline) / 2)
+        return outcome if not outcome[0] and owners_of(outcome[1]) >= owners_of(reply) else None
+
+    async def _survey(self, ask: Ask, first: Node, reached: int, region: str | None) -> Node | None:
+        """The node that reaches the most owners, if those are more than `first` has reached."""
+        best: Node | None = None
+
+        async def check(node: Node) -> bool:
+            nonlocal best, reached
+            if node.failures < 2 or now >= node.avoid_until:
+                node.open()
+            if node.opening and node.failures < 2:
+                await asyncio.wait([node.opening])
+            if not (node.link and "owners_option" in node.link.hello and self._allows(ask, node)):
+                return False
+            _, report, _ = await self._attempt(ask.copy("check"), node, until)
+            if count_of(report, "owners_reachable") > reached and report.get("region") == region:
+                best, reached = node, report["owners_reachable"]
+            return best is node and reached == report["owners_needed"]
+
+        now = asyncio.get_running_loop().time()
+        until = now + (ask.deadline - now) / 3
+        with contextlib.suppress(TimeoutError):
+            async with asyncio.timeout_at(until):
+                if self.refresh and not self.directory.topology:
+                    await asyncio.wait([self.refresh], timeout=(until - now) / 2)
+                nodes = self.directory.owners(*ask.params[:2]) + self.directory.endpoints
+                await stagger((check(node) for node in dict.fromkeys(nodes)
+                               if node is not first and not self.is_closed), PATIENCE)
+        return best
 
     async def _search(self, ask: Ask) -> Outcome | None:
         """The node that answered may be cut off from the key's owners, so this asks the owners and
@@ -292,7 +372,7 @@ class Cluster:
             until = clock() + (ask.deadline - clock()) / 3 if ask.is_read else None
             outcome = error, result, sent = await self._attempt(ask, node, until)
             code = (error or "").partition(" ")[0]
-            _, is_repeatable = judge(ask.is_read, code, acks_of(result), sent)
+            _, is_repeatable = judge(ask.is_read, code, count_of(result, "acks"), sent)
             if not (lacks_owners(outcome) or is_repeatable or ask.is_read and code == "TIMEOUT"):
                 return outcome
         return None
@@ -327,7 +407,7 @@ class Cluster:
         if code == "INVALID" and ask.is_relayed() and ": no option " in text:
             code, text = "CLOSED", f"{ask.link.node.address} runs a release that cannot relay"
         cannot_relay = code == "CLOSED" and ask.is_relayed()
-        unknown, is_repeatable = judge(ask.is_read, code, acks_of(result), sent)
+        unknown, is_repeatable = judge(ask.is_read, code, count_of(result, "acks"), sent)
         ask.failure = Error(code, text, unknown)
         ask.failure.result = result
         self.is_outdated |= sent is not None or code in OF_NODE or code in ("UNAVAILABLE", "STALE")
@@ -374,8 +454,9 @@ class Cluster:
             chosen = directory.owner(ask.params[0], ask.params[1], ask.tried, clock())
         if not chosen:
             ready, now = await self._connect(ask), clock()
-            chosen = min(ready, key=lambda node: (node in ask.tried, silent(node, now),
-                                                  self._rank(ask, node), random.random()))
+            chosen = min(ready, key=lambda node: (
+                node in ask.tried, silent(node, now), self._rank(ask, node),
+                node.link and node.link.avoidance(now), random.random()))
         ask.tried.append(chosen)
         return chosen
 
@@ -447,12 +528,12 @@ class Cluster:
         finally:
             ask.timer.cancel()
             if ask.future.cancelled():
-                link.abandon(number, ask.deadline + GRACE)
+                link.abandon(number, until or ask.deadline + GRACE)
             else:
                 link.forget(number)
         if outcome[2] is None and ask.method != "topology":  # Discovery bypasses the queue.
             self.answered_at = loop.time()
-        if ask.is_read and outcome[2] is None:
+        if ask.is_read and outcome[2] is None and not ask.owners:
             self._learn(loop.time() - now)
         if ask.method == "get" and outcome[0] is None and isinstance(outcome[1], dict):
             outcome[1]["source"] = node
@@ -471,14 +552,18 @@ class Cluster:
         if not ask.is_read or ask.method == "changes" or len(ask.nodes) == 1 or left < 2 * PATIENCE:
             return ask.deadline + GRACE
         patience = self.mean + 4 * self.deviation if self.mean else left
-        return now + min(max(patience, PATIENCE), left / 2)
+        return now + min(max(patience, PATIENCE) * (1 << ask.hedges), left / 2)
 
     def _look(self, ask: Ask, is_late: bool = False) -> None:
         now = ask.link.loop.time()
+        if ask.link.is_delivering(now, ask.deadline):
+            ask.timer = ask.link.loop.call_later(PATIENCE, self._look, ask, is_late)
+            return
         is_late |= now >= ask.deadline
         if not is_late and not self._is_better_elsewhere(ask, now):
             ask.timer = ask.link.loop.call_at(self._look_at(ask, now), self._look, ask)
             return
+        ask.hedges += 1
         if ask.link.heard == ask.heard:  # the other end may have gone without a word
             ask.link.leave()
         if not ask.future.done():
@@ -502,14 +587,18 @@ def keep_fresh(reference: weakref.ref[Cluster]) -> None:
         asyncio.get_running_loop().call_later(REFRESH_UNSETTLED, keep_fresh, reference)
 
 
-def acks_of(result: Any) -> int:
-    return result.get("acks", 0) if isinstance(result, dict) else 0
+def count_of(result: Any, name: str) -> int:
+    return result.get(name, 0) if isinstance(result, dict) else 0
+
+
+def owners_of(reply: dict[str, Any]) -> int:
+    return count_of(reply, "replies") - count_of(reply, "fallbacks")
 
 
 def lacks_owners(outcome: Outcome) -> bool:
     error, result, _ = outcome
     if error:
-        return error.startswith("UNAVAILABLE ") and not acks_of(result)
+        return error.startswith("UNAVAILABLE ") and not count_of(result, "acks")
     return isinstance(result, dict) and bool(result.get("fallback_only"))
 
 

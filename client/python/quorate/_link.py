@@ -3,20 +3,25 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import os
 import ssl
+from pathlib import Path
 from typing import Any, NamedTuple, Union
 
+from quorate._dial import Addresses, connect, resolve
 from quorate._errors import Error
 from quorate._msgpack import Short, pack, unpack
 from quorate._words import Folder, Login, bytes_of
 
 FRAME_MAX = 256 << 20
 SILENCE = 0.1   # a node that owes answers and says nothing for so long is not preferred
-CONNECT = 1.0   # for a new connection's first answer
+CONNECT = 1.0   # for a TCP connection, and again for its first answer; more after failures
 LOGIN = 10.0    # a node may have many to look at, and answers a wrong password late
 AVOID_MAX = 8.0
 WARM_UP = 2.0   # a node that has just restarted delays reads, so it is not preferred for so long
+PING_INTERVAL = 1.0  # while a node is a candidate for requests
+UNWANTED_MAX = 256 << 10  # a larger reply that no call waits for costs more than a new connection
 SECRETS_ADVICE = "; QUORATE_SECRETS enables TLS: if the node has no TLS, set QUORATE_TLS=no"
 PING = b"\xa4ping\x90"
 
@@ -34,6 +39,8 @@ class Link(asyncio.Protocol):
         self.loop = asyncio.get_running_loop()
         self.transport: Any = None
         self.node_id = ""  # of the node that answered the ping
+        self.hello: dict[str, Any] = {}  # the latest answer to a ping
+        self.pinged_at = self.loop.time()
         self.warm_at = 0.0
         self.waiting: dict[int, asyncio.Future[Outcome]] = {}
         self.number = 0
@@ -46,21 +53,26 @@ class Link(asyncio.Protocol):
         self.parts: list[bytes] = []  # of an answer that has not come whole
         self.size = 0
         self.wanted = 1
+        self.arriving = 0  # the number of that answer, if it is known
+        self.arriving_since = 0.0
 
     def ask(self, body: bytes) -> tuple[int, asyncio.Future[Outcome]]:
-        """The number 0 is that of the first request, a ping."""
+        """The number 0 is that of the first request, a ping, and of the pings of `avoidance`."""
         number, future = self.number, self.loop.create_future()
         self.number = number % 0xFFFFFFFF + 1
         if not self.waiting:
             self.heard = self.loop.time()
         self.waiting[number] = future
+        self._send(number, body)
+        return number, future
+
+    def _send(self, number: int, body: bytes) -> None:
         self.out += b"\x94\x00\xce" + number.to_bytes(4, "big")
         self.out += body
         self.held.append(number)
         if not self.is_due:
             self.is_due = True
             self.loop.call_soon(self.flush)
-        return number, future
 
     def flush(self) -> None:
         self.is_due = False
@@ -73,7 +85,7 @@ class Link(asyncio.Protocol):
         """Its answer is no longer wanted."""
         self.waiting.pop(number, None)
         if self.is_left and not self.waiting:
-            self.transport.close()
+            self.transport.abort()
 
     def abandon(self, number: int, deadline: float) -> None:
         """No caller waits for this answer, but the node counts as silent while it owes it."""
@@ -96,13 +108,26 @@ class Link(asyncio.Protocol):
             self.node.link = None
             self.node.fail(self.loop.time())
         if not self.waiting:
-            self.transport.close()
+            self.transport.abort()
 
     def is_silent(self, now: float) -> bool:
         return bool(self.waiting) and now - self.heard > SILENCE
 
     def is_prompt(self, now: float) -> bool:
-        return now >= self.warm_at and not self.is_silent(now)
+        return not self.avoidance(now) and now >= self.warm_at and not self.is_silent(now)
+
+    def avoidance(self, now: float) -> int:
+        """1 if the node reports itself as slow, and 2 if cut off. Renews an old report."""
+        if now > self.pinged_at + PING_INTERVAL and "owners_option" in self.hello:  # since 0.8
+            self.pinged_at = now
+            self._send(0, PING)
+        return int(self.hello.get("avoid", 0))
+
+    def is_delivering(self, now: float, deadline: float) -> bool:
+        """A wanted answer is arriving. Once its rate is known, that must meet the deadline."""
+        took, left = now - self.arriving_since, deadline - now
+        return (self.arriving in self.waiting and now - self.heard < left / 4
+                and (took < left / 2 or took * (self.wanted - self.size) < left * self.size))
 
     # What asyncio calls.
 
@@ -119,22 +144,29 @@ class Link(asyncio.Protocol):
     def data_received(self, data: bytes) -> None:
         self.heard = self.loop.time()
         self.size += len(data)
-        if self.parts:
-            self.parts.append(data)
-            if self.size < self.wanted:
-                return
-            data = b"".join(self.parts)
-        rest = self.take(data)
-        self.parts = [rest] if rest else []
-        self.size = len(rest)
+        self.parts.append(data)
+        if self.size >= self.wanted:
+            rest = self.take(b"".join(self.parts))
+            self.parts, self.size = [rest] if rest else [], len(rest)
+        if self.arriving and max(self.size, self.wanted) > UNWANTED_MAX:
+            future = self.waiting.get(self.arriving)
+            if not future or future.cancelled():  # Only closing stops the transfer.
+                self.is_left = True
+                if self.node.link is self:
+                    self.node.link = None
+                self.forget(self.arriving)
 
     def take(self, data: bytes) -> bytes:
         """Hands the answers to those who wait, and returns what is no whole answer yet."""
         at, self.wanted = 0, 1
         try:
             while at < len(data):
-                (_, number, error, result), end = unpack(data, at)
-                at = end
+                if not self.arriving and data.startswith(b"\x94\x01", at):
+                    self.arriving, self.arriving_since = int(unpack(data, at + 2)[0]), self.heard
+                (_, number, error, result), at = unpack(data, at)
+                self.arriving = 0
+                if number == 0 and not error:
+                    self.hello = dict(result)
                 future = self.waiting.pop(number, None)
                 if future and not future.done():
                     future.set_result((error and str(error), result, None))
@@ -167,17 +199,39 @@ class Link(asyncio.Protocol):
         self.transport.abort()
 
 
-def tls_of_secrets(directory: Folder) -> ssl.SSLContext:
+class TlsFiles:
+    """A TLS context that follows its files."""
+
+    def __init__(self, ca: str | None, certificate: str | None, key: str | None = None) -> None:
+        self.paths = [path and os.path.abspath(path) for path in (ca, certificate, key)]
+        self.contents: list[bytes] | None = None
+        self._load()
+
+    def _load(self) -> None:
+        ca, certificate, key = self.paths
+        contents = [Path(path).read_bytes() for path in self.paths if path and os.path.isfile(path)]
+        if contents != self.contents:
+            context = ssl.create_default_context(cafile=ca)
+            if certificate:
+                context.load_cert_chain(certificate, key)
+            self.context, self.contents = context, contents
+
+    def current(self) -> ssl.SSLContext:
+        """Keeps the working context while a file is missing or invalid."""
+        with contextlib.suppress(OSError):
+            self._load()
+        return self.context
+
+
+def tls_of_secrets(directory: Folder) -> TlsFiles:
     """A node's directory has no client certificate, but still serves a user with a password."""
-    path = os.path.join(directory, "ca.crt")
+    path = ca = os.path.join(directory, "ca.crt")
     try:
-        context = ssl.create_default_context(cafile=path)
+        files = TlsFiles(ca, None)
         path = os.path.join(directory, "admin.pem")
-        if os.path.exists(path):
-            context.load_cert_chain(path)
+        return TlsFiles(ca, path) if os.path.exists(path) else files
     except OSError as failure:
         raise Error("INVALID", f"secrets: cannot use {path}: {words_of(failure)}") from failure
-    return context
 
 
 def secrets_named() -> str | None:
@@ -187,16 +241,13 @@ def secrets_named() -> str | None:
     return None if is_overridden else get("QUORATE_SECRETS")
 
 
-def tls_named() -> ssl.SSLContext | None:
+def tls_named() -> TlsFiles | None:
     """What the environment says, as to the command line."""
     ca, certificate, key, others = (os.environ.get(f"QUORATE_TLS{name}") or None
                                     for name in ("_CA", "_CERT", "_KEY", ""))
     if not ca and not certificate and others in (None, "no"):
         return None
-    context = ssl.create_default_context(cafile=ca)
-    if certificate:
-        context.load_cert_chain(certificate, key)
-    return context
+    return TlsFiles(ca, certificate, key)
 
 
 def login_named() -> Login | None:
@@ -222,6 +273,7 @@ class Way:
         if not tls and not secrets and (secrets := secrets_named()):
             self.tls_advice = SECRETS_ADVICE
         self.tls = tls_of_secrets(secrets) if secrets else tls or tls_named()
+        self.addresses: dict[tuple[str, int], Addresses] = {}  # from the latest lookups
         self.losses = 0  # connections that have ended; each may signal a topology change
         login = login or login_named()
         self.login = bytearray()  # a request; empty: nobody logs in
@@ -305,15 +357,30 @@ class Node:
         if not self.link and not self.opening:
             self.opening = asyncio.get_running_loop().create_task(self._open())
 
+    async def _greet(self, link: Link) -> Outcome:
+        def blame(text: str) -> None:
+            if self.why[0] == "CONNECT":
+                self.why = ("CONNECT", f"cannot connect to {self.address}: {text}")
+
+        blame("the name lookup has not finished")
+        addresses = await resolve(self.host, self.port, self.way.addresses)
+        blame("no answer in time")
+        tls = self.way.tls.current() if isinstance(self.way.tls, TlsFiles) else self.way.tls
+        limit, start = CONNECT * 2 ** min(self.failures, 3), link.loop.time()
+        # Beyond two seconds, TCP's own backoff would find a restarted machine later than a retry.
+        sock = await connect(addresses, min(limit, 2))
+        async with asyncio.timeout(limit + 4 * (link.loop.time() - start)):
+            await link.loop.create_connection(lambda: link, sock=sock, ssl=tls,
+                                              server_hostname=self.host if tls else None)
+            return await link.ask(PING)[1]
+
     async def _open(self) -> None:
         """The connection counts once the node has answered a ping on it: the system accepts
         connections also for a node that hangs."""
         loop = asyncio.get_running_loop()
         link = Link(self)
         try:
-            async with asyncio.timeout(CONNECT):
-                await loop.create_connection(lambda: link, self.host, self.port, ssl=self.way.tls)
-                error, hello, _ = await link.ask(PING)[1]
+            error, hello, _ = await self._greet(link)
             self._check_identity(error, hello)
             if self.way.login and not error:
                 async with asyncio.timeout(LOGIN):

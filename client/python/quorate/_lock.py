@@ -9,8 +9,8 @@ import random
 import re
 import secrets
 import time
-from collections.abc import Callable
-from typing import TYPE_CHECKING
+from collections.abc import Callable, Coroutine
+from typing import TYPE_CHECKING, Any
 
 from quorate._errors import OF_NODE, WRONG, Error
 from quorate._update import Update, expiry_of, now_ms
@@ -47,7 +47,7 @@ class AsyncLease:
         self._ttl = max(0.001, seconds("the lock's ttl", ttl, SECONDS_MAX))
         self._update = Update(client, key, ttl=0, only_if="unchanged", timeout=timeout)
         self._until_ms = 0
-        self._is_given_up = False  # `release` was called; a renewal may still be in flight
+        self._is_given_up = False  # by `release` or a cancellation; a write may be in flight
         self._is_released = False
         self._keeper: asyncio.Task[None] | None = None
 
@@ -76,6 +76,24 @@ class AsyncLease:
         self._until_ms = until_ms
         return True
 
+    async def _shield(self, work: Coroutine[Any, Any, None]) -> None:
+        """If the caller is cancelled, the work ends in the background and leaves the lock free."""
+        async def clean_up() -> None:
+            with contextlib.suppress(Error):
+                await task
+                if self._until_ms:
+                    await self._hold(0, min(self._ttl, OUTAGE))
+
+        task, cleanups = asyncio.create_task(work), self._client._clusters.cleanups
+        try:
+            await asyncio.shield(task)
+        except asyncio.CancelledError:
+            self._is_given_up = True
+            if not task.cancelling():  # Otherwise, the loop is ending.
+                cleanups.add(cleanup := asyncio.create_task(clean_up()))
+                cleanup.add_done_callback(cleanups.discard)
+            raise
+
     async def _acquire(self, wait: Duration | None) -> None:
         """Two clients can write identical values, so a random expiry time, the claim, identifies
         the writes of this call after an unknown outcome."""
@@ -83,12 +101,12 @@ class AsyncLease:
         answered = time.monotonic()
         end = math.inf if wait is None else answered + seconds("wait", wait, SECONDS_MAX)
         resolve_by = 0.0  # set while a write of this call may hold the lock
-        while True:
+        while resolve_by or not self._is_given_up:
             try:
                 entry = await self._update.read()
                 fence, until_ms = lease_of(entry)
                 is_ours = expiry_of(entry) == claim
-                if is_ours or until_ms <= now_ms():
+                if is_ours or until_ms <= now_ms() and not self._is_given_up:
                     self.fence = fence if is_ours else fence + 1
                     if await self._store(entry, self._ttl, claim):
                         return
@@ -152,7 +170,7 @@ class AsyncLease:
             keeper.cancel()
         if not self._is_released:
             patience, self._is_given_up = min(self._left(), OUTAGE), True
-            await self._hold(0, patience)
+            await self._shield(self._hold(0, patience))
             self._is_released = True
 
     async def __aenter__(self) -> AsyncLease:

@@ -5,6 +5,8 @@ from __future__ import annotations
 import struct
 from typing import Any
 
+from quorate._errors import Error
+
 CONSTANTS = {0xC0: None, 0xC2: False, 0xC3: True}
 # What follows such a byte, and in how many bytes its number or its size is written.
 WIDE: dict[int, tuple[type, int]] = {
@@ -42,6 +44,9 @@ def pack(out: bytearray, value: Any) -> None:
     elif isinstance(value, dict):
         out.append(0x80 | len(value))
         for name, member in value.items():
+            is_whole = isinstance(member, int) and -1 << 63 <= member < 1 << 64
+            if not is_whole and not hasattr(member, "__len__"):
+                raise Error("INVALID", f"{name} is {member!r}: expected a whole number of 64 bits")
             pack(out, name)
             pack(out, member)
     else:

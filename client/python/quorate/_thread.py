@@ -1,80 +1,130 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Calls that wait for what a loop does."""
+"""Blocking calls, which an event loop in another thread executes.
+
+gevent replaces threads with greenlets, but the loop needs a real thread: otherwise asyncio and
+Django would regard the whole application as asynchronous code."""
 from __future__ import annotations
 
 import asyncio
+import contextlib
+import importlib
 import os
+import sys
 import threading
 import weakref
 from collections.abc import Callable, Coroutine
-from concurrent.futures import Future
 from typing import Any, TypeVar
 
 from quorate._errors import Error
 
 T = TypeVar("T")
 Close = Callable[[], Coroutine[Any, Any, None]]
-Started = tuple[asyncio.AbstractEventLoop, asyncio.Event]
+
+
+def _gevent() -> Any:
+    """The gevent package if it has patched this process, or else None."""
+    monkey = sys.modules.get("gevent.monkey")
+    if monkey and any(map(monkey.is_module_patched, ("threading", "socket"))):
+        return __import__("gevent.event")
+    return None
+
+
+def unpatched(module: str, name: str) -> Any:
+    if gevent := _gevent():
+        return gevent.monkey.get_original(module, name)
+    return getattr(importlib.import_module(module), name)
+
+
+def for_caller(callback: Callable[[], object]) -> Callable[..., object]:
+    """Wraps a callback for the loop's thread. Under gevent, it runs in the calling thread."""
+    if gevent := _gevent():
+        hub = gevent.get_hub()
+        return lambda *_: hub.loop.run_callback_threadsafe(gevent.spawn, callback)
+    return lambda *_: callback()
 
 
 class Thread:
     """A loop in a thread of its own, from the first call until the client or the program ends. A
-    process that was forked has none of its parent's threads and begins anew."""
+    forked process has none of its parent's threads, and starts its own."""
 
     def __init__(self, close: Close) -> None:
         self._close = close
-        self._lock = threading.Lock()
+        self._locks: dict[int, Any] = {}  # by process, because a fork can copy a held lock
         self._process = 0
         self._loop: asyncio.AbstractEventLoop
         self._end: Callable[[], object] = int
         self._is_closed = False
 
     def wait(self, call: Coroutine[Any, Any, T]) -> T:
+        def start() -> None:
+            tasks.append(self._loop.create_task(call))
+            tasks[0].add_done_callback(wake)
+
         if self._is_closed:
             call.close()
             raise Error("CLOSED", "the client was closed")
         if self._process != os.getpid():
             self._begin()
-        future = asyncio.run_coroutine_threadsafe(call, self._loop)
+        tasks: list[asyncio.Task[T]] = []
+        done = gevent.event.Event() if (gevent := _gevent()) else threading.Event()
+        wake = for_caller(done.set)
+        self._loop.call_soon_threadsafe(start)
         try:
-            return future.result()
-        finally:
-            future.cancel()  # where an interrupt from the keyboard has ended the waiting
+            while not done.wait(1) and not self._loop.is_closed():
+                pass
+        except BaseException:  # such as KeyboardInterrupt or gevent.Timeout
+            with contextlib.suppress(RuntimeError):  # the loop has ended
+                self._loop.call_soon_threadsafe(lambda: tasks[0].cancel())
+            raise
+        if not tasks or not tasks[0].done() or tasks[0].cancelled():
+            raise Error("CLOSED", "the client was closed", unknown=bool(tasks))
+        return tasks.pop().result()  # An exception must not refer to itself through this frame.
 
     def close(self) -> None:
         self._is_closed = True
         self._end()
 
     def _begin(self) -> None:
-        with self._lock:
+        with self._locks.setdefault(os.getpid(), unpatched("_thread", "allocate_lock")()):
             if self._process == os.getpid():
                 return
-            started: Future[Started] = Future()
-            thread = threading.Thread(target=_serve, args=(started, self._close), name="quorate",
-                                      daemon=True)
-            thread.start()
-            self._loop, stop = started.result()
-            self._process = os.getpid()
-            end = weakref.finalize(self, _end, self._process, thread, self._loop, stop)
-            end.atexit = False  # there the thread just goes, with those that still call
+            reports = unpatched("queue", "SimpleQueue")()
+            if _gevent():
+                unpatched("_thread", "start_new_thread")(_serve, (reports, self._close))
+            else:
+                threading.Thread(target=_serve, args=(reports, self._close), name="quorate",
+                                 daemon=True).start()
+            if isinstance(started := reports.get(), Exception):
+                raise Error("CONNECT", f"cannot start the event loop: {started}") from started
+            self._loop, self._process = started[0], os.getpid()
+            end = weakref.finalize(self, _end, self._process, reports, *started)
+            end.atexit = False  # at exit, other threads may still be calling
             self._end = end
 
 
-def _serve(started: Future[Started], close: Close) -> None:
+def _serve(reports: Any, close: Close) -> None:
+    """Puts its start or its failure into the queue `reports`, and later its end."""
     async def main() -> None:
         stop = asyncio.Event()
-        started.set_result((asyncio.get_running_loop(), stop))
+        reports.put((asyncio.get_running_loop(), stop, unpatched("_thread", "get_ident")()))
         await stop.wait()
         await close()
         calls = asyncio.all_tasks() - {asyncio.current_task()}
         if calls:
             await asyncio.wait(calls, timeout=1)
 
-    asyncio.run(main())
+    try:
+        asyncio.run(main())
+        if gevent := _gevent():
+            gevent.get_hub().destroy()  # this thread's own, which holds file descriptors
+        reports.put(None)
+    except Exception as failure:
+        reports.put(failure)
 
 
-def _end(process: int, thread: threading.Thread, loop: asyncio.AbstractEventLoop,
-         stop: asyncio.Event) -> None:
-    if process == os.getpid() and thread is not threading.current_thread():
+def _end(process: int, reports: Any, loop: asyncio.AbstractEventLoop, stop: asyncio.Event,
+         thread: int) -> None:
+    if process == os.getpid():
         loop.call_soon_threadsafe(stop.set)
-        thread.join(2)
+        with contextlib.suppress(unpatched("queue", "Empty")):
+            reports.get(block=thread != unpatched("_thread", "get_ident")(), timeout=2)

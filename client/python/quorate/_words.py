@@ -137,6 +137,7 @@ class Entry:
     versions   one dict per value, with `value`, `dot`, `stamp`, `stamp_ms` and `expires_ms`
     context    the causal context; pass it to a write to replace all of these values
     replies    how many replicas answered, of the `r` that were required
+    fallbacks  how many of those were fallback nodes rather than owners
     unanimous  whether all of those replicas held the same values
     explain    with explain=True, how the request was executed
 
@@ -145,12 +146,13 @@ class Entry:
     """
 
     __slots__ = ("versions", "context", "replies", "r", "unanimous", "fallback_only", "explain",
-                 "_merge")
+                 "fallbacks", "_merge")
 
     def __init__(self, reply: dict[str, Any], merge: Merge | None) -> None:
         self.versions: list[dict[str, Any]] = reply["values"]
         self.context: bytes | None = reply["context"]
         self.replies: int = reply["replies"]
+        self.fallbacks: int = reply.get("fallbacks", 0)
         self.r: int = reply["r"]
         self.unanimous: bool = reply["unanimous"]
         self.fallback_only: bool = reply.get("fallback_only", False)
@@ -214,14 +216,16 @@ class WrittenFields(NamedTuple):
 
 class Written(WrittenFields):
     """The result of a put or delete. `acks` replicas stored the write durably, of the `w` that
-    were required. `dot` identifies the write, and `context` lets a later write replace it."""
+    were required. `dot` identifies the write, and `context` lets a later write replace it.
+    `fallbacks` of those replicas are fallback nodes, and the others are owners."""
 
     explain: dict[str, Any] | None = None  # not a field, because programs unpack the tuple
+    fallbacks = 0
 
     @classmethod
     def of(cls, reply: dict[str, Any]) -> Written:
         written = cls(reply["context"], reply["acks"], reply["w"], reply["dot"])
-        written.explain = reply.get("explain")
+        written.explain, written.fallbacks = reply.get("explain"), reply.get("fallbacks", 0)
         return written
 
 
@@ -236,9 +240,10 @@ class Expired(ExpiredFields):
     `expires_ms` is the new expiry time in milliseconds since 1970, or None for never."""
 
     explain: dict[str, Any] | None = None
+    fallbacks = 0
 
     @classmethod
     def of(cls, reply: dict[str, Any]) -> Expired:
         expired = cls(reply["found"], reply["context"], reply["expires_ms"])
-        expired.explain = reply.get("explain")
+        expired.explain, expired.fallbacks = reply.get("explain"), reply.get("fallbacks", 0)
         return expired

@@ -17,7 +17,7 @@ if command -v go >/dev/null; then
     (cd examples/go && go_with_flags build -o "$TMPDIR/adapter" "$folder/adapter.go") || exit 1
 fi
 export PYTHONPATH=$PWD/client/python PYTHONDONTWRITEBYTECODE=1 PATH=$PATH:/usr/sbin
-isolate=(unshare --net)
+isolate=(unshare --net --mount)
 [ "$(id -u)" = 0 ] || isolate+=(--map-root-user)
 if "${isolate[@]}" sh -c 'ip link add type bridge && ip link add type veth' 2>/dev/null; then
     exec "${isolate[@]}" python3 "$folder/run.py" --isolated

@@ -151,6 +151,37 @@ withNodes('a program that was busy does not take that for silence', [
     await client.put('a', '2', { timeout: 200 });
 });
 
+withNodes('a program that is always busy still gets its timeout', [
+    answering(silent),
+], async (client) => {
+    let turns = 0;
+    const busy = setInterval(() => {
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 120);
+        if (++turns === 30)
+            clearInterval(busy);
+    });
+    await assert.rejects(client.get('a', { timeout: 200 }));
+    clearInterval(busy);
+    assert.ok(turns < 30);
+});
+
+withNodes('a node is avoided for as long as it asks', [
+    answering(() => written), answering(() => written),
+], async (client, nodes) => {
+    for (const avoided of nodes) {
+        for (const node of nodes) {
+            const hello = { cluster: CLUSTER, owners_option: true, avoid: +(node === avoided) };
+            node.greet = () => hello;
+        }
+        for (let round = 0; round === 0 || round < 100 && avoided.asked.length > 0; round++) {
+            avoided.asked = [];
+            await client.putMany(Array(40).fill(['a', '1']));
+            await new Promise((resolve) => { setTimeout(resolve, 200); });
+        }
+        assert.strictEqual(avoided.asked.length, 0);
+    }
+}, { discover: false, timeout: 20000 });
+
 // ---- connections --------------------------------------------------------------------------------
 
 withNodes('a node without room for a connection is passed by', [
@@ -438,6 +469,21 @@ withNodes('update explains why it writes nothing', [
     await assert.rejects(client.update('a', () => '3'), /CONFLICT .* needs a merge function/);
 });
 
+withNodes('updateJson keeps large integers', [answering(silent)], async (client, [node]) => {
+    const items = ['1318796827993409899', '"\\"1318796827993409800"', '-123456789012345678901234'];
+    let stored = `[${items}]`;
+    node.answer = (method, [, , value]) => {
+        stored = method === 'put' ? String(value) : stored;
+        return { ...written, ...found(stored) };
+    };
+    await client.updateJson('a', (list) => list.reverse());
+    assert.strictEqual(stored, `[${items.reverse()}]`);
+    const warned = new Promise((resolve) => { process.once('warning', resolve); });
+    stored = '[1318796827993409899,1318796827993409898]';
+    await client.updateJson('a', (list) => list);
+    assert.match((await warned).message, /both written as 1318796827993409800/);
+});
+
 withNodes('a partly deleted hash is an unknown outcome', [
     answering(silent),
 ], async (client, [node]) => {
@@ -454,6 +500,7 @@ withNodes('bad arguments are refused with a sentence', [
 ], async (client, nodes) => {
     const refused = [
         [() => client.get(), /the key must be a string or a Buffer, not undefined/],
+        [() => client.counter('a').add(2n), /amount must be a whole Number, not bigint/],
         [() => client.get(''), /the key is empty/],
         [() => client.getMany('abc'), /keys must be an array/],
         [() => client.putMany(['ab']), /each item must be/],

@@ -9,6 +9,7 @@ import socket
 import threading
 import time
 import unittest
+import unittest.mock
 from collections.abc import Callable
 from typing import Any
 
@@ -218,6 +219,53 @@ class Trouble(unittest.TestCase):
 
         fakes = self.nodes(say_nothing, serve)
         asyncio.run(puts())
+
+    def test_node_is_avoided_for_as_long_as_it_asks(self) -> None:
+        fakes = self.nodes(serve, serve)
+        client, avoided = self.client(fakes, discover=False, timeout=20), None
+        for fake in fakes:
+            fake.greet = lambda guest, number, fake=fake: answer(guest, number, None, {
+                "cluster": "c1", "owners_option": True, "avoid": int(fake is avoided)})
+        for avoided in fakes:
+            for _ in range(100):
+                avoided.asked.clear()
+                client.put_many([("a", "1")] * 40)
+                if not avoided.asked:
+                    break
+                time.sleep(0.2)
+            self.assertEqual(avoided.asked, [])
+
+    def test_cancelled_calls_leave_the_lock_free(self) -> None:
+        def store(fake: Fake, guest: socket.socket, number: int, method: str) -> None:
+            if method == "put":
+                stored.update(value=fake.params[2], expires_ms=fake.params[3]["expires_ms"])
+            if len(fake.asked) == step:
+                cancel[0]()
+            answer(guest, number, None, FOUND | DONE | {"values": [stored]})
+
+        async def use() -> None:
+            task = asyncio.current_task()
+            cancel[:] = [lambda: task.get_loop().call_soon_threadsafe(task.cancel)]
+            async with quorate.AsyncClient(self.nodes(store)[0].address, timeout=20) as client:
+                async with await client.lock("a", 3600):
+                    pass
+
+        for step in 2, 3:  # the write that acquires the lock, and the read before its release
+            stored, cancel = {"value": b"0 0", "expires_ms": 0}, []
+            with self.subTest(step):
+                self.assertRaises(asyncio.CancelledError, asyncio.run, use())
+                self.assertEqual(stored["value"], b"1 0")
+
+    def test_failed_start_of_the_loop_reaches_the_caller(self) -> None:
+        client = self.client(self.nodes(serve))
+        with unittest.mock.patch("selectors.DefaultSelector", side_effect=OSError("no files")):
+            self.fails("CONNECT", lambda: client.get("a"))
+        self.assertEqual(client.get("a").value, b"1")
+
+    def test_amount_must_be_a_whole_number(self) -> None:
+        client = self.client(self.nodes(serve))
+        for amount in 1.5, None, 1 << 64:
+            self.fails("INVALID", lambda: client.add("a", amount))
 
     def test_listed_key_of_which_no_copy_is_sure_is_read(self) -> None:
         def tell(fake: Fake, guest: socket.socket, number: int, method: str) -> None:

@@ -13,6 +13,7 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	quorate "quorate.example/quorate.git/client/go"
@@ -66,10 +67,21 @@ func call(ctx context.Context, command, name, key string) (outcome string, err e
 			return true
 		})
 	case "where":
-		trace := &httptrace.ClientTrace{GetConn: func(address string) { outcome = address }}
+		var last atomic.Value // A hedged read asks two nodes at once.
+		trace := &httptrace.ClientTrace{GetConn: func(address string) { last.Store(address) }}
 		_, err = bucket.Get(httptrace.WithClientTrace(ctx, trace), key, nil)
+		outcome = fmt.Sprint(last.Load())
 	case "put", "put_strict":
 		_, err = bucket.Put(ctx, key, []byte("101"), &quorate.WriteOptions{Strict: command != "put"})
+	case "who":
+		options, entry := &quorate.WriteOptions{}, &quorate.Entry{}
+		options.Answered = &quorate.Replicas{} // since 0.8
+		if _, err = bucket.Put(ctx, key, []byte("101"), options); err == nil {
+			entry, err = bucket.Get(ctx, key, nil)
+		}
+		if entry != nil {
+			outcome = fmt.Sprint("ok ", options.Answered.Fallbacks, entry.Answered.Fallbacks) // since 0.8
+		}
 	case "create":
 		_, err = bucket.Put(ctx, key, []byte("101"), &quorate.WriteOptions{If: quorate.Absent})
 	case "delete":
@@ -157,7 +169,8 @@ func describe(outcome string, err error) string {
 }
 
 func main() {
-	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
+	lines := bufio.NewScanner(os.Stdin)
+	for lines.Buffer(nil, 1<<20); lines.Scan(); {
 		words := strings.Fields(lines.Text())
 		if words[0] == "open" {
 			fmt.Println(describe("ok", open(words[1:])))

@@ -45,6 +45,8 @@ const calls = {
     hash_add: (bucket, key) => bucket.hash(key).add('f').then(ok),
     delete_whole: (bucket, key) => bucket.deleteWhole(key).then(ok),
     lock: (bucket, key) => bucket.lock(key, 3600000, { wait: 0 }).then(ok),
+    who: async (bucket, key) => `ok ${(await bucket.put(key, '101')).fallbacks} ${
+        (await bucket.get(key)).fallbacks}`,
     async update(bucket, key) {
         let outcome = 'ok';
         await bucket.update(key, increment, { onFallback: () => { outcome = 'fallback'; } });

@@ -35,6 +35,11 @@ async def update(bucket, key):
     return outcomes[-1]
 
 
+async def who(bucket, key):
+    written = await done(bucket.put(key, "101"))
+    return f"ok {written.fallbacks} {(await done(bucket.get(key))).fallbacks}"
+
+
 async def burst(bucket, key):
     outcomes = await asyncio.gather(*(outcome_of(call("add", bucket, key)) for _ in range(1500)))
     return "".join(" ".join(outcome.split()[:2]) + " ; " for outcome in outcomes)
@@ -65,6 +70,7 @@ async def call(command, bucket, key):
         "hash_add": [lambda: bucket.hash_add(key, "f")],
         "delete_whole": [lambda: bucket.delete_whole(key)],
         "lock": [lambda: bucket.lock(key, 3600, wait=0)],
+        "who": [lambda: who(bucket, key), str],
         "burst": [lambda: burst(bucket, key), str],
     }[command]
     result = await done(start())

@@ -27,6 +27,8 @@ WRITES = {
 }
 CALLS = READS | WRITES | {
     "create_taken": Call("create", "siblings", "100", "101"),
+    "who": Call("who", "siblings", "100", "100 101"),
+    "sequence": Call(None, "lww", "", None),  # several calls: see faults.py
     "burst": Call("burst", "crowded", "", None),
 } | {name: Call(name, "siblings", "100", "100") for name in ("keys", "watch", "where")}
 

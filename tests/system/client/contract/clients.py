@@ -6,7 +6,8 @@
 
 The answer is an outcome of cases.txt, "wrong" for a read of another value than 100, or "absent" if
 the library lacks the call. `where` names the node that served a read. `burst` makes 1,500
-concurrent increments, and gives all of their outcomes, each followed by a semicolon.
+concurrent increments, and gives all of their outcomes, each followed by a semicolon. `who` makes
+a put and a get, and gives the number of fallback nodes that answered each.
 
 The campaign in tests/e2e sends COMMAND BUCKET KEY VALUE, where a value is one character. A success
 is followed by its result:

@@ -11,14 +11,8 @@ import calls
 from clients import Adapter
 from cluster import BIN, IS_ISOLATED, WORK, Node, Proxy, eventually, free_port, run, spawn
 from guide import guide
-from table import Table
-
-skipped = set()
-
-
-def skip(why, *situations):
-    print(f"skipped: {why}, so these cases are not tested: {', '.join(situations)}")
-    skipped.update(situations)
+from network import network
+from table import PENDING, Table, skip
 
 
 async def none(table):
@@ -69,35 +63,34 @@ async def lost_reply(table):
 
 
 async def overload(table):
-    async def check(situation, without, retries_per_second=0, **options):
-        async def summarize(ask, call, key):
-            """The worst outcome of a burst."""
-            started = time.monotonic()
-            outcomes = [outcome.strip() for outcome in (await ask()).split(";")[:-1]]
-            requests, limit = proxy.requests.count(key.encode()), 1.2 * len(outcomes)
-            if retries_per_second:
-                limit += retries_per_second * (time.monotonic() - started)
-                limit += 2 * outcomes.count("ok")
-            if requests > limit or proxy.connections > 300:
-                return f"{requests} requests on {proxy.connections} connections"
-            return max(outcomes)
+    async def summarize(ask, call, key):
+        """The worst outcome of a burst."""
+        outcomes = (await ask()).split(";")[:-1]
+        requests = proxy.requests.count(key.encode())
+        if requests > 1.2 * len(outcomes) or proxy.connections > 300:
+            return f"{requests} requests on {proxy.connections} connections"
+        return max(map(str.strip, outcomes))
 
-        proxy = await Proxy().start(node)
-        await table.check(situation, [proxy], summarize, discover=0, **options,
-                          without=f"python cli {without}", placed=lambda owners: owners[0] is node)
+    async def lift_quota(ask, call, key):
+        """Go retries at a limited rate, until the quota ends long before the timeout."""
+        started, burst = time.monotonic(), asyncio.create_task(ask())
+        while proxy.requests.count(key.encode()) < 1900 and not burst.done():
+            await asyncio.sleep(0.5)
+        retries, took = proxy.requests.count(key.encode()) - 1500, time.monotonic() - started
+        await eventually(bucket.set_properties, max_rate=0)
+        worst = max(map(str.strip, (await burst).split(";")))
+        return worst if retries < 300 + 102 * took else f"{retries} retries in {took:.1f} s"
 
     bucket, node = table.admin.bucket("$redis.crowded"), table.nodes[0]
-    await check("crowd", "")
-    await eventually(bucket.set_properties, max_rate=1)
-    await asyncio.gather(check("over_quota", "go"),
-                         check("over_quota", "c asyncio node", 100, timeout=2000))
-    if shutil.which("go"):
-        throttled = asyncio.create_task(check("throttled", "", 100))
-        await asyncio.wait([throttled], timeout=2)  # The quota ends long before the timeout.
-        await asyncio.gather(throttled, eventually(bucket.set_properties, max_rate=0))
-    else:
+    options = {"discover": 0, "placed": lambda owners: owners[0] is node}
+    for situation, without in ("crowd", "python cli"), ("over_quota", "python cli go"):
+        proxy = await Proxy().start(node)
+        await table.check(situation, [proxy], summarize, without=without, **options)
+        await eventually(bucket.set_properties, max_rate=1)
+    await table.check("throttled", [proxy], lift_quota, timeout=60000, **options)
+    await eventually(bucket.set_properties, max_rate=0)
+    if not shutil.which("go"):
         skip("Go is not installed", "throttled")
-        await eventually(bucket.set_properties, max_rate=0)
 
 
 async def pause(table):
@@ -120,6 +113,34 @@ async def pause(table):
     await resumed.run(until_used)
 
 
+async def sequence(situation, sides, pause=0):
+    """Each client counts, and overwrites a value that it and another client then read. The first
+    owner of each key is alone on its side."""
+    async def step(client, number):
+        for counter, cart in keys[client]:
+            value = f"{number}" * (70000 if number == 3 and client.name not in ("c", "cli") else 1)
+            total = await client.ask("count", "$redis.0", counter, "-")
+            written = await client.ask("write", "lww", cart, value)
+            stored = await table.admin.bucket("lww").get(cart, r=2)
+            answers = [total, f"ok {await table.admin.counter_get(counter, r=2)}",
+                       f"{written} {stored.text}", await client.ask("read", "lww", cart, "-")]
+            await table.admin.bucket("lww").put(cart, "other", w=2)
+            answers += [await client.ask("read", "lww", cart, "-")]
+            wanted = [f"ok {number}"] * 2 + [f"ok {value}"] * 2 + ["ok other"]
+            situation.judge(client, "sequence", "ok" if answers == wanted else
+                            f"step {number}: {[answer[:70] for answer in answers]}")
+
+    async def new_key(kind, side):
+        return await table.new_key(calls.CALLS["sequence"]._replace(kind=kind),
+                                   lambda owners: set(owners) & set(side) == {owners[0]})
+
+    table = situation.table
+    keys = {client: [(await new_key("counter", side), await new_key("lww", side)) for side in sides]
+            for client in situation.clients}
+    for number in 1, 2, 3:
+        await asyncio.gather(asyncio.sleep(pause), *(step(client, number) for client in keys))
+
+
 async def partition(table):
     """Two nodes are cut off from three, and the clients reach all five."""
     async def locate(ask, call, key):
@@ -131,7 +152,7 @@ async def partition(table):
 
     if not IS_ISOLATED:
         return skip("network namespaces cannot be created here", "owners_beyond", "owners_divided",
-                    "new_client", "one_endpoint", "no_discovery", "minority_only")
+                    "new_client", "one_endpoint", "no_discovery", "minority_only", "both_sides")
     nodes, few, many = table.nodes, table.nodes[:2], table.nodes[2:]
     beyond = {"placed": lambda owners: set(owners) == set(many)}
     running = [await table.prepare("owners_beyond", nodes, **beyond),
@@ -144,9 +165,16 @@ async def partition(table):
     await running[0].warm_up()
     await asyncio.gather(*(node.cut(many if node in few else few) for node in nodes))
     await asyncio.gather(table.until_sees(few), table.until_sees(many))
+    # The running clients refresh their topology during the sequence.
+    await sequence(await table.prepare("both_sides", nodes, without=PENDING), (few, many), 1)
     for situation in running + starting:
         await situation.run(reopens=situation in starting)
     await no_discovery.run(locate, reopens=True)
+    for endpoints, discover, without in (few[:1], 1, "go"), (nodes[1:3], 0, ""):
+        new = await table.prepare("both_sides", endpoints, discover=discover,
+                                  without=f"{without} {PENDING}")
+        await asyncio.gather(*map(new.open, new.clients))
+        await sequence(new, [few])
     await asyncio.gather(*(node.heal() for node in nodes))
 
 
@@ -185,6 +213,25 @@ async def rolling_restart(table):
     await asyncio.gather(crashing.run(), restart(table.nodes[0], signal.SIGKILL))
 
 
+async def renewal(table):
+    """The clients start with the files of another cluster, and are never opened again."""
+    async def until_ok(ask, call, key):
+        for _ in range(100):
+            if (answer := await ask()) == "ok":
+                break
+            await asyncio.sleep(0.2)
+        return answer
+
+    node, folder = table.nodes[0], shutil.copytree(WORK / "foreign/admin", WORK / "renewed")
+    await table.check("wrong_authority", [node], secrets=folder.name)
+    renewed = await table.prepare("renewed", [node], without=f"cli {PENDING}", keys=12)
+    for damage in "true", "rm admin.pem", ": >admin.pem", "truncate -s 99 ca.crt":
+        await run("sh", "-ec", f"cp secrets/admin/* renewed; cd renewed; {damage}")
+        await asyncio.gather(node.stop(), asyncio.sleep(1))  # Go looks once a second.
+        await node.start()
+        await renewed.run(until_ok)
+
+
 async def credentials(clients):
     for folder in "secrets", "foreign":
         await run(BIN / "quorate", "secrets", folder, "s1=127.0.0.1")
@@ -200,7 +247,7 @@ async def credentials(clients):
     await secure.check("no_tls", [node])
     await secure.check("no_login", [node], secrets="secrets/s1")
     await secure.check("wrong_password", [node], secrets="secrets/s1", password="a-wrong-password")
-    await secure.check("wrong_authority", [node], secrets="foreign/admin")
+    await renewal(secure)
     if shutil.which("openssl"):
         await run("sh", "-ec", """cd secrets; mkdir expired; cp admin/ca.crt expired
             openssl req -new -key admin/admin.pem -subj /CN=admin | openssl x509 -req -days 0 \\
@@ -227,4 +274,4 @@ async def move(table):
 
 
 FAULTS = [none, lost_reply, overload, pause, partition, outage, rolling_restart, move]
-ON_ONE_NODE = [credentials, guide]  # These start their own node, and run beside the others.
+ON_ONE_NODE = [credentials, network, guide]  # These start their own node, beside the others.

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs the four programs of the applications guide: with siblings, a lost reply, and no node."""
+"""Runs the programs of the applications guide: with siblings, a lost reply, and no node."""
 import asyncio
 import re
 import sys
@@ -7,17 +7,17 @@ import sys
 import quorate
 
 from clients import HERE
-from cluster import BIN, IS_ISOLATED, WORK, Node, Proxy, run
+from cluster import BIN, IS_ISOLATED, WORK, Node, Proxy, eventually, run
 from table import Table, fail
 
 ROOT = HERE.parents[3]
+PAGE = (ROOT / "docs/guide/applications.md").read_text()
 
 
 async def build(name):
     language, ending = {"python": ("python", "py"), "node": ("js", "mjs")}.get(name, (name, name))
-    page = (ROOT / "docs/guide/applications.md").read_text()
     source, program = WORK / f"score.{ending}", WORK / f"score-{name}"
-    source.write_text(re.search(rf"```{language}\n(.*?)```", page, re.S)[1])
+    source.write_text(re.search(rf"```{language}\n(.*?)```", PAGE, re.S)[1])
     if name == "c":
         library = WORK / f"libquorate.so.{quorate.__version__.split('.')[0]}"
         library.symlink_to(BIN / "../lib/libquorate.so")
@@ -57,6 +57,10 @@ async def guide(clients):
             fail(f"the guide's program for {client.name} leaves {values}")
         if IS_ISOLATED:
             await prints(client, "outcome unknown", proxy.addresses)
+    cart = re.findall(r"```python\n(.*?)```", PAGE, re.S)[1]
+    out = await eventually(run, sys.executable, "-c", cart, node.addresses["listen"])
+    if not cart.endswith(f"# {out}"):
+        fail(f"the guide's cart holds {out}")
     await single.admin.close()
     await node.stop()
     await asyncio.gather(*(prints(one, "nothing was written", node.addresses) for one in programs))

@@ -7,8 +7,8 @@ import time
 
 import clients
 import cluster
-from faults import FAULTS, ON_ONE_NODE, skipped
-from table import ROWS, Table, answers, fail, failures
+from faults import FAULTS, ON_ONE_NODE
+from table import ROWS, Table, answers, fail, failures, skipped
 
 
 async def run_faults(only):

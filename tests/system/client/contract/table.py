@@ -13,7 +13,9 @@ import calls
 from clients import HERE
 from cluster import BIN, eventually, run
 
+PENDING = "c cli"  # the clients that do not pass the newest situations yet
 failures = []
+skipped = set()
 answers = Counter()  # by situation
 ROWS = [[cell.strip() for cell in line.split("|", 2)]
         for line in (HERE / "cases.txt").read_text().splitlines() if line and line[0] != "#"]
@@ -22,6 +24,11 @@ ROWS = [[cell.strip() for cell in line.split("|", 2)]
 def fail(text):
     failures.append(text)
     print("FAIL:", text[:400], flush=True)
+
+
+def skip(why, *situations):
+    print(f"skipped: {why}, so these cases are not tested: {', '.join(situations)}")
+    skipped.update(situations)
 
 
 def cases_of(situation, client):
@@ -131,9 +138,9 @@ class Situation:
                         "password": "-"} | options
         self.keys = {}
 
-    async def open(self, client):
+    async def open(self, client, **options):
         endpoints = ",".join(node.addresses[client.port] for node in self.nodes)
-        return await client.ask("open", endpoints, *self.options.values())
+        return await client.ask("open", endpoints, *(self.options | options).values())
 
     async def warm_up(self):
         """Opens the clients before the fault, and lets them connect to the owners."""
@@ -147,18 +154,22 @@ class Situation:
     async def run(self, wrapper=None, reopens=False):
         """`wrapper(ask, call, key)` can act around each call, and rewrite its answer."""
         async def run_client(client):
-            for name, outcome in cases_of(self.name, client).items():
+            for name in cases_of(self.name, client):
                 started = time.monotonic()
                 answer = await self.open(client) if reopens else "ok"
                 if answer == "ok":
                     answer = await self.run_case(client, name, wrapper)
                 if (took := time.monotonic() - started) > 5:
                     print(f"{self.name}: {client.name}: {name}: took {took:.0f} s")
-                answers[self.name] += answer != "absent"
-                if answer != "absent" and not re.match(outcome, answer):
-                    fail(f"{self.name}: {client.name}: {name}: not '{outcome}' but: {answer}")
+                self.judge(client, name, answer)
 
         await asyncio.gather(*map(run_client, self.clients))
+
+    def judge(self, client, name, answer):
+        outcome = cases_of(self.name, client)[name]
+        answers[self.name] += answer != "absent"
+        if answer != "absent" and not re.match(outcome, answer):
+            fail(f"{self.name}: {client.name}: {name}: not '{outcome}' but: {answer}")
 
     async def run_case(self, client, name, wrapper):
         """Any call can time out on a busy machine. It is then repeated with another key."""
@@ -170,9 +181,15 @@ class Situation:
                 self.table.made.append((f"{self.name}: {client.name}: {name}", call, key, answer))
             return answer
 
-        while True:
+        # Go retries a refusal until its timeout, so such a case begins with a short one.
+        is_hurried = client.name == "go" and "UNAVAILABLE" in cases_of(self.name, client)[name]
+        for attempt in itertools.count():
             key = keys.pop()
+            if is_hurried:
+                await self.open(client, timeout=min(400 * 5 ** attempt, self.options["timeout"]))
             answer = await (wrapper(ask, call, key) if wrapper else ask())
+            if is_hurried:
+                await self.open(client)
             if not keys or not re.match(r"\w+ (TIMEOUT|CONNECT .*no answer in time)", answer):
                 return answer
             print(f"{self.name}: {client.name}: {name}: repeated after: {answer[:200]}")

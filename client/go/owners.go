@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package quorate
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strconv"
+	"time"
+)
+
+const (
+	maxResend       = 64 << 10         // a larger value is never sent to a node that may decline it
+	degradedTimeout = 30 * time.Second // how long a sign of a missing owner counts
+	surveyDelay     = 50 * time.Millisecond
+)
+
+// Replicas counts the replicas that answered a read or stored a write. Both counts are 0 if the
+// node runs release 0.7 or earlier.
+type Replicas struct {
+	Owners, Fallbacks int
+}
+
+func (r *response) replicas() Replicas {
+	all, _ := strconv.Atoi(r.header.Get("Quorate-Replicas"))
+	fallbacks, _ := strconv.Atoi(r.header.Get("Quorate-Fallbacks"))
+	return Replicas{all - fallbacks, fallbacks}
+}
+
+// report says how many of a key's owners a node reaches. Without a report, needed is 0.
+type report struct {
+	node            *node
+	reached, needed int
+	region          string // only at the level Local
+}
+
+func parseReport(n *node, header http.Header) report {
+	r := report{node: n, region: header.Get("Quorate-Region")}
+	fmt.Sscanf(header.Get("Quorate-Owners"), "%d/%d", &r.reached, &r.needed)
+	return r
+}
+
+// ownersFirst makes a round that prefers a node with enough owners: see "Routing" in
+// client/README.md. It releases the caller's slot, so that other calls can run during a backoff.
+func (c *Client) ownersFirst(ctx context.Context, req request) (*response, *Error) {
+	defer func() { <-c.slots }()
+	offer, isRead := req, req.method == http.MethodGet
+	switch degradedAt := c.degradedAt.Load(); {
+	case len(c.nodes) == 1:
+		return c.round(ctx, req)
+	case isRead:
+	case len(req.body) <= maxResend:
+		offer.mayDecline = true
+	case degradedAt != nil && time.Since(*degradedAt) < degradedTimeout:
+		offer.isCheck = true
+	}
+	res, failure := c.round(ctx, offer)
+	if res == nil && (offer.isCheck || failure.report.needed > 0) {
+		req.first = c.survey(ctx, req, failure.report)
+		return c.round(ctx, req)
+	}
+	if res != nil && res.replicas().Fallbacks > 0 {
+		c.noteDegraded()
+		if isRead && !res.isFallbackOnly() { // The round has already searched for a first owner.
+			res = c.readFromOwners(ctx, req, res)
+		}
+	}
+	return res, failure
+}
+
+func (c *Client) noteDegraded() {
+	now := time.Now()
+	c.degradedAt.Store(&now)
+}
+
+// readFromOwners repeats a read at a node that reaches more owners, if there is one.
+func (c *Client) readFromOwners(ctx context.Context, req request, res *response) *response {
+	owners := res.replicas().Owners
+	n := c.survey(ctx, req, report{res.node, owners, owners + 1, res.header.Get("Quorate-Region")})
+	if n != res.node {
+		if other, _ := c.attempt(ctx, n, req); other != nil && other.replicas().Owners >= owners {
+			return other
+		}
+	}
+	return res
+}
+
+// survey returns the node that reaches the most owners. The node of the first report wins a tie.
+func (c *Client) survey(ctx context.Context, req request, first report) *node {
+	best := first
+	if first.reached == first.needed {
+		return first.node
+	}
+	c.noteDegraded()
+	ctx, cancel := context.WithTimeout(ctx, c.timeLeft(ctx)/3)
+	defer cancel()
+	req.isCheck = true
+	stagger(c.ranked(nil), surveyDelay, func(n *node) report {
+		if n != first.node && n.load().health != down && ctx.Err() == nil {
+			if _, failure := c.attempt(ctx, n, req); failure != nil {
+				return failure.report
+			}
+		}
+		return report{}
+	}, func(other report) bool {
+		if other.reached > best.reached && other.region == first.region {
+			best = other
+		}
+		return best.reached == best.needed
+	})
+	return best.node
+}
