@@ -29,6 +29,9 @@ groups:
       - alert: QuorateDiskStalled
         expr: quorate_disk_stalled > 0
         for: 1m
+      - alert: QuorateNodeSlow # the label `cause` is disk, cpu or network
+        expr: quorate_slow_cause{cause!="none"} > 0
+        for: 2m
       - alert: QuorateDiskLow
         expr: quorate_disk_free_bytes < 0.15 * quorate_disk_size_bytes
         for: 5m

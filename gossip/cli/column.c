@@ -331,6 +331,7 @@ void grid_write_verdict(const struct report *report, const struct grid_look *loo
     if (!look->is_terminal || !*fault || !report->diagnosis.shards)
         write_owners(report, &buffer);
     write_counts(report, &buffer);
+    write_text(report->text.slow, &buffer);
     buffer_add_u8(&buffer, 0);
     counts = (const char *)buffer.data;
     if (look->is_terminal) {

@@ -111,6 +111,7 @@ void report_diagnose(struct report *report)
             answer_take(report, row->teller, member);
         else if (row->seen->was_asked)
             member->contact = row->seen->has_refused ? CONTACT_REFUSED : CONTACT_SILENT;
+        member->slow = row->seen->state <= MEMBER_SUSPECT ? row->meta.slow : 0;
         has_witness |= member->name && member->contact == CONTACT_ANSWERED;
     }
     if (has_witness)

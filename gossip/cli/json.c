@@ -4,6 +4,7 @@
 #include "base/err.h"
 #include "base/json.h"
 #include "base/text.h"
+#include "node/data/status.h"
 
 static void add_text(struct buffer *out, const char *name, const char *text)
 {
@@ -27,6 +28,8 @@ static void add_node(struct buffer *out, const struct node_meta *meta)
         json_number(out, "processes", meta->processes);
     if (meta->disk_stalled)
         json_bool(out, "disk_stalled", true);
+    if (meta->slow && meta->slow < SLOW_REASONS)
+        json_text(out, "slow_cause", slow_reason_words[meta->slow]);
 }
 
 static void add_load(struct buffer *out, const struct node_load *load)

@@ -24,6 +24,7 @@ that answers is alive. One that does not is no fault as long as the other member
 
 The first line starts with _healthy_ or _degraded_, and names any fault: a member that is down
 or has stopped, a partition, a lost or one-way link, a blocked peer port, or an expired certificate.
+The summary ends with a warning if a node is much slower than its peers, which changes no exit status.
 Lines labelled _impact_, _action_ and _warning_ say what clients lose, what to do, and which
 certificates expire within 30 days. In a pipe they go to stderr, and the summary is one line, which
 also counts the owners that are down and the shards without a quorum. The summary gives the
@@ -141,7 +142,7 @@ _members_
 	_id_, _address_, _state_, _incarnation_, _disputed_, _observer_, _accusers_ and, if known, _age_ms_,
 	_rtt_us_, _ack_age_ms_, _ack_rtt_ms_ and _tags_. A quorate node adds _name_, _zone_, _host_,
 	_client_address_, _peer_address_, _build_, _cluster_, _digest_, _epoch_, _shards_, _weight_ and perhaps
-	_region_, _lag_ and _disk_stalled_. If queried directly, it adds _keys_, _bytes_, _repair_debt_ and _in_flight_.
+	_region_, _lag_, _disk_stalled_ and _slow_cause_ (_disk_, _cpu_ or _network_). If queried directly, it adds _keys_, _bytes_, _repair_debt_ and _in_flight_.
 
 _diagnosis_
 	The _summary_, which is empty without a fault. _faults_, each with its _members_ and a _kind_: partition,

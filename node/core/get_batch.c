@@ -18,8 +18,10 @@
 #include "node/core/prepare/behind.h"
 #include "node/core/read/at_hand.h"
 #include "node/core/read/get.h"
+#include "node/core/relay/transition.h"
 #include "node/core/request.h"
 #include "node/core/route/forward.h"
+#include "node/core/route/hold.h"
 #include "node/core/route/read.h"
 #include "node/core/runtime/memory.h"
 #include "node/core/runtime/owners.h"
@@ -150,6 +152,18 @@ static bool hold(struct node *node, struct batch *batch, const struct key *key, 
     return true;
 }
 
+// Whether an earlier write of the key may be waiting, or may have gone to another coordinator.
+static bool may_overtake(const struct node *node, const struct batch *batch, const struct key *key)
+{
+    const struct requester *requester = batch->event->requester;
+
+    if (batch->is_typed &&
+        (node->is_aside || (node->transitions.count && transition_is_strict(node, key->shard))))
+        return true;
+    return behind_has_line(node, key) ||
+           (node->hold_due_us && hold_covers(node, requester ? requester->port : 0, key));
+}
+
 static void serve(struct node *node, struct batch *batch, const struct key *key,
                   struct quick_get *get)
 {
@@ -161,7 +175,7 @@ static void serve(struct node *node, struct batch *batch, const struct key *key,
         run_end(node, batch);
         run_begin(node, batch, get);
     }
-    if (!batch->is_eligible || !is_admitted(node, batch, key) || behind_has_line(node, key))
+    if (!batch->is_eligible || !is_admitted(node, batch, key) || may_overtake(node, batch, key))
         return;
     if (!batch->replicas || cluster_has_regions(node)) { // a local quorum depends on the shard
         batch->replicas = read_replicas(node, request, &batch->properties, key->shard);

@@ -9,6 +9,7 @@
 #include "node/core/relay/relay.h"
 #include "node/core/repair/offer.h"
 #include "node/core/repair/repair.h"
+#include "node/core/route/aside.h"
 #include "node/core/route/returning.h"
 #include "node/core/route/shutdown.h"
 #include "node/core/runtime/peers.h"
@@ -94,6 +95,7 @@ void peer_link(struct node *node, const struct event *event)
         users_linked(node, peer); // before a record by which it could begin to serve
         shutdown_linked(node, peer, has_restarted);
         returning_linked(node, peer->id);
+        aside_linked(node, peer, has_restarted);
         offers_greet(node, peer->id); // before anything that it could answer
         forward_linked(node, peer);
         unsent_send(node, peer->id);

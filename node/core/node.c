@@ -38,7 +38,10 @@
 #include "node/core/repair/repair.h"
 #include "node/core/replica/replica.h"
 #include "node/core/request.h"
+#include "node/core/route/aside.h"
+#include "node/core/route/delays.h"
 #include "node/core/route/forward.h"
+#include "node/core/route/hold.h"
 #include "node/core/route/returning.h"
 #include "node/core/route/shutdown.h"
 #include "node/core/route/succession.h"
@@ -407,7 +410,8 @@ static void upkeep(struct node *node)
     retract_upkeep(node);
     returning_upkeep(node);
     shutdown_upkeep(node);
-    node->counts.avoid = node_is_cut_off(node) ? AVOID_CUT_OFF : AVOID_NONE;
+    silence_upkeep(node);
+    aside_upkeep(node);
     shares_upkeep(node);
     quotas_upkeep(node);
     compaction_upkeep(node);
@@ -429,6 +433,29 @@ static void time_advance(struct node *node, uint64_t now_us)
         node->now_us = now_us;
 }
 
+// Held requests restart after those that were woken earlier, and before any new one.
+static void held_resume(struct node *node)
+{
+    if (!node->hold_due_us)
+        return;
+    requests_resume(node);
+    hold_review(node);
+    requests_resume(node);
+}
+
+static void tick(struct node *node)
+{
+    delays_tick(node);
+    gate_tick(node);
+    op_tick(node);
+    requests_resume(node);
+    upkeep(node);
+    succession_tick(node);
+    convergence_tick(node);
+    census_tick(node);
+    sweeper_tick(node);
+}
+
 const struct actions *node_step(struct node *node, const struct event *event)
 {
     struct origin origin = {.kind = ORIGIN_CLIENT, .id = event->ticket};
@@ -444,6 +471,7 @@ const struct actions *node_step(struct node *node, const struct event *event)
     origin.since_us = node->now_us;
     switch (event->kind) {
     case EVENT_REQUEST:
+        held_resume(node);
         request_asked(node, &origin, event);
         break;
     case EVENT_GETS:
@@ -475,14 +503,7 @@ const struct actions *node_step(struct node *node, const struct event *event)
         pages_arrived(node);
         break;
     case EVENT_TICK:
-        gate_tick(node);
-        op_tick(node);
-        requests_resume(node);
-        upkeep(node);
-        succession_tick(node);
-        convergence_tick(node);
-        census_tick(node);
-        sweeper_tick(node);
+        tick(node);
         break;
     }
     if (node->owners_changed) {
@@ -490,6 +511,7 @@ const struct actions *node_step(struct node *node, const struct event *event)
         succession_topology(node);
     }
     ops_renew(node);
+    held_resume(node);
     leader_step(node);
     for (uint64_t low; leader_take_corrupt(node, &low);)
         damaged_rebuild_group(node, low, false);
@@ -523,6 +545,10 @@ uint64_t node_deadline(const struct node *node)
         due = sweeper_deadline(node);
     if (succession_deadline(node) < due)
         due = succession_deadline(node);
+    if (delays_deadline(node) < due)
+        due = delays_deadline(node);
+    if (node->hold_due_us && node->hold_due_us < due)
+        due = node->hold_due_us;
     if (gate_deadline(node) < due)
         due = gate_deadline(node);
     return first && first->key < due ? first->key : due;

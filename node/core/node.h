@@ -197,8 +197,17 @@ void node_set_encoder(struct node *node, void (*encode)(const struct message *, 
 bool node_is_starting(const struct node *node);
 
 // Whether this node reaches neither half of all members nor a majority of those in its region, so
-// that clients should use another node.
+// that clients should use another node. A member whose answers never arrive is not reached.
 bool node_is_cut_off(const struct node *node);
+
+// Why this node is much slower than its peers, or SLOW_NOT.
+enum slow_reason node_slow_reason(const struct node *node);
+
+// For the simulator: the node takes itself to be slow for this long, from its next upkeep.
+void node_force_slow(struct node *node, uint64_t for_us);
+
+// The connection from a peer has broken, so the node finds out whether that can still answer.
+void node_doubt_peer(struct node *node, uint64_t id);
 
 // Why clients should prefer another node, as of the last upkeep.
 enum avoid node_avoid(const struct node *node);

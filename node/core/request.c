@@ -24,6 +24,7 @@
 #include "node/core/prepare/behind.h"
 #include "node/core/relay/relay.h"
 #include "node/core/route/forward.h"
+#include "node/core/route/hold.h"
 #include "node/core/route/owners_first.h"
 #include "node/core/route/returning.h"
 #include "node/core/route/succession.h"
@@ -161,12 +162,13 @@ static bool asks_one(struct node *node, const struct request *request)
 }
 
 // Whether a client's request for a typed bucket is the first owner's to coordinate, and that is not
-// this node.
+// this node. A node that has stepped aside sends its reads after the writes that it now forwards.
 static bool first_is_elsewhere(struct node *node, const struct request *request,
                                const struct key *key)
 {
     return bucket_is_typed(request->bucket) &&
-           (method_writes(request->method) || request->lock.mode || asks_one(node, request)) &&
+           (method_writes(request->method) || request->lock.mode || node->is_aside ||
+            asks_one(node, request)) &&
            leader_is_another(node, key->shard, locality_of(node, request, key->shard).first);
 }
 
@@ -281,7 +283,8 @@ static void data_request(struct node *node, const struct origin *origin,
         request = leader_include(node, request, key.shard);
     if (err)
         reply_error(node, origin, request->method, err, text);
-    else if ((request_is_program(request) && !program_admit(node, origin, request, &key)) ||
+    else if ((node->hold_due_us && hold_keep_order(node, origin, request, &key)) ||
+             (request_is_program(request) && !program_admit(node, origin, request, &key)) ||
              (cluster_has_regions(node) && !locality_admit(node, origin, request, key.shard)) ||
              (request->lock.releases && succession_keep_order(node, origin, request, key.shard)))
         return;

@@ -178,8 +178,10 @@ function withSecurity([level, title, notes]) {
 
 function withWarnings([level, title, notes]) {
     const warnings = diagnosisNotes(true);
+    const slow = cluster.members.filter((one) => one.slow_cause && one.slow_cause !== 'none')
+        .map((one) => `; ${names([one])} is slow (${plain(one.slow_cause)})`).join('');
 
-    return [level || (warnings.length ? 'warn' : ''), title, [...notes, ...warnings]];
+    return [level || (warnings.length ? 'warn' : ''), title + slow, [...notes, ...warnings]];
 }
 
 function judgeLost() {

@@ -245,13 +245,23 @@ static int report_ready(struct service *service)
     return service->code;
 }
 
-static void announce_disk(struct service *service)
+static uint64_t thread_cpu_us(void)
+{
+    struct timespec time = {0};
+
+    (void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
+    return (uint64_t)time.tv_sec * 1000000 + (uint64_t)time.tv_nsec / 1000;
+}
+
+static void announce_health(struct service *service)
 {
     const struct node *node = service->loop.turn.node;
 
-    if (!node || service->meta.disk_stalled == node_disk_is_stalled(node))
+    if (!node || (service->meta.disk_stalled == node_disk_is_stalled(node) &&
+                  service->meta.slow == node_slow_reason(node)))
         return;
     service->meta.disk_stalled = node_disk_is_stalled(node);
+    service->meta.slow = node_slow_reason(node);
     announce(service);
 }
 
@@ -260,7 +270,7 @@ static void on_sweep(void *data)
     struct service *service = data;
 
     inbound_sweep(&service->inbound);
-    announce_disk(service);
+    announce_health(service);
     if (service->announce_ms && service->loop.hub.now_ms >= service->announce_ms)
         announce(service);
     ring_sweep(&service->ring);
@@ -551,6 +561,7 @@ static int start_machine(struct service *service)
     wanted.update = dynamo_update;
     wanted.execute = redis_execute;
     wanted.probes_disk = true;
+    wanted.cpu_us = thread_cpu_us;
     wanted.build = version_text();
     wanted.bootstrap = admin_bootstrap(&service->admin, settings);
     wanted.durability = settings->durability.text;

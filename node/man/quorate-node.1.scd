@@ -258,6 +258,9 @@ order mark, and with any line ending. PEM files cannot be UTF-16.
 *slow-threshold* _TIME_
 	Keep requests that take at least this long in the slow-request log [1ms..1h]. Default: 100ms. SIGHUP reloads it.
 
+*step-aside* _yes|no_
+	Stop leading, and ask clients to use other nodes, while this node is much slower than its peers. Default: yes. SIGHUP reloads it.
+
 *log-level* _LEVEL_
 	Least level that is logged: info, warning or alarm. Default: info. SIGHUP reloads it.
 

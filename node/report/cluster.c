@@ -195,6 +195,10 @@ static void statuses_diagnose(struct cluster_report *report)
         input->has_links = !member->err;
         input->uptime_ms = member->status.uptime_ms;
         input->certificate_end_ms = member->status.certificate_end_ms;
+        for (uint32_t reason = SLOW_BY_CPU; reason < SLOW_REASONS; reason++) {
+            if (slice_is(member->status.slow_cause, slow_reason_words[reason]))
+                input->slow = reason;
+        }
         table_set(&by_id, member->view.member.id, input);
     }
     for (uint32_t i = 0; i < diagnosis->count; i++) {

@@ -35,6 +35,7 @@ struct diagnosed_member {
     bool has_links;              // `reach` covers its peer links, and not only gossip
     uint64_t uptime_ms;          // 0: unknown
     uint64_t certificate_end_ms; // since 1970; 0: none
+    uint32_t slow;               // enum slow_reason; it is a warning, and not a fault
     // diagnose fills in the rest.
     unsigned faults; // 1 << FAULT_* for each fault that involves it
     bool is_running; // it answered, or a member that answered reaches it

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/json.h"
 #include "base/plural.h"
+#include "node/data/status.h"
 
 enum { ITEMS_SHOWN = 4, DAY_MS = 86400000, WARNING_DAYS = 30 };
 
@@ -232,6 +233,31 @@ static void certificates_describe(const struct diagnosis *diagnosis, struct diag
                             client_left));
 }
 
+static void slow_describe(const struct diagnosis *diagnosis, struct diagnosis_text *text)
+{
+    static const char *const advice[SLOW_REASONS] = {
+        [SLOW_BY_CPU] = "often paused or short of CPU; check CPU limits, swap and other processes",
+        [SLOW_BY_DISK] = "syncs take much longer than on other nodes; check the disk",
+        [SLOW_BY_NETWORK] = "packets are delayed or lost; check the network"};
+
+    text->slow = "";
+    for (uint32_t reason = SLOW_BY_CPU; reason < SLOW_REASONS; reason++) {
+        struct name_list names = {0};
+
+        for (uint32_t i = 0; i < diagnosis->sorted_count; i++) {
+            if (diagnosis->members[diagnosis->sorted[i]].slow == reason)
+                name_list_add(&names, diagnosis->members[diagnosis->sorted[i]].name);
+        }
+        if (!names.count)
+            continue;
+        text->slow =
+            arena_text(diagnosis->arena, "%s; warning: %s %s slow (%s)", text->slow, names.text,
+                       names.count == 1 ? "is" : "are", slow_reason_words[reason]);
+        note_add(text, "warning",
+                 arena_text(diagnosis->arena, "%s: %s", names.text, advice[reason]));
+    }
+}
+
 struct diagnosis_text diagnosis_describe(const struct diagnosis *diagnosis)
 {
     struct diagnosis_text text = {0};
@@ -262,6 +288,7 @@ struct diagnosis_text diagnosis_describe(const struct diagnosis *diagnosis)
     if (is_unsettled)
         note_add(&text, "action",
                  "ask again shortly, because a partition may be starting or ending");
+    slow_describe(diagnosis, &text);
     certificates_describe(diagnosis, &text);
     buffer_add_u8(&summary, 0);
     text.summary = (const char *)arena_copy(diagnosis->arena, buffer_slice(&summary)).data;

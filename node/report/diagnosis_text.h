@@ -5,7 +5,7 @@
 
 #include "node/report/diagnosis.h"
 
-enum { NAME_LIST_SHOWN = 5, NAME_LIST_NAME_MAX = 128, DIAGNOSIS_NOTES_MAX = 24 };
+enum { NAME_LIST_SHOWN = 5, NAME_LIST_NAME_MAX = 128, DIAGNOSIS_NOTES_MAX = 27 };
 
 // "n1, n2, n3, n4, n5 and 12 more". A zeroed list is empty and ready.
 struct name_list {
@@ -24,6 +24,7 @@ struct diagnosis_text {
         const char *text;
     } notes[DIAGNOSIS_NOTES_MAX];
     uint32_t note_count;
+    const char *slow; // ends the first line: "; warning: n3 is slow (disk)", or ""
 };
 
 struct diagnosis_text diagnosis_describe(const struct diagnosis *diagnosis);

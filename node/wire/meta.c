@@ -10,12 +10,12 @@
 
 enum {
     META_VERSION = 1,
-    META_FIELDS = 20,
+    META_FIELDS = 21,
     META_VALUES_MAX = 128, // room for what later versions add
     TOLD_VALUES_MAX = META_VIEWS_MAX * 16 + META_VALUES_MAX,
-    // What the limits allow at worst: keys of 3 bytes, integers of 9 or 5, texts with a length of
-    // up to 3 in front. The build gets what is left.
-    WORST = 3 + META_FIELDS * 3 + 2 + 6 * 9 + 5 * 5 + 3 * (3 + META_NAME_MAX) +
+    // What the limits allow at worst: keys of 3 bytes, integers of 1, 9 or 5, texts with a length
+    // of up to 3 in front. The build gets what is left.
+    WORST = 3 + META_FIELDS * 3 + 4 + 6 * 9 + 4 * 5 + 3 * (3 + META_NAME_MAX) +
             2 * (3 + META_ADDRESS_MAX) + 1 + META_REGION_MAX + 3
 };
 static_assert((int)WORST <= (int)META_SIZE_MAX, "the meta fits what gossip carries");
@@ -60,6 +60,7 @@ static const struct number meta_numbers[] = {
     {"np", offsetof(struct node_meta, processes), UINT32_MAX},
     {"bs", offsetof(struct node_meta, bootstrap), UINT32_MAX},
     {"ds", offsetof(struct node_meta, disk_stalled), UINT32_MAX},
+    {"sl", offsetof(struct node_meta, slow), UINT32_MAX},
     {"st", offsetof(struct node_meta, disk), UINT64_MAX},
     {NULL, 0, 0},
 };

@@ -13,7 +13,7 @@
 //      sh  shards owned        bu  build               st  id of the disk's store
 //      tl  takes TLS           re  region
 //      np  processes of its node                       bs  summary of the bootstrap settings
-//      ds  its disk is stalled
+//      ds  its disk is stalled                         sl  why it is slow
 //
 // A member whose meta is something else (a Go program, a Serf agent) is an observer: it takes part
 // in gossip and never holds data.
@@ -53,6 +53,7 @@ struct node_meta {
     uint32_t disk_stalled; // 1: hung or very slow
     uint64_t disk;         // the id of its store: the disk's, whatever runs on it
     char build[META_BUILD_MAX + 1];
+    uint32_t slow; // enum slow_reason
 };
 
 // Appends the encoded map, at most META_SIZE_MAX bytes whatever the values. The build is cut short

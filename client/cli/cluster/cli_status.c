@@ -79,6 +79,8 @@ static void verdict_text(const struct cluster_report *report, struct output *out
                        report->diagnosis.short_count, report->topology->shards);
     else
         output_format(output, "every shard has a quorum");
+    if (*text.slow)
+        output_painted(output, COLOUR_YELLOW, "%s", text.slow);
     output_format(output, "\n");
     for (uint32_t i = 0; i < text.note_count; i++)
         output_labelled(output, text.notes[i].label, text.notes[i].text);

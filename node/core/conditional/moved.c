@@ -16,7 +16,8 @@ enum {
     RETURN_US = 5000000    // covers the requests that were forwarded before an owner was back
 };
 
-// A partition may have broken the link, or may only have silenced it.
+// A partition may have broken the link, or may only have silenced it. A slow node that steps aside
+// or returns takes the shard from a running leader in the same way.
 static bool first_has_returned(const struct node *node, uint32_t shard)
 {
     const struct peer *first = peer_find(node, leader_among(node, shard, UINT32_MAX));
@@ -24,7 +25,8 @@ static bool first_has_returned(const struct node *node, uint32_t shard)
     return first && node_serves(node, shard) && !leader_is_self(node, shard) &&
            (node->now_us < life_since_us(node, first->id) + RETURN_US ||
             node->now_us < first->changed_us + RETURN_US ||
-            node->now_us < first->returned_us + RETURN_US);
+            node->now_us < first->returned_us + RETURN_US ||
+            (node->aside_changed_us && node->now_us < node->aside_changed_us + RETURN_US));
 }
 
 bool moved_back(const struct node *node, uint32_t shard)

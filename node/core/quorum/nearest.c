@@ -9,7 +9,7 @@
 
 static_assert(ANSWERS_MAX <= 32, "a set of ranks is a uint32_t");
 
-enum { STALLED_US = 1000000 }; // that a read of a recent write waits for a stalled disk
+enum { STALLED_US = 1000000 }; // that a read may wait for a stalled disk or a slow node
 
 static uint32_t local_preferred(const struct node *node, const uint64_t *ids, uint32_t ranks)
 {
@@ -33,7 +33,8 @@ uint32_t nearest_of(const struct node *node, const uint64_t *ids, uint32_t ranks
 
         peers[rank] = peer_find(node, ids[rank]);
         expected_us[rank] = peers[rank] ? speed_expected_us(&peers[rank]->speed, node->now_us) : 0;
-        if (peers[rank] && node->now_us < peers[rank]->stalled_until_us)
+        if (peers[rank] &&
+            (node->now_us < peers[rank]->stalled_until_us || peers[rank]->slow_until_us))
             expected_us[rank] += STALLED_US;
         if (peers[rank] && expected_us[rank] < best_us)
             best_us = expected_us[rank];
@@ -68,7 +69,7 @@ uint32_t relay_choose(const struct node *node, uint32_t shard, uint32_t ranks)
 
     for (uint32_t rank = 0; rank < count; rank++) {
         if (ranks >> rank & 1 && !peer_is_silent(node, owners[rank], SILENT_US) &&
-            !disk_is_stalled(node, owners[rank]))
+            !disk_is_stalled(node, owners[rank]) && !peer_is_slow(node, owners[rank]))
             return rank;
     }
     return ranks_first(ranks);

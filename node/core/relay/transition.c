@@ -3,6 +3,7 @@
 
 #include "node/core/bucket/bucket.h"
 #include "node/core/bucket/locality.h"
+#include "node/core/quorum/levels.h"
 #include "node/core/relay/state.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
@@ -17,20 +18,37 @@ struct transition *transition_find(const struct node *node, uint32_t shard)
     return node->transitions.count ? table_find(&node->transitions, shard) : NULL;
 }
 
-// At `local`, each region has a leader of its own, which must not wait for another region.
-static bool is_regional(const struct node *node, const struct request *request, uint32_t shard)
+bool transition_is_strict(const struct node *node, uint32_t shard)
 {
-    const struct bucket_properties *bucket = bucket_last_known(node, request->bucket);
+    const struct transition *transition = transition_find(node, shard);
 
-    return locality_is_inherited(request, bucket) ||
-           locality_of(node, request, shard).first != RANKS_ALL;
+    return transition && transition->is_strict;
+}
+
+bool request_is_regional(const struct node *node, const struct request *request, uint32_t shard)
+{
+    return node->topology->regions.count > 1 &&
+           (locality_is_inherited(request, bucket_last_known(node, request->bucket)) ||
+            locality_of(node, request, shard).first != RANKS_ALL);
+}
+
+bool request_reads_one(const struct node *node, const struct request *request)
+{
+    int level;
+
+    if (method_writes(request->method) || request_is_led(request))
+        return false;
+    level = level_pick(request->r, bucket_last_known(node, request->bucket)->r, LEVEL_QUORUM);
+    return level_resolve(level, replicas_count(node)) == 1;
 }
 
 bool transition_concerns(const struct node *node, const struct request *request, uint32_t shard)
 {
     return method_has_key(request->method) && bucket_class_of(request->bucket)->is_lockable &&
-           (method_writes(request->method) || request->lock.mode || request_is_program(request)) &&
-           !(node->topology->regions.count > 1 && is_regional(node, request, shard));
+           (method_writes(request->method) || request->lock.mode || request_is_program(request) ||
+            ((node->is_aside || transition_is_strict(node, shard)) &&
+             request_reads_one(node, request))) &&
+           !request_is_regional(node, request, shard);
 }
 
 struct transition *transition_begin(struct node *node, uint32_t shard, uint64_t end_ms)
@@ -107,6 +125,7 @@ static void transition_split(struct node *node, struct transition *whole, uint32
 
     for (uint32_t i = 0; i < whole->rival_count; i++)
         (void)transition_rival(node, half, whole->rivals[i].id);
+    half->is_strict = whole->is_strict;
     whole->tenure = TENURE_NONE;
     queue_wake(node, &whole->parked, 0, NULL);
 }
@@ -148,12 +167,29 @@ void transition_send(struct node *node, const struct transition *transition, uin
 
     if (!peer_is_linked(node, to))
         return;
+    if (transition->is_strict && peer_has(node, to, FEATURE_0_8))
+        step |= SUCCESSION_STRICT;
     buffer_add_u8(&payload, (uint8_t)step);
     buffer_add_varint(&payload, shard_name(node, transition->shard));
     buffer_add_varint(&payload, transition->end_ms);
     buffer_add_slice(&payload, rest);
     message.payload = arena_copy(&node->arena, buffer_slice(&payload));
     buffer_done(&payload);
+    node_send(node, to, &message);
+}
+
+void succession_send(struct node *node, uint64_t to, enum succession_step step,
+                     const uint64_t *fields, size_t count)
+{
+    struct message message = {.kind = MESSAGE_SUCCESSION};
+
+    if (!peer_has(node, to, FEATURE_0_8))
+        return;
+    node->scratch.size = 0;
+    buffer_add_u8(&node->scratch, (uint8_t)step);
+    for (size_t i = 0; i < count; i++)
+        buffer_add_varint(&node->scratch, fields[i]);
+    message.payload = arena_copy(&node->arena, buffer_slice(&node->scratch));
     node_send(node, to, &message);
 }
 

@@ -12,10 +12,16 @@ enum { TRANSITION_MS = 3000, RIVALS_MAX = 2 * REPLICAS_MAX };
 // The first byte of MESSAGE_SUCCESSION. The shard's name and the transition's end follow it.
 enum succession_step {
     SUCCESSION_NOTICE,
-    SUCCESSION_ASK,   // ticket
-    SUCCESSION_GRANT, // ticket of the request, version of the locks, shard clock, locks
-    SUCCESSION_LAG,   // names no shard; see route/returning.c
-    SUCCESSION_INSIST // nothing follows; see returning_insist
+    SUCCESSION_ASK,    // ticket
+    SUCCESSION_GRANT,  // ticket of the request, version of the locks, shard clock, locks
+    SUCCESSION_LAG,    // names no shard; see route/returning.c
+    SUCCESSION_INSIST, // nothing follows; see returning_insist
+    // The rest needs FEATURE_0_8.
+    SUCCESSION_PULSE, // this and the next name no shard; see route/delays.c
+    SUCCESSION_ECHO,
+    SUCCESSION_SLOW, // the same; see route/aside.c
+    SUCCESSION_STAY,
+    SUCCESSION_STRICT = 0x80 // a flag of the first three steps
 };
 
 enum tenure { TENURE_NONE, TENURE_ASKS, TENURE_LEADS, TENURE_DRAINS };
@@ -30,6 +36,7 @@ struct rival {
     uint64_t seen;        // the last ticket that it has asked with
     uint64_t ticket;      // of its own request, until this node grants that; 0: none
     uint64_t asked_us;    // when that arrived; 0: it has never asked
+    uint64_t heard_us;    // when it last answered a request in a strict transition
 };
 
 struct transition {
@@ -50,9 +57,18 @@ struct transition {
     struct clock inherited;    // the writes of its predecessors
     struct buffer locks;       // the newest export that it knows, unless it has imported that
     uint64_t locks_version, locks_us;
+    bool is_strict;       // a slow node has caused it
+    uint64_t parked_keys; // if so, a bit for the key of each parked request
 };
 
 struct transition *transition_find(const struct node *node, uint32_t shard); // or NULL
+bool transition_is_strict(const struct node *node, uint32_t shard);
+
+// Whether each region has its own leader for the request, which must not wait for another region.
+bool request_is_regional(const struct node *node, const struct request *request, uint32_t shard);
+
+// Whether it is a read that one replica answers.
+bool request_reads_one(const struct node *node, const struct request *request);
 
 // Whether the request's result depends on the shard having only one leader.
 bool transition_concerns(const struct node *node, const struct request *request, uint32_t shard);
@@ -70,6 +86,10 @@ struct rival *transition_rival(const struct node *node, struct transition *trans
 // Sends a step, whose own fields are in `rest`.
 void transition_send(struct node *node, const struct transition *transition, uint64_t to,
                      enum succession_step step, struct slice rest);
+
+// Sends a step that consists of varints, unless the peer lacks FEATURE_0_8.
+void succession_send(struct node *node, uint64_t to, enum succession_step step,
+                     const uint64_t *fields, size_t count);
 
 // Precedes a forwarded request or its refusal, so that the peer knows of the transition first.
 void transition_notify(struct node *node, uint64_t to, const struct request *request,

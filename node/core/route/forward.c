@@ -20,6 +20,8 @@
 #include "node/core/relay/lease.h"
 #include "node/core/relay/relay.h"
 #include "node/core/relay/transition.h"
+#include "node/core/route/aside.h"
+#include "node/core/route/hold.h"
 #include "node/core/route/read.h"
 #include "node/core/route/returning.h"
 #include "node/core/route/shutdown.h"
@@ -110,6 +112,8 @@ void request_coordinate(struct node *node, const struct origin *origin,
                         const struct request *request, const struct key *key)
 {
     coordinator_note_bucket(node, key->bucket);
+    if (node->settings.steps_aside)
+        aside_note_request(node, request, key->shard);
     if (shutdown_holds(node, origin, request, key->shard) ||
         (node->transitions.count && !succession_admit(node, origin, request, key->shard)))
         return;
@@ -225,6 +229,8 @@ void forward_start(struct node *node, const struct origin *origin, const struct 
                           "try another node");
         return;
     }
+    if (hold_for_leader(node, origin, request, key))
+        return;
     forward = forward_new(node, origin, request, key);
     // This node needs the properties if it has to coordinate after all, and for the quota.
     if (may_coordinate(node, request, key->shard) || method_has_key(request->method))
@@ -353,6 +359,8 @@ static void forward_answered(struct node *node, struct op *op, uint64_t from,
         forward_resend(node, forward, answer);
         return;
     }
+    if (node->now_us - answer->asked_us >= SLOW_DELAY_US && method_has_key(op->method))
+        node->late_peer = from;
     reply = forward_reply(node, op, from, message->reply);
     answer->state = ANSWER_FAILED;
     if (reply->err && forward_awaited(forward))
@@ -539,10 +547,10 @@ bool forward_message(struct node *node, uint64_t from, const struct message *mes
         retract_asked(node, from, message);
     else if (message->kind == MESSAGE_RETRACTED)
         abandoned_named(node, from, message);
-    else if (message->kind == MESSAGE_SUCCESSION)
-        succession_message(node, from, message->payload);
-    else
+    else if (message->kind != MESSAGE_SUCCESSION)
         return false;
+    else if (!aside_message(node, from, message->payload))
+        succession_message(node, from, message->payload);
     return true;
 }
 

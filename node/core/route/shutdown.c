@@ -45,6 +45,7 @@ void shutdown_new(struct node *node)
 
 void shutdown_done(struct node *node)
 {
+    free(node->route->delays);
     free(node->route);
 }
 

@@ -5,6 +5,28 @@
 
 #include "node/core/runtime/machine.h"
 
+// Whether this node is slow (aside.c).
+struct slow_verdict {
+    enum slow_reason reason;
+    uint64_t until_us, probation_us; // it ends then, which is so long after the last evidence
+    uint64_t changed_us, reported_us;
+    uint64_t end_ms; // of the transitions that the last change has begun
+    uint64_t pinned_until_us, vetoed_until_us, forced_until_us;
+};
+
+enum { HOLD_FILTER_BITS = 4096 };
+
+struct hold_filter {
+    uint8_t bytes[HOLD_FILTER_BITS / 8];
+};
+
+struct hold {
+    struct wait_queue queue;
+    uint64_t leader; // the overdue one, or 0
+    bool has_strays, has_changed;
+    struct hold_filter strays, all;
+};
+
 struct route_state {
     uint64_t unlinked_until_us; // until when a member without a link counts as running
     bool knows_phase;           // its peers have had the time to say that they avoid it
@@ -15,6 +37,12 @@ struct route_state {
     uint64_t succession_due_us; // 0: no node waits for a grant
     uint64_t
         lag_sent_us; // when returning.c last told the peers in which shards this node is behind
+
+    struct slow_verdict verdict;
+    struct hold hold;
+    struct delays *delays;        // NULL unless delays.c is measuring
+    uint64_t work, busy_until_us; // the replicas' reads and writes; when the node counts as idle
+    uint64_t log_end;             // at the last upkeep
 };
 
 #endif

@@ -16,6 +16,11 @@
 //
 // No majority and no disk is involved. A rival that is down, silent or late is passed over, so
 // under faults each side still has a leader.
+//
+// A transition that a slow node causes is strict, because no operator has chosen it. The new leader
+// waits for as long as a rival reports that it is still finishing requests, and then until the
+// writes of the granted clocks have arrived. Reads at R=1 need the lead too, and requests for one
+// key keep their order.
 #include "node/core/route/succession.h"
 
 #include "node/core/conditional/api.h"
@@ -33,11 +38,13 @@
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/shard/first.h"
+#include "node/data/hash.h"
 
 enum {
     TICK_US = 2000,
     REPEAT_US = 100000,
     PATIENCE_US = 1000000, // with a rival that answers probes
+    WRITES_US = 500000,    // after the last grant; writes that take longer have been lost
     REFUSE_US = 250000,    // after a grant, for how long forwarded requests are sent back
     SKEW_MS = 500          // by which a rival's transition may end early
 };
@@ -58,13 +65,16 @@ static uint64_t ticket_next(struct node *node)
 static void tenure_set(struct node *node, struct transition *transition, enum tenure tenure)
 {
     transition->tenure = tenure;
+    transition->parked_keys = 0;
     queue_wake(node, &transition->parked, 0, NULL);
 }
 
 // An old export would only lock keys for commands that have ended.
 static struct slice locks_known(const struct node *node, const struct transition *transition)
 {
-    bool is_recent = node->now_us - transition->locks_us < PATIENCE_US;
+    bool is_asking = transition->is_strict && transition->tenure == TENURE_ASKS;
+    bool is_recent =
+        (is_asking ? transition->asked_us : node->now_us) < transition->locks_us + PATIENCE_US;
 
     return is_recent ? buffer_slice(&transition->locks) : (struct slice){0};
 }
@@ -102,16 +112,26 @@ static void rival_ask(struct node *node, struct transition *transition, struct r
 
 static void asking_continue(struct node *node, struct transition *transition)
 {
+    bool lacks_writes =
+        transition->is_strict &&
+        !clock_covers(store_clock(node->store, transition->shard), &transition->inherited);
     bool waits = false;
 
     check(transition->tenure == TENURE_ASKS);
+    if (transition->is_strict && transition->end_ms < node->wall_ms + SKEW_MS)
+        (void)transition_begin(node, transition->shard, node->wall_ms + TRANSITION_MS);
     for (uint32_t i = 0; i < transition->rival_count; i++) {
-        if (is_awaited(node, &transition->rivals[i])) {
-            rival_ask(node, transition, &transition->rivals[i]);
-            waits = true;
+        struct rival *rival = &transition->rivals[i];
+
+        if (is_awaited(node, rival)) {
+            rival_ask(node, transition, rival);
+            waits |= node->now_us < transition->asked_us + PATIENCE_US ||
+                     node->now_us < rival->heard_us + PATIENCE_US;
+        } else if (lacks_writes && rival->consent == CONSENT_GIVEN) {
+            waits |= node->now_us < rival->heard_us + WRITES_US;
         }
     }
-    if (waits && node->now_us - transition->asked_us < PATIENCE_US)
+    if (waits)
         return;
     claims_import(node, transition->shard, locks_known(node, transition));
     transition->locks.size = 0;
@@ -163,8 +183,13 @@ static void grant_take(struct node *node, struct transition *transition, struct 
 
 // ---- the old leader -----------------------------------------------------------------------------
 
-static void ask_take(struct node *node, struct rival *rival, uint64_t ticket)
+static void ask_take(struct node *node, const struct transition *transition, struct rival *rival,
+                     uint64_t ticket)
 {
+    if (ticket == rival->ticket && transition->is_strict && node_reachable(node, rival->id)) {
+        rival->asked_us = node->now_us;
+        transition_send(node, transition, rival->id, SUCCESSION_NOTICE, (struct slice){0});
+    }
     if (ticket == rival->seen)
         return;
     rival->ticket = rival->seen = ticket;
@@ -285,15 +310,36 @@ void succession_redirect(struct node *node, const struct origin *origin,
     transition_notify(node, origin->peer, request, shard);
 }
 
+static uint64_t key_bit(const struct request *request)
+{
+    return UINT64_C(1) << hash_64(request->key) % 64;
+}
+
+// A read that needs no leader must still not overtake a write that waits for one.
+static bool read_admit(struct node *node, struct transition *transition,
+                       const struct origin *origin, const struct request *request)
+{
+    if (!transition->parked_keys || !(transition->parked_keys & key_bit(request)) ||
+        !transition->parked.first || !bucket_class_of(request->bucket)->is_lockable ||
+        request_is_regional(node, request, transition->shard))
+        return true;
+    park_in(node, origin, request, &transition->parked);
+    return false;
+}
+
 bool succession_admit(struct node *node, const struct origin *origin, const struct request *request,
                       uint32_t shard)
 {
     struct transition *transition = transition_find(node, shard);
     struct origin waiting = *origin;
 
-    if (!transition || !transition_concerns(node, request, shard))
+    if (!transition)
         return true;
-    if (is_misdirected(node, transition, origin)) {
+    if (!transition_concerns(node, request, shard))
+        return read_admit(node, transition, origin, request);
+    // Plain writes that were sent back could be reordered, so this node borrows the lead for them.
+    if (is_misdirected(node, transition, origin) &&
+        !(transition->is_strict && !request->lock.mode && !request_is_led(request))) {
         succession_redirect(node, origin, request, shard);
         reply_error(node, origin, request->method, ERR_NOT_SERVING,
                     "another owner now leads the shard: nothing was done; retry");
@@ -306,6 +352,8 @@ bool succession_admit(struct node *node, const struct origin *origin, const stru
         transition->admitted_us = node->now_us;
         return true;
     }
+    if (transition->is_strict)
+        transition->parked_keys |= key_bit(request);
     waiting.has_read = false; // another leader may write meanwhile
     park_in(node, &waiting, request, &transition->parked);
     return false;
@@ -349,10 +397,20 @@ bool succession_keep_order(struct node *node, const struct origin *origin,
 
 // ---- events -------------------------------------------------------------------------------------
 
+// Each consent of a slow node takes long, so no request should have to wait for one later.
+void succession_begin_strict(struct node *node, uint32_t shard, uint64_t end_ms)
+{
+    struct transition *transition = transition_begin(node, shard, end_ms);
+
+    transition->is_strict = true;
+    if (leader_is_self(node, shard) && must_ask(node, transition))
+        asking_begin(node, transition);
+}
+
 void succession_message(struct node *node, uint64_t from, struct slice payload)
 {
     struct reader reader = reader_of(payload);
-    uint8_t step = reader_u8(&reader);
+    uint8_t first = reader_u8(&reader), step = first % SUCCESSION_STRICT;
     uint32_t shard = shard_named(node, (uint32_t)reader_varint(&reader));
     uint64_t end_ms = reader_varint(&reader);
     struct transition *transition;
@@ -362,11 +420,17 @@ void succession_message(struct node *node, uint64_t from, struct slice payload)
         shard == UINT32_MAX)
         return;
     transition = transition_begin(node, shard, end_ms);
+    transition->is_strict |= first != step;
+    for (uint32_t i = 0; first != step && i < transition->rival_count; i++) {
+        if (transition->rivals[i].id == from && transition->rivals[i].consent == CONSENT_AWAITED &&
+            step != SUCCESSION_ASK)
+            transition->rivals[i].heard_us = node->now_us;
+    }
     rival = step == SUCCESSION_NOTICE ? NULL : transition_rival(node, transition, from);
     if (rival && step == SUCCESSION_GRANT)
         grant_take(node, transition, rival, &reader);
     else if (rival)
-        ask_take(node, rival, reader_varint(&reader));
+        ask_take(node, transition, rival, reader_varint(&reader));
 }
 
 void succession_topology(struct node *node)

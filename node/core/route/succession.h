@@ -21,6 +21,9 @@ void succession_redirect(struct node *node, const struct origin *origin,
 bool succession_keep_order(struct node *node, const struct origin *origin,
                            const struct request *request, uint32_t shard);
 
+// Begins or prolongs a strict transition. If this node is the new leader, it asks at once.
+void succession_begin_strict(struct node *node, uint32_t shard, uint64_t end_ms);
+
 void succession_message(struct node *node, uint64_t from, struct slice payload);
 void succession_topology(struct node *node); // a new one has been adopted in this step
 

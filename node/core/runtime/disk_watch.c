@@ -84,6 +84,14 @@ static const char *disk_measure(struct node *node, bool *out_slow)
                                    : reason;
 }
 
+void disk_watch_write(struct node *node)
+{
+    uint64_t position;
+
+    if (node->topology && !store_refusal(node->store))
+        (void)store_meta_put(node->store, "probe", slice_of_text("1"), &position);
+}
+
 // Without writes, a hung disk would look healthy.
 static void disk_probe(struct node *node)
 {
@@ -91,10 +99,9 @@ static void disk_probe(struct node *node)
     uint32_t idle = wait_count(&watch->idle, store_end(node->store));
     bool is_due = node->counts.disk_stalled ? idle >= PROBE_STALLED
                                             : idle >= PROBE_HEALTHY && node->settings.probes_disk;
-    uint64_t position;
 
-    if (is_due && node->topology && !watch->write.mark && !store_refusal(node->store))
-        (void)store_meta_put(node->store, "probe", slice_of_text("1"), &position);
+    if (is_due && !watch->write.mark)
+        disk_watch_write(node);
 }
 
 static void stall_begin(struct node *node, const char *reason)

@@ -16,4 +16,7 @@ bool disk_watch_message(struct node *node, uint64_t from, const struct message *
 // Of a peer, as it last reported, or of this node.
 bool disk_is_stalled(const struct node *node, uint64_t id);
 
+// Appends a record to the log, so that an idle disk can be measured.
+void disk_watch_write(struct node *node);
+
 #endif

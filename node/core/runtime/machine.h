@@ -94,8 +94,13 @@ struct peer {
     uint32_t feed_shift;   // pages of the feed are halved this often (feed/steer.c)
     uint64_t feed_late_us; // when a feed last abandoned a page that was still arriving
     // Our latest link to the peer.
-    uint64_t life;   // the process at its other end
-    bool is_one_way; // it has returned, but the link from the peer may still be down
+    uint64_t life;       // the process at its other end
+    bool is_one_way;     // it has returned, but the link from the peer may still be down
+    uint32_t unanswered; // upkeeps for which it has owed a probe's answer and sent nothing
+    // Slowness (route/aside.c).
+    uint64_t slow_until_us;    // when its report that it is slow expires; 0: it is not slow
+    uint64_t shortest_trip_us; // since this process started; 0: not measured
+    bool is_aside;             // other owners lead in its place
 };
 
 // ---- operations (operation.c) -------------------------------------------------------------------
@@ -114,7 +119,8 @@ struct origin {
     bool read_timed_out : 1;  // too few owners have answered that read in time
     bool is_watched : 1;      // its key has an abandoned put (abandoned/abandoned.c)
     int8_t repair_err;        // why the local replica could not apply what was read, or 0
-    uint8_t rereads;          // how often an expire has had to read again
+    uint8_t rereads : 7;      // how often an expire has had to read again
+    bool is_stray : 1;        // it was routed before a slow node changed the leaders (route/hold.c)
     uint32_t op; // the low bits of the id of the last operation that had it, for the slow log
     uint8_t flow, cost;   // share.c; flow 0: none
     uint16_t client_port; // tells the connections of this node's clients apart; 0: unknown
@@ -342,10 +348,17 @@ struct node {
     bool (*on_watched)(struct node *node, const struct origin *origin, const struct reply *reply);
     void (*encode)(const struct message *message, struct buffer *out); // see node_set_encoder
     struct corruption *corruption;                                     // the state of corruption/
+
+    bool has_slow_reply, has_timed_out; // a request of this node, since the last upkeep
+    bool is_aside;             // it is slow, and other owners lead in its place (route/aside.c)
+    uint64_t aside_changed_us; // when any node last stepped aside or returned; 0: never
+    uint64_t hold_due_us;      // when route/hold.c next reviews its requests; 0: it holds none
+    uint64_t late_peer;        // one that has answered late since the last upkeep, or 0
 };
 
 enum {
-    UPKEEP_US = 200000, // how often node.c looks after slow things
+    UPKEEP_US = 200000,    // how often node.c looks after slow things
+    SLOW_DELAY_US = 30000, // a shorter delay makes no node slow
     WAITS_MAX = 1 << 17,
     OPS_PER_REQUEST = 4, // operations in all, for each request that may be in flight
     FREE_WAITS_MAX = 4096,

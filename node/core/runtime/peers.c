@@ -11,6 +11,7 @@
 enum {
     PEERS_MAX = 4 * MEMBERS_MAX,
     STUCK_US = 500000,
+    UNANSWERED_MAX = 5000000 / UPKEEP_US, // after which a peer does not count as reached
     STUCK_US_MAX = 5000000 // of a peer that cannot be probed, which is then tried again
 };
 
@@ -78,6 +79,7 @@ bool peer_received(struct node *node, uint64_t id)
         return false;
     peer->received_us = node->now_us;
     peer->is_one_way = false;
+    peer->unanswered = 0;
     speed_heard(&peer->speed);
     return was_one_way;
 }
@@ -144,6 +146,8 @@ void peer_read_answered(struct node *node, uint64_t id, uint64_t asked_us)
 
     if (peer)
         speed_measure(&peer->speed, node->now_us, took_us);
+    if (took_us >= SLOW_DELAY_US && !peer_is_slow(node, id))
+        node->late_peer = id;
     hedge_measure(&node->get_hedge, took_us - peer_distance_us(node, id));
 }
 
@@ -189,6 +193,19 @@ bool peer_is_avoided(const struct node *node, uint64_t id)
     const struct peer *peer = peer_find(node, id);
 
     return peer && (peer->is_one_way || node->now_us < peer->avoided_us || peer_is_stuck(node, id));
+}
+
+bool peer_is_slow(const struct node *node, uint64_t id)
+{
+    const struct peer *peer = peer_find(node, id);
+
+    return peer && peer->slow_until_us;
+}
+
+void peer_note_trip(struct peer *peer, uint64_t us)
+{
+    if (us && (!peer->shortest_trip_us || us < peer->shortest_trip_us))
+        peer->shortest_trip_us = us;
 }
 
 void peer_forwarded(struct node *node, uint64_t id)
@@ -272,7 +289,9 @@ bool members_are_cut_off(const struct node *node, bool is_local)
     for (uint32_t i = 0; i < members_count(node); i++) {
         const struct member *member = &node->topology->members[i];
         bool is_near = is_local && !member_is_remote(node, member->id);
-        bool is_reached = node_reachable(node, member->id);
+        const struct peer *peer = peer_find(node, member->id);
+        bool is_reached =
+            node_reachable(node, member->id) && (!peer || peer->unanswered < UNANSWERED_MAX);
 
         if (member->role == ROLE_DEAD)
             continue;

@@ -25,6 +25,12 @@ bool peer_is_stuck(const struct node *node, uint64_t id);
 // may have no link by which to reply.
 bool peer_is_avoided(const struct node *node, uint64_t id);
 
+// Whether the peer has reported that it is much slower than the others.
+bool peer_is_slow(const struct node *node, uint64_t id);
+
+// Lowers peer->shortest_trip_us, unless `us` is 0.
+void peer_note_trip(struct peer *peer, uint64_t us);
+
 // The peer's distance, or the time of its slowest recent reply if that is longer.
 uint64_t peer_allowance_us(const struct node *node, uint64_t id);
 void peer_was_slow(struct node *node, uint64_t id, uint64_t took_us);

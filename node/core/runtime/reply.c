@@ -73,6 +73,9 @@ void reply_send(struct node *node, const struct origin *origin, const struct rep
 
     if (reply->err == ERR_PRECONDITION && origin->may_not_read)
         reply = reply_bare(node, reply);
+    if (node->now_us - origin->since_us >= SLOW_DELAY_US && origin->kind != ORIGIN_NONE &&
+        method_has_key(reply->method))
+        node->has_slow_reply = true;
     if (origin_is_slow(node, origin))
         reply = node->on_slow(node, origin, reply);
     if (origin->claim) {
@@ -80,8 +83,10 @@ void reply_send(struct node *node, const struct origin *origin, const struct rep
 
         buffer_add(&node->claim_events, &event, sizeof event);
     }
-    if (is_failure(reply))
+    if (is_failure(reply)) {
         node->counts.requests_refused += 1;
+        node->has_timed_out |= reply->err == ERR_TIMEOUT || reply->err == ERR_UNAVAILABLE;
+    }
     if (is_failure(reply) && origin->kind == ORIGIN_CLIENT)
         latencies_add_failure(&node->latencies, reply->method, reply->err);
     if (origin->kind == ORIGIN_CLIENT) {

@@ -44,6 +44,7 @@ enum fitness {
     FITNESS_COMPLETE, // it can order plain writes, but awaits a handoff watermark
     FITNESS_LAGGING,  // it has that, but reports that it is behind another owner
     FITNESS_SERVING,  // it is current, but only the shard's owners know that it serves
+    FITNESS_SLOW,     // it has stepped aside (route/aside.c)
     FITNESS_SETTLED
 };
 
@@ -65,6 +66,14 @@ static enum fitness fitness_of(const struct node *node, uint32_t shard, uint64_t
     return FITNESS_SETTLED;
 }
 
+// A region's own leader stays, because no transition would exclude it from its successor.
+static bool is_aside(const struct node *node, uint64_t id, uint32_t ranks)
+{
+    if (node->topology->regions.count > 1 && ranks < RANKS_ALL && !(ranks >> replicas_count(node)))
+        return false;
+    return id == node->settings.self.id ? node->is_aside : peer_find(node, id)->is_aside;
+}
+
 // The first of the fittest owners.
 uint64_t leader_among(const struct node *node, uint32_t shard, uint32_t ranks)
 {
@@ -80,6 +89,9 @@ uint64_t leader_among(const struct node *node, uint32_t shard, uint32_t ranks)
         if (fitness > FITNESS_LAGGING && owner_lags(node, shard, owners[rank]) &&
             ranks >= RANKS_ALL)
             fitness = FITNESS_LAGGING;
+        if (node->aside_changed_us && fitness == FITNESS_SETTLED &&
+            is_aside(node, owners[rank], ranks))
+            fitness = FITNESS_SLOW;
         if (fitness > best) {
             best = fitness;
             leader = owners[rank];

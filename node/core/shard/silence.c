@@ -39,3 +39,30 @@ bool coordinator_heard(struct node *node, uint64_t id, enum message_kind kind)
     peer->forwarded_us = 0;
     return was_stuck;
 }
+
+void node_doubt_peer(struct node *node, uint64_t id)
+{
+    struct peer *peer = peer_find(node, id);
+
+    if (peer)
+        peer->clock_due_us = 0;
+}
+
+// Answers travel on the peer's own link, so a node whose port is blocked can send but hears
+// nothing. An idle peer is silent too, so only an unanswered probe counts; time/ repeats that. The
+// count is in upkeeps, which this node skips while it is paused.
+void silence_upkeep(struct node *node)
+{
+    enum { QUIET_US = 3000000 };
+    struct peer *peer;
+
+    for (size_t at = 0; (peer = table_next(&node->peers, &at));) {
+        if (!node_reachable(node, peer->id) || peer_is_sending(node, peer->id, QUIET_US))
+            peer->unanswered = 0;
+        else if (peer->clock_heard_us < peer->clock_asked_us)
+            peer->unanswered += 1;
+        else if (node->has_timed_out && peer_is_silent(node, peer->id, QUIET_US))
+            node_doubt_peer(node, peer->id);
+    }
+    node->has_timed_out = false;
+}

@@ -19,4 +19,7 @@ void coordinator_probe(struct node *node, uint64_t id);
 // Returns whether the peer was stuck until now.
 bool coordinator_heard(struct node *node, uint64_t id, enum message_kind kind);
 
+// Counts for how long each peer has left a probe unanswered; see node_is_cut_off.
+void silence_upkeep(struct node *node);
+
 #endif

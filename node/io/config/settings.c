@@ -434,6 +434,11 @@ const struct option_row settings_table[] = {
     {"slow-threshold", "TIME", "Keep requests that take at least this long in the slow-request log",
      option_ms, AT(slow_ms), "100ms", 1, 3600 * SECOND, .rare = true, .later = true,
      .reloads = true, .repeat = OPTION_LAST},
+    {"step-aside", "yes|no",
+     "Stop leading, and ask clients to use other nodes, while this node is much slower than its "
+     "peers",
+     option_word, AT(step_aside), "yes", .words = switch_words, .rare = true, .later = 8,
+     .reloads = true, .repeat = OPTION_LAST},
     {"log-level", "LEVEL", "Least level that is logged: info, warning or alarm", option_word,
      AT(log_level), "info", .words = log_level_names, .rare = true, .later = true, .reloads = true,
      .repeat = OPTION_LAST},

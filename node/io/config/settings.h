@@ -183,6 +183,7 @@ struct settings {
     uint64_t scrub_reads;
     enum log_level log_level;
     bool log_json;
+    bool step_aside;
     // The command line, to be read again on SIGHUP.
     int argc;
     char **argv;

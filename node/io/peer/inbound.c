@@ -261,7 +261,10 @@ static size_t take(struct stream *stream, struct slice bytes)
 static void on_closed(struct stream *stream)
 {
     struct talker *talker = (struct talker *)stream;
+    struct node *node = talker->inbound->loop->turn.node;
 
+    if (node && stream->why)
+        node_doubt_peer(node, talker->from);
     TAILQ_REMOVE(&talker->inbound->all, talker, entry);
     talker->inbound->count--;
     free(talker);

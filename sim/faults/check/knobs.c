@@ -60,6 +60,8 @@ static const struct {
     [KNOB_SPEED_UP] = {8, {0, 1, 1, 1, 1, 1, 1, 1}},
     [KNOB_ROLLING] = {4, {0, 0, 1, 2}},
     [KNOB_MAINTENANCE] = {8, {0, 0, 0, 0, 0, 0, 0, 3}},
+    [KNOB_ASIDE] = {4, {0, 0, 1, 2}},
+    [KNOB_SLOW_NODES] = {8, {0, 0, 0, 0, 0, 0, 0, 1}},
     [KNOB_OUTAGE] = {4, {0, 0, 0, 1}},
     [KNOB_DIFF_RECORDS] = {4, {0, 0, 16, 256}},
     [KNOB_LIMIT_SHIFT] = {8, {0, 0, 0, 0, 0, 0, 5, 10}},
@@ -454,7 +456,8 @@ static void clients_choose(struct knobs *knobs, uint64_t seed, const struct knob
                                       KNOB_FAULT_LATE,    KNOB_FAULT_HANG,    KNOB_REDIS_SORTED,
                                       KNOB_REDIS_TAGS,    KNOB_FAULT_SUSPEND, KNOB_FAULT_PROPOSER,
                                       KNOB_COPYSETS,      KNOB_MAINTENANCE,   KNOB_OUTAGE,
-                                      KNOB_DIFF_RECORDS,  KNOB_LIMIT_SHIFT};
+                                      KNOB_DIFF_RECORDS,  KNOB_LIMIT_SHIFT,   KNOB_ASIDE,
+                                      KNOB_SLOW_NODES};
     bool mixes = (!set->is[KNOB_MIX] || set->to[KNOB_MIX]) && !set->to[KNOB_BOOTSTRAP];
     struct knobs chosen;
 

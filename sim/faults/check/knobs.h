@@ -97,6 +97,8 @@
     X(SPEED_UP, "speed-up", 0, 1, "1: slow machines speed up while a healed quorum must serve")    \
     X(ROLLING, "rolling", 0, 100, "graceful restarts of a healthy cluster under load")             \
     X(MAINTENANCE, "maintenance", 0, 100, "restarts and plans in an extra check of Redis results") \
+    X(ASIDE, "aside", 0, 2, "1: slow nodes step aside; 2: so do random healthy ones")              \
+    X(SLOW_NODES, "slow-nodes", 0, 100, "slow nodes and false verdicts in an extra Redis check")   \
     X(OUTAGE, "outage", 0, 1, "1: extra checks of a long backlog and of a crash in a commit")      \
     X(THIN_KIB, "thin-kib", 0, 4096, "KiB/s of the slow links in an extra check of catch-up")      \
     X(LOSS, "loss", 0, 500000, "lost messages per million")                                        \

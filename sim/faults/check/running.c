@@ -251,6 +251,7 @@ static void on_configure(void *data, struct node_settings *settings)
 {
     settings->watch = on_proposed;
     settings->watch_data = data;
+    settings->steps_aside = ((const struct running *)data)->knobs.at[KNOB_ASIDE];
 }
 
 static void see_batch(struct running *run, uint32_t node, const struct key *key,

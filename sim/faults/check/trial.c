@@ -126,6 +126,22 @@ static void links_limit(struct running *run)
         net_limit(run->sim, i / nodes, i % nodes, limit);
 }
 
+// A verdict is no fault, so it excuses nothing, and it recurs in every phase.
+static void verdict_force(void *data, uint64_t draw)
+{
+    enum { LENGTH_US_MAX = 5000000, GAP_US_MAX = 6000000 };
+    struct running *run = data;
+    struct node *node;
+    struct rng rng;
+
+    rng_init(&rng, draw);
+    node = host_node(run->sim, (uint32_t)rng_below(&rng, sim_nodes(run->sim)));
+    if (node)
+        node_force_slow(node, rng_below(&rng, LENGTH_US_MAX));
+    sim_call(run->sim, sim_now_us(run->sim) + 1 + rng_below(&rng, GAP_US_MAX), verdict_force, run,
+             rng_u64(&rng));
+}
+
 static void phase_faults(struct running *run)
 {
     frontend_enter(run->frontend, FRONTEND_PREPARE);
@@ -133,6 +149,8 @@ static void phase_faults(struct running *run)
     if (knobs_are_faultless(&run->knobs))
         run->healthy_until_us = sim_now_us(run->sim) + run->knobs.at[KNOB_SECONDS] * SECOND_US;
     links_limit(run);
+    if (run->knobs.at[KNOB_ASIDE] == 2)
+        verdict_force(run, run->trial->seed);
     faults_begin(run->faults);
     frontend_enter(run->frontend, FRONTEND_FAULTS);
     if (run->knobs.at[KNOB_NATIVE])
@@ -494,6 +512,8 @@ void trial_run(const struct trial *trial, struct trial_result *out)
     run.verdict.incidents = NULL;
     if (run.knobs.at[KNOB_MAINTENANCE])
         maintenance_check(trial->seed, (uint32_t)run.knobs.at[KNOB_MAINTENANCE], &run.verdict);
+    if (run.knobs.at[KNOB_SLOW_NODES])
+        slow_nodes_check(trial->seed, (uint32_t)run.knobs.at[KNOB_SLOW_NODES], &run.verdict);
     if (run.knobs.at[KNOB_OUTAGE]) {
         outage_check(trial->seed, &run.verdict);
         orphan_check(trial->seed, &run.verdict);

@@ -5,6 +5,7 @@
 #include "sim/faults/redis/maintenance.h"
 
 #include "base/check.h"
+#include "node/core/relay/transition.h"
 #include "node/core/runtime/machine.h"
 #include "node/data/planner/sample.h"
 #include "sim/cluster/world/host.h"
@@ -27,9 +28,11 @@ static const char *const mixes[][2] = {
     {"INCR @", "EVAL return(redis.call('incr',KEYS[1])) 1 @"},
     {"HINCRBY @ n 1", "EVAL return(redis.call('hincrby',KEYS[1],'n',1)) 1 @"},
     {"HSET @ a # b # c #", "HVALS @"},
-    {"MSET {@}a # {@}b # {@}c #", "MGET {@}a {@}b {@}c"}};
+    {"MSET {@}a # {@}b # {@}c #", "MGET {@}a {@}b {@}c"},
+    {"INCR @", "GET @"}};
 
-enum { MIXES = sizeof mixes / sizeof *mixes, COUNTER_MIXES = 5 };
+// Only slow_nodes_check uses the last one.
+enum { MIXES = sizeof mixes / sizeof *mixes, COUNTER_MIXES = 5, READ_MIX = MIXES - 1 };
 
 struct contended {
     uint32_t mix;
@@ -56,6 +59,10 @@ struct maintenance {
     uint64_t closed; // a bit for each node whose clients send nothing
     uint64_t burst_end_us;
     const char *change;
+    // For slow_nodes_check.
+    bool has_slow_nodes;
+    uint64_t excused_until_us; // commands that were sent earlier may fail or take long
+    uint64_t latency_us_max;   // of the others; 0: no limit
 };
 
 // ---- clients ------------------------------------------------------------------------------------
@@ -113,9 +120,21 @@ static const char *total_check(struct caller *caller, const struct redis_reply *
 
 static const char *reply_check(struct caller *caller, const struct redis_reply *reply)
 {
+    const struct maintenance *run = caller->run;
+    bool is_excused = caller->sent_us < run->excused_until_us;
+    bool is_get = strcmp(caller->command, "GET @") == 0;
+
+    if (is_get && reply->type == TYPE_NULL)
+        return caller->floor ? "is stale" : NULL;
     if (reply->type <= TYPE_NULL)
-        return "fails";
-    if (caller->key->mix < COUNTER_MIXES)
+        return is_excused ? NULL : "fails";
+    if (!is_excused && run->latency_us_max &&
+        sim_now_us(run->cluster.sim) - caller->sent_us > run->latency_us_max)
+        return "waits for the slow node";
+    if (is_get)
+        return strtoull((const char *)reply->text.data, NULL, 10) < caller->floor ? "is stale"
+                                                                                  : NULL;
+    if (caller->key->mix < COUNTER_MIXES || caller->key->mix == READ_MIX)
         return total_check(caller, reply);
     for (uint32_t i = 1; i < reply->count; i++) {
         if (!slice_equal(reply->items[0].raw, reply->items[i].raw))
@@ -237,6 +256,116 @@ static void plan_commit(struct maintenance *run, uint32_t node)
     buffer_done(&steps);
 }
 
+// ---- slow nodes ---------------------------------------------------------------------------------
+
+enum { FAST_US = 200, PAUSE_US = 300000, ONSET_US = 5 * SECOND_US };
+
+static void verdicts_expect(struct maintenance *run, uint32_t slow, enum slow_reason reason)
+{
+    for (uint32_t i = 0; i < sim_nodes(run->cluster.sim); i++) {
+        enum slow_reason found = node_slow_reason(host_node(run->cluster.sim, i));
+
+        if (found != (i == slow ? reason : SLOW_NOT))
+            verdict_add(run->verdict, VERDICT_STATE,
+                        "maintenance (%s): n%" PRIu32 " gives the cause %s", run->change, i + 1,
+                        slow_reason_words[found]);
+    }
+}
+
+static void verdict_force(struct maintenance *run, uint32_t node)
+{
+    uint64_t us = UPKEEP_US + rng_below(&run->rng, UINT64_C(4) * SECOND_US);
+
+    node_force_slow(host_node(run->cluster.sim, node), us);
+    run->burst_end_us = sim_now_us(run->cluster.sim) + UPKEEP_US;
+    pass(run, us);
+    run->burst_end_us = sim_now_us(run->cluster.sim) + UPKEEP_US;
+    pass(run, UINT64_C(2) * UPKEEP_US);
+}
+
+// A sync or a message then takes `us` to twice that.
+static void slowness_set(struct maintenance *run, uint32_t node, enum slow_reason reason,
+                         uint32_t us)
+{
+    if (reason == SLOW_BY_DISK)
+        host_slow_disk(run->cluster.sim, node, us / FAST_US);
+    for (uint32_t i = 0; reason == SLOW_BY_NETWORK && i < sim_nodes(run->cluster.sim); i++)
+        net_slow(run->cluster.sim, node, i, us / FAST_US);
+}
+
+// No node may be named. A false verdict then has a handover that takes over a second.
+static void all_disks_slow_down(struct maintenance *run, uint32_t node)
+{
+    uint32_t nodes = sim_nodes(run->cluster.sim);
+
+    run->change = "slow disks on all nodes";
+    run->excused_until_us = UINT64_MAX;
+    for (uint32_t i = 0; i < nodes; i++)
+        slowness_set(run, i, SLOW_BY_DISK, 200000);
+    for (uint64_t us = 0; us < ONSET_US; us += UPKEEP_US) {
+        pass(run, UPKEEP_US);
+        verdicts_expect(run, node, SLOW_NOT);
+    }
+    verdict_force(run, node);
+    for (uint32_t i = 0; i < nodes; i++)
+        slowness_set(run, i, SLOW_BY_DISK, FAST_US);
+    run->excused_until_us = sim_now_us(run->cluster.sim) + SECOND_US;
+}
+
+static void slow_down(struct maintenance *run, uint32_t node, enum slow_reason reason)
+{
+    struct sim *sim = run->cluster.sim;
+
+    run->change = slow_reason_words[reason];
+    callers_close(run, UINT64_C(1) << node);
+    run->excused_until_us = sim_now_us(sim) + ONSET_US;
+    run->latency_us_max = 100000;
+    slowness_set(run, node, reason, 150000);
+    while (sim_now_us(sim) < run->excused_until_us + UINT64_C(2) * SECOND_US) {
+        if (reason == SLOW_BY_CPU)
+            host_pause(sim, node);
+        pass(run, PAUSE_US);
+        host_resume(sim, node);
+        pass(run, PAUSE_US);
+    }
+    // A node that no request waits for has no reason to measure itself.
+    verdicts_expect(run, node, node_slow_reason(host_node(sim, node)) ? reason : SLOW_NOT);
+    slowness_set(run, node, reason, FAST_US);
+    run->latency_us_max = 0;
+    run->closed = 0;
+}
+
+static void slow_change(struct maintenance *run, uint32_t node)
+{
+    uint64_t kind = rng_below(&run->rng, UINT64_C(2) * SLOW_REASONS), seconds = 0;
+
+    run->change = "a false verdict";
+    if (kind >= SLOW_REASONS) {
+        verdict_force(run, node);
+        return;
+    }
+    if (kind == SLOW_NOT)
+        all_disks_slow_down(run, node);
+    else
+        slow_down(run, node, (enum slow_reason)kind);
+    while (++seconds < 10 || (node_slow_reason(host_node(run->cluster.sim, node)) && seconds < 400))
+        pass(run, SECOND_US);
+    verdicts_expect(run, node, SLOW_NOT);
+}
+
+static void levels_lower(struct maintenance *run)
+{
+    struct request request;
+
+    request_init(&request, METHOD_BUCKET_SET);
+    request.bucket = slice_of_text("$redis.0");
+    request.set = BUCKET_SET_R | BUCKET_SET_W;
+    request.bucket_set.properties.r = 1;
+    request.bucket_set.properties.w = 1 + (int)rng_below(&run->rng, 2);
+    redis_cluster_ask(&run->cluster, 0, &request);
+    settle(run);
+}
+
 // ---- the world ----------------------------------------------------------------------------------
 
 static void on_message(void *data, uint32_t from, uint32_t to, const struct message *message)
@@ -244,8 +373,15 @@ static void on_message(void *data, uint32_t from, uint32_t to, const struct mess
     (void)from;
     (void)to;
     if (message->kind == MESSAGE_PROMISE || message->kind == MESSAGE_ACCEPT ||
-        message->kind == MESSAGE_RESUME)
+        message->kind == MESSAGE_RESUME ||
+        (message->kind == MESSAGE_SUCCESSION &&
+         message->payload.data[0] == (SUCCESSION_ASK | SUCCESSION_STRICT)))
         burst(data);
+}
+
+static void on_configure(void *data, struct node_settings *settings)
+{
+    settings->steps_aside = ((const struct maintenance *)data)->has_slow_nodes;
 }
 
 // Links have different delays, so that nodes learn of a change at different times.
@@ -258,10 +394,16 @@ static void cluster_make(struct maintenance *run, uint64_t seed)
     settings.nodes = 3 + (uint32_t)rng_below(&run->rng, 4);
     settings.founders = settings.nodes - (settings.nodes > 3 && rng_below(&run->rng, 2));
     for (uint32_t i = 0; i < settings.nodes * settings.nodes; i++)
-        run->apart_us[i] = 100U << rng_below(&run->rng, 7);
+        run->apart_us[i] = 100U << rng_below(&run->rng, run->has_slow_nodes ? 5 : 7);
     settings.apart_us = run->apart_us;
     settings.memtable_bytes = 8 << 20;
     settings.calls.message = on_message;
+    settings.calls.configure_node = on_configure;
+    settings.disk_us = settings.delay_us = FAST_US;
+    if (run->has_slow_nodes) { // a slow disk would otherwise stall in a checkpoint
+        settings.tree_us = FAST_US;
+        settings.segment_bytes = 4 << 20;
+    }
     redis_cluster_init(&run->cluster, &settings, run->verdict);
     check(sim_init(run->cluster.sim, SHARDS, 3) == 0);
     if (settings.founders < settings.nodes)
@@ -269,16 +411,20 @@ static void cluster_make(struct maintenance *run, uint64_t seed)
     settle(run);
 }
 
-void maintenance_check(uint64_t seed, uint32_t changes, struct verdict *verdict)
+static void changes_check(uint64_t seed, uint32_t changes, bool has_slow_nodes,
+                          struct verdict *verdict)
 {
     struct maintenance *run = memory_new(sizeof *run);
 
     run->verdict = verdict;
     run->change = "none";
+    run->has_slow_nodes = has_slow_nodes;
     rng_init(&run->rng, rng_mix(seed) ^ 0x3a17);
     cluster_make(run, seed);
+    if (has_slow_nodes && rng_below(&run->rng, 2))
+        levels_lower(run);
     for (uint32_t i = 0; i < KEYS; i++)
-        run->keys[i].mix = (uint32_t)rng_below(&run->rng, MIXES);
+        run->keys[i].mix = (uint32_t)rng_below(&run->rng, has_slow_nodes ? MIXES : READ_MIX);
     for (uint32_t i = 0; i < CALLERS; i++) {
         struct caller *caller = &run->callers[i];
 
@@ -293,8 +439,12 @@ void maintenance_check(uint64_t seed, uint32_t changes, struct verdict *verdict)
     for (uint32_t i = 0; i < changes && !verdict_count(verdict); i++) {
         uint32_t node = (uint32_t)rng_below(&run->rng, sim_nodes(run->cluster.sim));
 
-        (sim_nodes(run->cluster.sim) > 3 && rng_below(&run->rng, 2) ? plan_commit : restart)(run,
-                                                                                             node);
+        if (has_slow_nodes)
+            slow_change(run, node);
+        else if (sim_nodes(run->cluster.sim) > 3 && rng_below(&run->rng, 2))
+            plan_commit(run, node);
+        else
+            restart(run, node);
         settle(run);
     }
     callers_close(run, UINT64_MAX);
@@ -304,4 +454,14 @@ void maintenance_check(uint64_t seed, uint32_t changes, struct verdict *verdict)
     for (uint32_t i = 0; i < KEYS; i++)
         clock_done(&run->keys[i].totals);
     free(run);
+}
+
+void maintenance_check(uint64_t seed, uint32_t changes, struct verdict *verdict)
+{
+    changes_check(seed, changes, false, verdict);
+}
+
+void slow_nodes_check(uint64_t seed, uint32_t changes, struct verdict *verdict)
+{
+    changes_check(seed, changes, true, verdict);
 }

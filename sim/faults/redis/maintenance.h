@@ -8,4 +8,9 @@
 
 void maintenance_check(uint64_t seed, uint32_t changes, struct verdict *verdict);
 
+// The same for nodes that step aside, rightly or not, and return, also at R=1 and W=1. From the
+// sixth second of a fault, only the slow node may be named, and no request at another may wait for
+// it.
+void slow_nodes_check(uint64_t seed, uint32_t changes, struct verdict *verdict);
+
 #endif

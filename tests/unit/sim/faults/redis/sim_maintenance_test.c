@@ -11,15 +11,14 @@
 
 static uint64_t first = 1, last = 3;
 
-static void maintenance_changes_no_result(void **state)
+static void seeds_run(void (*run)(uint64_t seed, uint32_t changes, struct verdict *verdict))
 {
     uint32_t failures = 0;
 
-    (void)state;
     for (uint64_t seed = first; seed <= last; seed++) {
         struct verdict verdict = {0};
 
-        maintenance_check(seed, 3, &verdict);
+        run(seed, 3, &verdict);
         if (verdict_count(&verdict))
             print_error("seed %" PRIu64 ": %.*s\n", seed, (int)verdict.text.size,
                         verdict.text.data);
@@ -28,9 +27,23 @@ static void maintenance_changes_no_result(void **state)
     assert_int_equal(failures, 0);
 }
 
+static void maintenance_changes_no_result(void **state)
+{
+    (void)state;
+    seeds_run(maintenance_check);
+}
+
+static void a_slow_node_is_bypassed_and_changes_no_result(void **state)
+{
+    (void)state;
+    seeds_run(slow_nodes_check);
+}
+
 int main(int argc, char **argv)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(maintenance_changes_no_result)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(maintenance_changes_no_result),
+        cmocka_unit_test(a_slow_node_is_bypassed_and_changes_no_result)};
 
     if (argc == 3) {
         first = strtoull(argv[1], NULL, 10);

@@ -1,0 +1,281 @@
+// SPDX-License-Identifier: Apache-2.0
+// A node judges its own speed (delays.c) and tells all peers, so that they choose the same new
+// leaders (shard/first.c). If each peer judged alone, a shard would have two.
+//
+//     report    u8 SUCCESSION_SLOW, varints: is slow, is aside, the end of the transitions
+//     veto      u8 SUCCESSION_STAY
+//
+// The verdict can be wrong, so it must change no result. Each change of leader is a strict
+// transition (succession.c), and hold.c keeps pipelined requests in order. Where that is not
+// enough, the leader stays:
+//
+//   - while a peer runs release 0.7, which would ignore the report;
+//   - while it orders requests that no transition covers (is_pinned_by);
+//   - while it commits a program in parts, which a new term would interrupt.
+#include "node/core/route/aside.h"
+
+#include "node/core/lock/claim.h"
+#include "node/core/lock/lock.h"
+#include "node/core/relay/transition.h"
+#include "node/core/route/delays.h"
+#include "node/core/route/hold.h"
+#include "node/core/route/state.h"
+#include "node/core/route/succession.h"
+#include "node/core/runtime/action.h"
+#include "node/core/runtime/operation.h"
+#include "node/core/runtime/owners.h"
+#include "node/core/runtime/peers.h"
+#include "node/core/shard/first.h"
+
+#include <inttypes.h>
+
+enum {
+    SECOND_US = 1000000,
+    REPORT_US = 30 * SECOND_US, // for which a peer believes a report; a lossy link delays the next
+    PINNED_US = 60 * SECOND_US,
+    // A throttled node recovers as soon as it has stepped aside, so each relapse doubles the time
+    // for which it must keep up.
+    PROBATION_US_MIN = 10 * SECOND_US,
+    PROBATION_US_MAX = 320 * SECOND_US,
+    RELAPSE_US = 60 * SECOND_US
+};
+
+// ---- changes of leader --------------------------------------------------------------------------
+
+// Inverts the flag of this node or of a peer. If all nodes use the same end, no transition is
+// prolonged, which would need the slow node's consent again.
+static void aside_toggle(struct node *node, bool *is_aside, uint64_t end_ms)
+{
+    uint32_t shards = node->topology->shards;
+    uint64_t *leaders = arena_alloc(&node->arena, shards * sizeof *leaders);
+
+    if (end_ms < node->wall_ms + TRANSITION_MS / 2)
+        end_ms = node->wall_ms + TRANSITION_MS;
+    for (uint32_t shard = 0; shard < shards; shard++)
+        leaders[shard] = leader_among(node, shard, RANKS_ALL);
+    *is_aside = !*is_aside;
+    node->aside_changed_us = node->now_us;
+    for (uint32_t shard = 0; shard < shards; shard++) {
+        if (leaders[shard] != leader_among(node, shard, RANKS_ALL))
+            succession_begin_strict(node, shard, end_ms);
+    }
+    locks_hand_over(node);
+    hold_leaders_changed(node);
+}
+
+// A region's own leader has no successor, and its commands must keep meeting scripts at one lock.
+// Tables have no transitions, so a new leader's replica may lack the last writes for a moment.
+static bool is_pinned_by(const struct node *node, const struct request *request, uint32_t shard)
+{
+    const struct bucket_class *class = bucket_class_of(request->bucket);
+
+    return class->is_lockable ? request_is_regional(node, request, shard)
+                              : class->is_led && request_reads_one(node, request);
+}
+
+void aside_note_request(struct node *node, const struct request *request, uint32_t shard)
+{
+    const struct transition *transition = node->is_aside ? transition_find(node, shard) : NULL;
+
+    if (is_pinned_by(node, request, shard))
+        node->route->verdict.pinned_until_us = node->now_us + PINNED_US;
+    // The sender may have started or connected too recently to have the report.
+    if (node->is_aside && (!transition || transition->end_ms < node->wall_ms + TRANSITION_MS / 3) &&
+        transition_concerns(node, request, shard) && leader_is_another(node, shard, RANKS_ALL))
+        succession_begin_strict(node, shard, node->wall_ms + TRANSITION_MS);
+}
+
+// Only such a program keeps its lock busy for long (claim_enter).
+static bool commits_in_parts(struct node *node)
+{
+    size_t count;
+    const uint64_t *ids = ops_of(node, OP_LOCK, &count);
+
+    for (size_t i = 0; i < count; i++) {
+        if (((struct claim *)op_find(node, ids[i]))->busy_until_us > node->now_us + SECOND_US / 2)
+            return true;
+    }
+    return false;
+}
+
+static bool should_be_aside(struct node *node)
+{
+    const struct slow_verdict *verdict = &node->route->verdict;
+    const struct peer *peer;
+
+    for (size_t at = 0; (peer = table_next(&node->peers, &at));) {
+        if (peer->linked && !peer_has(node, peer->id, FEATURE_0_8))
+            return false;
+    }
+    if (node->now_us < verdict->vetoed_until_us || commits_in_parts(node))
+        return node->is_aside;
+    return verdict->reason && node->now_us >= verdict->pinned_until_us;
+}
+
+// ---- the verdict --------------------------------------------------------------------------------
+
+// If the load makes leaders slow, each successor would step aside in turn.
+static bool too_many_are_slow(const struct node *node)
+{
+    uint32_t slow = 0;
+
+    for (uint32_t i = 0; i < members_count(node); i++) {
+        const struct member *member = &node->topology->members[i];
+        const struct peer *peer = peer_find(node, member->id);
+
+        slow += peer && peer->slow_until_us && strcmp(member->host, node->settings.self.host) != 0;
+    }
+    return 4 * slow >= members_count(node);
+}
+
+static void verdict_begin(struct node *node, struct comparison found)
+{
+    static const char *const texts[] = {[SLOW_BY_CPU] = "it is paused or waits for a CPU for",
+                                        [SLOW_BY_DISK] = "a sync of its disk takes",
+                                        [SLOW_BY_NETWORK] = "its network delays round trips by"};
+    struct slow_verdict *verdict = &node->route->verdict;
+
+    if (!verdict->probation_us || node->now_us - verdict->changed_us > RELAPSE_US)
+        verdict->probation_us = PROBATION_US_MIN;
+    else if (verdict->probation_us < PROBATION_US_MAX)
+        verdict->probation_us *= 2;
+    node_log(node, LOG_WARNING,
+             "this node is slow (%s): %s %" PRIu64 " ms, compared with %" PRIu64
+             " ms on its peers; requests avoid it until it recovers",
+             slow_reason_words[found.reason], texts[found.reason], found.own_us / 1000,
+             found.peers_us / 1000);
+}
+
+static enum slow_reason judge(struct node *node)
+{
+    struct slow_verdict *verdict = &node->route->verdict;
+    struct comparison found = delays_compare(node);
+
+    if (!node->settings.steps_aside || node->self < 0)
+        return SLOW_NOT;
+    if (found.reason && (verdict->reason || !too_many_are_slow(node))) {
+        if (!verdict->reason)
+            verdict_begin(node, found);
+        verdict->until_us = node->now_us + verdict->probation_us;
+        return found.reason;
+    }
+    if (node->now_us < verdict->forced_until_us)
+        return SLOW_BY_CPU;
+    return node->now_us < verdict->until_us && !found.is_shared ? verdict->reason : SLOW_NOT;
+}
+
+void node_force_slow(struct node *node, uint64_t for_us)
+{
+    node->route->verdict.forced_until_us = node->now_us + for_us;
+}
+
+enum slow_reason node_slow_reason(const struct node *node)
+{
+    return node->route->verdict.reason;
+}
+
+// ---- reports ------------------------------------------------------------------------------------
+
+static void report_send(struct node *node, uint64_t to, bool is_aside)
+{
+    const struct slow_verdict *verdict = &node->route->verdict;
+
+    succession_send(node, to, SUCCESSION_SLOW,
+                    (uint64_t[]){verdict->reason != SLOW_NOT, is_aside, verdict->end_ms}, 3);
+}
+
+static void report_take(struct node *node, struct peer *peer, struct reader *reader)
+{
+    bool is_slow = reader_varint(reader);
+    bool is_aside = reader_varint(reader);
+
+    peer->slow_until_us = is_slow || is_aside ? node->now_us + REPORT_US : 0;
+    if (is_aside != peer->is_aside)
+        aside_toggle(node, &peer->is_aside, reader_varint(reader));
+}
+
+static void report_forget(struct node *node, struct peer *peer)
+{
+    peer->slow_until_us = 0;
+    if (peer->is_aside)
+        aside_toggle(node, &peer->is_aside, 0);
+}
+
+bool aside_message(struct node *node, uint64_t from, struct slice payload)
+{
+    struct reader reader = reader_of(payload);
+    struct peer *peer = peer_find(node, from);
+    uint8_t step = reader_u8(&reader);
+
+    if (step < SUCCESSION_PULSE || step > SUCCESSION_STAY)
+        return false;
+    if (!peer || !node->topology)
+        return true;
+    if (step == SUCCESSION_SLOW)
+        report_take(node, peer, &reader);
+    else if (step == SUCCESSION_STAY)
+        node->route->verdict.vetoed_until_us = node->now_us + SECOND_US;
+    else
+        delays_message(node, from, step, &reader);
+    return true;
+}
+
+void aside_linked(struct node *node, struct peer *peer, bool has_restarted)
+{
+    if (has_restarted)
+        report_forget(node, peer);
+    if (node->counts.slow_verdicts)
+        report_send(node, peer->id, node->is_aside);
+}
+
+// The reports precede this node's requests for the lead.
+static void verdict_publish(struct node *node, enum slow_reason reason)
+{
+    struct slow_verdict *verdict = &node->route->verdict;
+    bool has_changed = !reason != !verdict->reason, is_aside;
+    const struct peer *peer;
+
+    if (has_changed && !reason)
+        node_log(node, LOG_INFO, "this node no longer counts as slow");
+    node->counts.slow_verdicts += has_changed && reason;
+    node->counts.slow_cause = slice_of_text(slow_reason_words[reason]);
+    verdict->reason = reason;
+    is_aside = should_be_aside(node);
+    if (has_changed || is_aside != node->is_aside) {
+        verdict->changed_us = node->now_us;
+        verdict->end_ms = node->wall_ms + TRANSITION_MS;
+    }
+    if (node_once_in(node, &verdict->reported_us, SECOND_US) ||
+        node->now_us - verdict->changed_us < SECOND_US) {
+        for (size_t at = 0; (peer = table_next(&node->peers, &at));)
+            report_send(node, peer->id, is_aside);
+    }
+    if (is_aside != node->is_aside)
+        aside_toggle(node, &node->is_aside, verdict->end_ms);
+}
+
+void aside_upkeep(struct node *node)
+{
+    const struct slow_verdict *verdict = &node->route->verdict;
+    enum slow_reason reason = judge(node);
+    struct peer *peer;
+
+    if (node->now_us < verdict->until_us)
+        delays_suspect(node);
+    if (reason || verdict->reason || node->is_aside ||
+        (verdict->changed_us && node->now_us - verdict->changed_us < SECOND_US))
+        verdict_publish(node, reason);
+    for (size_t at = 0; (peer = table_next(&node->peers, &at));) {
+        peer_note_trip(peer, speed_round_trip_us(&peer->speed));
+        if (peer->slow_until_us <= node->now_us)
+            report_forget(node, peer);
+        else if (peer->is_aside && commits_in_parts(node))
+            succession_send(node, peer->id, SUCCESSION_STAY, NULL, 0);
+    }
+    if (node_is_cut_off(node))
+        node->counts.avoid = AVOID_CUT_OFF;
+    else if (reason || (node_disk_is_stalled(node) && !node_peers_are_stalled(node)))
+        node->counts.avoid = AVOID_SLOW;
+    else
+        node->counts.avoid = AVOID_NONE;
+}

@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+// A node that is much slower than its peers steps aside: it stays a replica, but stops leading.
+#ifndef NODE_CORE_ROUTE_ASIDE_H
+#define NODE_CORE_ROUTE_ASIDE_H
+
+#include "node/core/runtime/machine.h"
+
+// Reaches or ends the verdict, reports it, and expires the reports of peers.
+void aside_upkeep(struct node *node);
+
+// This node is about to coordinate the request.
+void aside_note_request(struct node *node, const struct request *request, uint32_t shard);
+
+// Handles the payload of MESSAGE_SUCCESSION if it concerns slow nodes. Returns false otherwise.
+bool aside_message(struct node *node, uint64_t from, struct slice payload);
+
+void aside_linked(struct node *node, struct peer *peer, bool has_restarted);
+
+#endif

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+// Requests of this node's clients that wait until it is clear which node should coordinate them.
+#ifndef NODE_CORE_ROUTE_HOLD_H
+#define NODE_CORE_ROUTE_HOLD_H
+
+#include "node/core/runtime/machine.h"
+
+// Parks a request that is about to be forwarded to an overdue leader. Returns whether it has.
+bool hold_for_leader(struct node *node, const struct origin *origin, const struct request *request,
+                     const struct key *key);
+
+// While node->hold_due_us is set: whether a request of this connection could overtake an earlier
+// write. The second function then parks it.
+bool hold_covers(const struct node *node, uint16_t client_port, const struct key *key);
+bool hold_keep_order(struct node *node, const struct origin *origin, const struct request *request,
+                     const struct key *key);
+
+// A node has stepped aside or returned, so new requests may take another route than earlier ones.
+void hold_leaders_changed(struct node *node);
+
+// Restarts the requests that need not wait any more, while node->hold_due_us is set.
+void hold_review(struct node *node);
+
+#endif
