@@ -107,7 +107,7 @@ enum program_outcome {
 
 struct program_result {
     enum program_outcome outcome;
-    uint8_t acks; // owners that have its writes, at least; 0: it has written nothing
+    uint8_t acks; // replicas that have its writes, at least; 0: it has written nothing
     struct slice effects;
     struct slice output; // of the executor
 };

@@ -280,8 +280,8 @@ void batch_commit(struct node *node, struct batch *batch)
     check(batch->dot.counter || batch->is_recovered || batch->runs_programs);
     while ((task = batch_first(batch)) && task->held.size) {
         bool is_met = batch->state == BATCH_APPLIES
-                          ? program_levels_met(node, task->levels, &batch->poll)
-                          : !task->levels.owners && !task->levels.needs_each;
+                          ? program_is_replicated(node, &task->levels, &batch->poll)
+                          : !task->levels.write.replicas && !task->levels.write.is_each;
 
         if (task->dot.counter && !is_met)
             task_reply_short(node, task);

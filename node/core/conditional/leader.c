@@ -168,7 +168,7 @@ static void part_next(struct node *node, struct batch *batch)
     const struct task *task = batch_first(batch);
 
     if (!leading || leading->phase != TERM_LEADS || !task || !task->dot.counter ||
-        !program_levels_met(node, task->levels, &batch->poll)) {
+        !program_is_replicated(node, &task->levels, &batch->poll)) {
         parts_abandon(node, batch);
         return;
     }
@@ -184,6 +184,10 @@ static void apply_end(struct node *node, struct batch *batch)
     struct poll *poll = &batch->poll;
     bool has_more = batch->parts_at < batch->parts.size;
 
+    for (const struct task *task = batch_first(batch); task; task = task_next(task)) {
+        if (task->dot.counter && program_add_fallbacks(node, &task->levels, poll, &task->poll.op))
+            apply_ask(node, batch);
+    }
     if (batch->runs_programs && execute_awaits_owners(node, batch))
         return;
     // The next part needs a number, and only the oldest open proposal frees one.
@@ -359,8 +363,8 @@ static bool missed_await(struct node *node, struct batch *batch)
 static void recovered_finish(struct node *node, struct batch *batch)
 {
     for (const struct task *task = batch_first(batch); task; task = task_next(task)) {
-        if (task->dot.counter &&
-            (task->levels.owners || task->levels.is_regional || task->levels.awaits_first)) {
+        if (task->dot.counter && (task->levels.write.replicas || task->levels.is_regional ||
+                                  task->levels.awaits_first)) {
             batch->term = (struct term){0};
             apply_begin(node, batch);
             return;

@@ -2,11 +2,16 @@
 // A plain request at `local` uses a majority of one region, which need not overlap the leader's
 // majority. Both the read and the apply round of a program therefore include the client's region.
 // Otherwise a script could miss its client's last write, and the next read could miss the script's.
+//
+// Only owners decide a commit. For a level above a majority, fallback nodes then store it in place
+// of missing owners, as they do a plain write. No write may rest on a fallback node's answer, so the
+// read round only checks that enough of them are reachable.
 #include "node/core/conditional/levels.h"
 
 #include "node/core/conditional/api.h"
 #include "node/core/quorum/guest.h"
 #include "node/core/quorum/levels.h"
+#include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/shard/first.h"
@@ -41,11 +46,14 @@ struct program_levels program_levels(const struct node *node, const struct reque
     bool has_regions = node->topology->regions.count > 1;
     uint32_t replicas = replicas_count(node);
     struct program_levels levels = {
+        .is_sloppy = guests_allowed(node, properties->strict),
         .awaits_first =
             has_regions && is_weak_in_region(program.r, request->w, properties, replicas)};
 
     for (int i = 0; i < 4; i++) {
         int level = level_pick(chosen[i], defaults[i], 0), count = level_resolve(level, replicas);
+        struct level_need *need = i < 2 ? &levels.read : &levels.write;
+        bool counts_owners = i % 2;
 
         levels.is_regional |= has_regions && (level == LEVEL_LOCAL || level == LEVEL_EACH);
         if (program.need == NEED_CONDITIONAL && chosen[i] == LEVEL_DEFAULT)
@@ -56,9 +64,14 @@ struct program_levels program_levels(const struct node *node, const struct reque
         if (i >= 2 && request->method == METHOD_GET)
             continue;
         levels.is_invalid |= count < 0;
-        levels.needs_each |= has_regions && level == LEVEL_EACH;
-        if (count > (int)replicas / 2 + 1 && count > levels.owners)
-            levels.owners = (uint8_t)count;
+        need->is_each |= has_regions && level == LEVEL_EACH;
+        levels.is_sloppy &= !(counts_owners && level == LEVEL_EACH);
+        if (count <= (int)replicas / 2 + 1)
+            continue;
+        if (count > need->replicas)
+            need->replicas = (uint8_t)count;
+        if (counts_owners)
+            need->owners = (uint8_t)count;
     }
     return levels;
 }
@@ -87,55 +100,130 @@ bool leader_suits(const struct node *node, const struct request *request, uint32
 
 // ---- at the leader ------------------------------------------------------------------------------
 
-static uint32_t ranks_in(const struct poll *round, enum answer_state state)
+static uint32_t count_of(uint32_t ranks)
 {
-    uint32_t ranks = 0;
-
-    for (uint32_t rank = 0; rank < round->answer_count; rank++)
-        ranks |= (uint32_t)(round->answers[rank].state == state) << rank;
-    return ranks;
+    return (uint32_t)__builtin_popcount(ranks);
 }
 
-static bool has_majority_of(const struct poll *round, uint32_t ranks)
+static bool has_majority_of(uint32_t answered, uint32_t ranks)
 {
-    return 2 * __builtin_popcount(ranks & ranks_in(round, ANSWER_OK)) > __builtin_popcount(ranks);
+    return 2 * count_of(ranks & answered) > count_of(ranks);
 }
 
-bool program_levels_met(const struct node *node, struct program_levels levels,
-                        const struct poll *round)
+// Whether these owners are enough, if so many fallback nodes replace others.
+static bool need_is_met(const struct node *node, struct level_need need, const struct poll *round,
+                        uint32_t ranks, uint32_t fallbacks)
 {
     uint8_t regions[REGIONS_MAX];
     uint32_t count =
-        levels.needs_each ? topology_region_groups(node->topology, round->key.shard, regions) : 0;
+        need.is_each ? topology_region_groups(node->topology, round->key.shard, regions) : 0;
 
+    ranks &= (1u << round->owner_count) - 1;
+    if (count_of(ranks) < need.owners)
+        return false;
+    for (uint32_t rank = 0; rank < round->owner_count && fallbacks; rank++) {
+        if (!(ranks >> rank & 1) && answer_is_replaceable(node, round, rank)) {
+            ranks |= 1u << rank;
+            fallbacks -= 1;
+        }
+    }
     for (uint32_t i = 0; i < count; i++) {
-        if (!has_majority_of(round, regions[i]))
+        if (!has_majority_of(ranks, regions[i]))
             return false;
     }
-    return !levels.owners || quorum_count(&round->quorum) >= levels.owners;
+    return count_of(ranks) >= need.replicas;
 }
 
-bool program_levels_wait(const struct node *node, struct program_levels levels,
-                         const struct poll *round, const struct origin *client)
+static bool need_can_be_met(struct node *node, struct level_need need, bool is_sloppy,
+                            const struct poll *round)
+{
+    return !(need.replicas || need.is_each) ||
+           need_is_met(node, need, round, round->quorum.ok,
+                       is_sloppy ? guests_available(node, round) : 0);
+}
+
+bool program_may_run(struct node *node, const struct program_levels *levels,
+                     const struct poll *round)
+{
+    return need_can_be_met(node, levels->read, levels->is_sloppy, round);
+}
+
+bool program_may_write(struct node *node, const struct program_levels *levels,
+                       const struct poll *round)
+{
+    return need_can_be_met(node, levels->write, levels->is_sloppy, round);
+}
+
+bool program_is_replicated(const struct node *node, const struct program_levels *levels,
+                           const struct poll *round)
+{
+    uint32_t answered = round->quorum.ok;
+
+    return need_is_met(node, levels->write, round, answered,
+                       levels->is_sloppy ? count_of(answered >> round->owner_count) : 0);
+}
+
+// After a quarter of its time, a task accepts a fallback node for an owner that has not answered.
+static bool is_late(const struct node *node, const struct op *task)
+{
+    return op_age_us(node, task) >= op_time_us(task) / 4;
+}
+
+bool program_add_fallbacks(struct node *node, const struct program_levels *levels,
+                           struct poll *round, const struct op *task)
+{
+    uint32_t before = round->answer_count;
+
+    if (!levels->is_sloppy || program_is_replicated(node, levels, round))
+        return false;
+    round->quorum.needed_owners = round->quorum.needed;
+    round->sloppy = true;
+    for (uint32_t rank = 0; rank < before; rank++) {
+        struct answer *answer = &round->answers[rank];
+        bool is_missing = answer_is_guest(round, rank) ? answer->busy : is_late(node, task);
+
+        if (answer->state == ANSWER_OK || answer->replaced ||
+            !answer_is_replaceable(node, round, rank))
+            continue;
+        if (answer->state == ANSWER_FAILED || is_missing)
+            answer->replaced = guest_take(node, round) >= 0;
+    }
+    round->sloppy = false;
+    return round->answer_count > before;
+}
+
+static bool region_is_awaited(const struct node *node, const struct program_levels *levels,
+                              const struct poll *round, const struct origin *client)
 {
     const struct topology *topology = node->topology;
     uint32_t pending, local;
     int member, first;
 
-    if (!levels.owners && !levels.is_regional && !levels.awaits_first)
+    if (!levels->is_regional && !levels->awaits_first)
         return false;
-    pending = ranks_in(round, ANSWER_UNASKED) | ranks_in(round, ANSWER_WAITING);
-    if (!program_levels_met(node, levels, round))
-        return pending;
-    if (!levels.is_regional && !levels.awaits_first)
-        return false;
+    pending = round->quorum.all & ~(round->quorum.ok | round->quorum.failed);
     member = topology_member(topology, client->peer ? client->peer : node->settings.self.id);
     if (member < 0) // its region is unknown
         return pending;
     local = topology_region_ranks(topology, round->key.shard, topology->members[member].region);
     first =
-        levels.awaits_first ? poll_rank(round, leader_among(node, round->key.shard, local)) : -1;
+        levels->awaits_first ? poll_rank(round, leader_among(node, round->key.shard, local)) : -1;
     if (first >= 0 && pending >> first & 1)
         return true;
-    return levels.is_regional && pending & local && !has_majority_of(round, local);
+    return levels->is_regional && pending & local && !has_majority_of(round->quorum.ok, local);
+}
+
+bool program_read_waits(struct node *node, const struct program_levels *levels,
+                        const struct poll *round, const struct op *task)
+{
+    return !need_can_be_met(node, levels->read, levels->is_sloppy && is_late(node, task), round) ||
+           !program_may_write(node, levels, round) ||
+           region_is_awaited(node, levels, round, &task->origin);
+}
+
+bool program_apply_waits(const struct node *node, const struct program_levels *levels,
+                         const struct poll *round, const struct op *task)
+{
+    return !program_is_replicated(node, levels, round) ||
+           region_is_awaited(node, levels, round, &task->origin);
 }

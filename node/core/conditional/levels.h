@@ -5,24 +5,43 @@
 
 #include "node/core/quorum/poll.h"
 
-// All zero: a majority is enough.
+// All zero: a majority of the owners is enough.
+struct level_need {
+    uint8_t replicas; // including fallback nodes
+    uint8_t owners;
+    bool is_each; // a majority in every region
+};
+
 struct program_levels {
-    uint8_t owners;    // if more than a majority
+    struct level_need read, write;
+    bool is_sloppy;    // fallback nodes may replace the owners beyond a majority
     bool is_regional;  // a majority in the client's region, as far as its owners are up
     bool awaits_first; // the first owner in the client's region, if it is up
-    bool needs_each;   // a majority in every region
     bool is_invalid;
 };
 
 struct program_levels program_levels(const struct node *node, const struct request *request,
                                      const struct bucket_properties *properties);
 
-// Whether the answers to a round are enough to report success.
-bool program_levels_met(const struct node *node, struct program_levels levels,
-                        const struct poll *round);
+// After the read round: whether the program may run, and whether it may write.
+bool program_may_run(struct node *node, const struct program_levels *levels,
+                     const struct poll *round);
+bool program_may_write(struct node *node, const struct program_levels *levels,
+                       const struct poll *round);
 
-// Whether the round should wait for an owner that may still answer.
-bool program_levels_wait(const struct node *node, struct program_levels levels,
-                         const struct poll *round, const struct origin *client);
+// Whether the answers to the apply round are enough to report success.
+bool program_is_replicated(const struct node *node, const struct program_levels *levels,
+                           const struct poll *round);
+
+// Whether a round that has its majority should wait for more answers on behalf of this task.
+bool program_read_waits(struct node *node, const struct program_levels *levels,
+                        const struct poll *round, const struct op *task);
+bool program_apply_waits(const struct node *node, const struct program_levels *levels,
+                         const struct poll *round, const struct op *task);
+
+// Adds fallback nodes to the apply round, for the owners that have failed or are late. Returns
+// whether it has added any.
+bool program_add_fallbacks(struct node *node, const struct program_levels *levels,
+                           struct poll *round, const struct op *task);
 
 #endif

@@ -9,6 +9,7 @@
 //   - what owners are to keep we have ourselves, or cannot take: then our word has it.
 #include "node/core/conditional/round.h"
 
+#include "node/core/quorum/guest.h"
 #include "node/core/quorum/nearest.h"
 #include "node/core/quorum/poll.h"
 #include "node/core/runtime/operation.h"
@@ -67,6 +68,8 @@ void round_ask(struct node *node, struct poll *poll, const struct message *messa
         due &= ~(1u << rank);
         if (answer->state != ANSWER_FAILED) // where it has failed its answer still outweighs that
             answer->state = ANSWER_WAITING;
+        if (message_has(&asks, BODY_REPLICA))
+            asks.replica.guest = answer_is_guest(poll, rank);
         answer->busy = false;
         answer->asked_us = node->now_us;
         trace(poll, "asks %s: %s", node_name_of(node, answer->node), message_name(message->kind));
@@ -161,10 +164,10 @@ enum quorum_verdict round_verdict_kept(struct node *node, struct poll *poll)
 
 enum quorum_verdict round_verdict(struct node *node, struct poll *poll)
 {
-    enum quorum_verdict verdict = quorum_verdict(&poll->quorum);
+    enum quorum_verdict verdict = poll_verdict(node, poll);
     uint32_t left = 0;
 
-    for (uint32_t rank = 0; rank < poll->answer_count; rank++)
+    for (uint32_t rank = 0; rank < poll->owner_count; rank++)
         left += may_answer(node, &poll->answers[rank]);
     return verdict == QUORUM_IMPOSSIBLE && left >= poll->quorum.needed ? QUORUM_WAIT : verdict;
 }

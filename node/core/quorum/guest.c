@@ -153,6 +153,14 @@ static uint64_t stand_in_first(struct node *node, const struct poll *poll, uint3
     return first;
 }
 
+uint32_t guests_available(struct node *node, const struct poll *poll)
+{
+    uint32_t count;
+
+    (void)stand_in_first(node, poll, poll->owner_count, &count);
+    return count;
+}
+
 int guest_take(struct node *node, struct poll *poll)
 {
     uint32_t left;
@@ -167,7 +175,8 @@ enum quorum_verdict poll_verdict(struct node *node, struct poll *poll)
     enum quorum_verdict verdict;
     uint32_t left;
 
-    if (poll->answer_count > poll->owner_count && !poll_reads(poll) && hosts_matter(node, poll))
+    if (poll->answer_count > poll->owner_count &&
+        (!poll_reads(poll) || poll->op.form->kind == OP_BATCH) && hosts_matter(node, poll))
         guests_discount(node, poll);
     quorum_set_spare(&poll->quorum, 0);
     verdict = quorum_verdict(&poll->quorum);

@@ -12,6 +12,7 @@
 #include "sim/cluster/world/net.h"
 #include "sim/faults/redis/client.h"
 #include "sim/faults/redis/cluster.h"
+#include "sim/faults/redis/probes.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -448,6 +449,7 @@ static void changes_check(uint64_t seed, uint32_t changes, bool has_slow_nodes,
         settle(run);
     }
     callers_close(run, UINT64_MAX);
+    probes_check(&run->cluster, &run->rng, verdict);
     redis_cluster_done(&run->cluster);
     for (uint32_t i = 0; i < CALLERS; i++)
         redis_client_done(&run->callers[i].client);

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "sim/faults/redis/probes.h"
+
+#include "base/check.h"
+#include "sim/cluster/world/host.h"
+#include "sim/faults/redis/client.h"
+
+#include <stdlib.h>
+
+enum { KEYS = 6, PATIENCE_US = 60000000, NOTICE_US = 3000000 };
+
+struct prober {
+    struct redis_client client;
+    struct sim *sim;
+    struct arena arena;
+    bool has_failed;
+};
+
+static void answered(void *data, uint32_t at, const struct redis_reply *reply)
+{
+    struct prober *probe = data;
+
+    (void)at;
+    probe->has_failed |= reply->type <= TYPE_ERROR;
+}
+
+static void probe_init(struct prober *probe, struct redis_cluster *cluster, struct rng *rng)
+{
+    *probe =
+        (struct prober){.sim = cluster->sim,
+                        .client = {.ports = &cluster->ports, .reply = answered, .data = probe}};
+    probe->client.node = (uint32_t)rng_below(rng, sim_nodes(cluster->sim));
+    rng_init(&probe->client.rng, rng_u64(rng));
+}
+
+static void probe_add(struct prober *probe, const char *command)
+{
+    (void)redis_client_add(&probe->client, slice_of_text(command));
+}
+
+// Sends the pipeline, and returns whether all its commands have succeeded.
+static bool probe_run(struct prober *probe)
+{
+    probe->has_failed = false;
+    redis_client_send(&probe->client, PATIENCE_US);
+    while (probe->client.count)
+        check(sim_step(probe->sim, UINT64_MAX));
+    return !probe->has_failed;
+}
+
+static void script_compare(struct prober *probe, const char *level, const char *name, int key,
+                           struct verdict *verdict)
+{
+    probe_add(probe, arena_text(&probe->arena, "quorate level %s", level));
+    probe_add(probe, arena_text(&probe->arena, "%s probe%d", name, key));
+    if (!probe_run(probe))
+        return;
+    probe_add(probe, arena_text(&probe->arena, "eval return(redis.call('%s',KEYS[1])) 1 probe%d",
+                                name, key));
+    if (!probe_run(probe))
+        verdict_add(verdict, VERDICT_REDIS,
+                    "with one node stopped, '%s' succeeds at the level '%s', but fails in a script",
+                    name, level);
+}
+
+static void stopped_node_check(struct prober *probe, struct verdict *verdict)
+{
+    host_terminate(probe->sim, (probe->client.node + 1) % sim_nodes(probe->sim));
+    sim_run(probe->sim, sim_now_us(probe->sim) + NOTICE_US);
+    for (int key = 0; key < KEYS; key++) {
+        script_compare(probe, "one all", "incr", key, verdict);
+        script_compare(probe, key % 2 ? "one all" : "all one", "get", key, verdict);
+    }
+}
+
+void probes_check(struct redis_cluster *cluster, struct rng *rng, struct verdict *verdict)
+{
+    struct prober probe;
+
+    probe_init(&probe, cluster, rng);
+    stopped_node_check(&probe, verdict);
+    redis_client_disconnect(&probe.client);
+    redis_client_done(&probe.client);
+    arena_done(&probe.arena);
+}
