@@ -169,7 +169,7 @@ enum {
     RUN_SHORT_US = 2000,
     RUN_LONG_STEPS = 5000000,
     RUN_LONG_US = 100000,
-    RUN_OVERSIZED_US = 400000 // of a script that has already filled a commit within RUN_LONG_US
+    RUN_OVERSIZED_US = 400000 // of a script that uses thousands of entries within RUN_LONG_US
 };
 
 #endif

@@ -11,7 +11,8 @@
     "a script can use only one key, or up to 1024 with one hash tag and at most 16384 shards, "    \
     "and KEYS must list them"
 
-#define SCRIPT_TIME_RULE "a script can run for at most 5000000 steps and 100 ms"
+#define SCRIPT_TIME_RULE                                                                           \
+    "a script can run for at most 5000000 steps and 100 ms, or 400 ms on large keys"
 
 #define SCRIPT_UNKNOWN "NOSCRIPT No matching script. Please use EVAL."
 

@@ -10,6 +10,7 @@
 #include "node/resp/script/watched.h"
 
 enum { COMMAND_STEPS = 50, REQUEST_STEPS = 20 };
+enum { LARGE_RUN_ENTRIES = COMMIT_RECORDS_MAX / 4 };
 enum { SMALL_RUN_BYTES = 1 << 20, ANSWER_SIZE_MAX = 64 << 20 };
 
 struct executor {
@@ -26,6 +27,7 @@ struct executor {
     struct buffer answer; // for the client
     struct backlog backlog;
     size_t written_bytes;
+    size_t entries;       // that it has listed or written
     bool saw_uncommitted; // in a fingerprint
     struct slice refused;
     enum method denied_method;
@@ -52,16 +54,32 @@ static int refusal(void *client, const struct request *request, const char **out
     return err;
 }
 
+// A run that may turn out to be oversized needs the time to get that far.
+static uint64_t time_limit_us(const struct executor *self)
+{
+    if (!self->execution->may_run_long)
+        return RUN_SHORT_US;
+    return self->execution->is_oversized || self->entries > LARGE_RUN_ENTRIES ? RUN_OVERSIZED_US
+                                                                              : RUN_LONG_US;
+}
+
 // Loading the pages of a large key costs steps, but none of the script's own processor time.
 static void store_ask(struct executor *self, const struct request *request, struct reply *out)
 {
     bool is_refunded = request->method == METHOD_GROUP && self->execution->may_run_long &&
                        self->budget.us_max != UINT64_MAX;
     uint64_t before_us = is_refunded ? budget_elapsed_us(&self->budget) : 0;
+    uint64_t limit_us = time_limit_us(self);
 
     self->serving = self->execution->serve(self->execution, request, out);
     if (is_refunded)
         self->budget.us_max += budget_elapsed_us(&self->budget) - before_us;
+    if (self->serving != SERVING_DONE)
+        return;
+    self->entries +=
+        request->method == METHOD_GROUP ? out->scan.item_count : method_writes(request->method);
+    if (self->budget.us_max != UINT64_MAX)
+        self->budget.us_max += time_limit_us(self) - limit_us;
 }
 
 static void serve(void *client, const struct request *request, struct reply *out)
@@ -220,9 +238,7 @@ static const struct command *command_next(struct executor *self, struct reader *
 // Only Lua has a time limit, so that a slow machine does not make a block decline.
 static struct budget *timed_budget(struct executor *self)
 {
-    uint64_t long_us = self->execution->is_oversized ? RUN_OVERSIZED_US : RUN_LONG_US;
-
-    self->budget.us_max = self->execution->may_run_long ? long_us : RUN_SHORT_US;
+    self->budget.us_max = time_limit_us(self);
     return &self->budget;
 }
 

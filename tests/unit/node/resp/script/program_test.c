@@ -143,7 +143,7 @@ static void a_failed_script_writes_nothing(void **state)
     expect(*state, "eval redis.call('del',KEYS[1]);redis.call('get','{t}x') 1 {t}h|hlen {t}h",
            "KEYS must list them: nothing was written\r\n:1\r\n");
     expect(*state, "eval redis.call('del',KEYS[1]);repeat\tuntil(nil) 1 {t}h|hlen {t}h",
-           "100 ms: nothing was written\r\n:1\r\n");
+           "on large keys: nothing was written\r\n:1\r\n");
 }
 
 static void a_failed_script_undoes_nothing_else_in_its_block(void **state)

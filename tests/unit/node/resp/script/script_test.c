@@ -373,6 +373,18 @@ static void scripts_read_and_change_a_large_hash(void **state)
     assert_string_equal(say("HKEYS k\r\n"), "*1\r\n$3\r\n500\r\n");
 }
 
+// Each look at the clock takes a tick, so both scripts need between 100 and 400 ms.
+static void a_script_on_many_entries_gets_more_time(void **state)
+{
+    (void)state;
+    eval("for i = 1, 5000 do redis.call('sadd', KEYS[1], i) end");
+    tick_us = 50;
+    assert_has(eval("for i = 1, 3e6 do end"), TOO_LONG);
+    assert_string_equal(eval("redis.call('del', KEYS[1]) "
+                             "for i = 1, 3e6 do end return 1"),
+                        ":1\r\n");
+}
+
 // ---- sharing the event loop ---------------------------------------------------------------------
 
 static void only_long_scripts_wait_for_their_turn(void **state)
@@ -464,6 +476,7 @@ int main(void)
         TEST(blocks_without_isolation_are_counted_or_refused),
         TEST(refusals_are_counted_in_a_bounded_table),
         TEST(scripts_read_and_change_a_large_hash),
+        TEST(a_script_on_many_entries_gets_more_time),
         TEST(only_long_scripts_wait_for_their_turn),
         TEST(a_pipeline_of_scripts_yields),
         TEST(a_loaded_script_reaches_other_nodes_but_not_other_users),
