@@ -71,6 +71,7 @@ static void apply(const struct reload *reload, const struct settings *fresh)
     struct buffer text = {0};
 
     log_configure(fresh->log_level, fresh->log_json);
+    reload->sessions->overlaps_blocks = fresh->redis_block_overlap;
     if (node) {
         struct node_settings changed = *node_settings_of(node);
 

@@ -8,6 +8,7 @@
 #include "node/io/config/places.h"
 #include "node/io/loop/loop.h"
 #include "node/io/membership/ring.h"
+#include "node/resp/session.h"
 
 struct reload {
     const struct settings *settings;
@@ -15,6 +16,7 @@ struct reload {
     struct loop *loop;
     struct ring *ring;
     struct admission *admission;
+    struct sessions *sessions;
 };
 
 // Copies the settings that the state machine can change while it runs.

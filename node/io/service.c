@@ -344,8 +344,8 @@ static void on_signal(uv_signal_t *handle, int number)
 static void on_hangup(uv_signal_t *handle, int number)
 {
     struct service *service = handle->data;
-    const struct reload reload = {service->settings, &service->places, &service->loop,
-                                  &service->ring, &service->admission};
+    const struct reload reload = {service->settings, &service->places,    &service->loop,
+                                  &service->ring,    &service->admission, &service->redis.sessions};
 
     (void)number;
     reload_files(&reload);

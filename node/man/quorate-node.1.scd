@@ -210,6 +210,9 @@ order mark, and with any line ending. PEM files cannot be UTF-16.
 *redis-isolated-only* _yes|no|atomic_
 	Refuse MULTI blocks that cannot run in isolation; atomic also refuses those that a fault could tear. Default: no.
 
+*redis-block-overlap* _yes|no_
+	Let pipelined MULTI blocks on different keys take effect in any order, which is faster. Default: no. SIGHUP reloads it.
+
 *value-max* _SIZE_
 	Maximum size of a value [1..512M]. Default: 8M.
 

@@ -496,7 +496,7 @@ static int begin(struct session *session, struct slice bytes, struct slice *rest
         command = unless_stale(session, command);
     command = instead(session, command, bytes);
     filter = filter_of(command, args);
-    // Only another block may overtake a block.
+    // Only another block may be read while a block waits or runs.
     waits = session->multi == MULTI_NONE && (session->blocks ? command->start != connection_multi
                                                              : !fits(session, command, &filter));
     if (may_hold(session, command, bytes.size, rest) &&

@@ -131,6 +131,7 @@ struct settings {
     enum verify verify;
     enum redis_isolation redis_isolated_only;
     bool redis_flush; // FLUSHALL deletes all
+    bool redis_block_overlap;
     enum redis_cluster redis_cluster;
     char *secrets;  // directory; NULL: none
     unsigned given; // the marks of the rows that were set explicitly

@@ -122,6 +122,7 @@ static bool is_clear(const struct session *session, uint32_t at, const struct ta
             (earlier->pipelined && earlier->pipelined->head == head))
             continue;
         if (is_block(earlier) != is_block(task) ||
+            (is_block(task) && !session->all->overlaps_blocks) ||
             task_conflicts(earlier, task->command, &task->filter))
             return false;
     }

@@ -13,15 +13,26 @@ struct prober {
     struct redis_client client;
     struct sim *sim;
     struct arena arena;
-    bool has_failed;
+    int64_t time_us; // of the last block
+    bool has_failed, is_reordered;
 };
 
 static void answered(void *data, uint32_t at, const struct redis_reply *reply)
 {
     struct prober *probe = data;
+    const struct redis_reply *time;
+    int64_t time_us;
 
     (void)at;
     probe->has_failed |= reply->type <= TYPE_ERROR;
+    if (reply->type != TYPE_LIST)
+        return;
+    check(reply->count && reply->items->count == 2);
+    time = reply->items->items;
+    time_us = strtoll((const char *)time[0].text.data, NULL, 10) * 1000000 +
+              strtoll((const char *)time[1].text.data, NULL, 10);
+    probe->is_reordered |= time_us < probe->time_us;
+    probe->time_us = time_us;
 }
 
 static void probe_init(struct prober *probe, struct redis_cluster *cluster, struct rng *rng)
@@ -29,7 +40,8 @@ static void probe_init(struct prober *probe, struct redis_cluster *cluster, stru
     *probe =
         (struct prober){.sim = cluster->sim,
                         .client = {.ports = &cluster->ports, .reply = answered, .data = probe}};
-    probe->client.node = (uint32_t)rng_below(rng, sim_nodes(cluster->sim));
+    // The odd nodes let blocks overlap (port.c).
+    probe->client.node = (uint32_t)rng_below(rng, sim_nodes(cluster->sim)) & ~1u;
     rng_init(&probe->client.rng, rng_u64(rng));
 }
 
@@ -46,6 +58,19 @@ static bool probe_run(struct prober *probe)
     while (probe->client.count)
         check(sim_step(probe->sim, UINT64_MAX));
     return !probe->has_failed;
+}
+
+// TIME tells when each block ran at its leader.
+static void block_order_check(struct prober *probe, struct verdict *verdict)
+{
+    for (int key = 0; key < KEYS; key++) {
+        probe_add(probe, "multi");
+        probe_add(probe, "time");
+        probe_add(probe, arena_text(&probe->arena, "incr probe%d", key));
+        probe_add(probe, "exec");
+    }
+    if (!probe_run(probe) || probe->is_reordered)
+        verdict_add(verdict, VERDICT_REDIS, "a pipelined block fails, or overtakes an earlier one");
 }
 
 static void script_compare(struct prober *probe, const char *level, const char *name, int key,
@@ -78,6 +103,7 @@ void probes_check(struct redis_cluster *cluster, struct rng *rng, struct verdict
     struct prober probe;
 
     probe_init(&probe, cluster, rng);
+    block_order_check(&probe, verdict);
     stopped_node_check(&probe, verdict);
     redis_client_disconnect(&probe.client);
     redis_client_done(&probe.client);

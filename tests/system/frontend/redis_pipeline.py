@@ -65,6 +65,23 @@ def syncs_are_shared(redis, nodes):
             assert 0 < syncs <= SYNCS_MAX
 
 
+def blocks_take_turns_by_default(node, pid):
+    folder, counter = Path(os.environ["TMPDIR"]), Path(os.environ["SYNC_COUNT"])
+    (folder / "node.conf").write_text("")
+    os.kill(pid, signal.SIGHUP)
+    while "SIGHUP: reloaded" not in (folder / "n1.log").read_text():
+        time.sleep(0.05)
+    for keys in 1, DEPTH:
+        counter.write_text("")
+        blocks = [block(["time"], ["incr", f"n{i % keys}"]) for i in range(DEPTH)]
+        replies = node.run(sum(blocks, []))
+        times = [[int(part.split()[1]) for part in reply[1][1:]] for reply in replies[3::4]]
+        assert times == sorted(times), times
+        syncs = counter.stat().st_size / 3
+        print(f"{DEPTH} ordered blocks on {keys} keys: {syncs:.0f} syncs per node", flush=True)
+        assert (syncs < DEPTH) == (keys == 1)
+
+
 def order_is_kept(redis, node):
     for level in "quorum quorum", "one all":  # the leader declines blocks at the second
         node.run([["quorate", "level", *level.split()]])
@@ -116,6 +133,7 @@ def main(pid, *ports):
     for node in nodes:
         compare(redis, node, [["script", "load", ADD]])
     syncs_are_shared(redis, nodes)
+    blocks_take_turns_by_default(nodes[0], int(pid))
     for node in nodes:
         order_is_kept(redis, node)
     large_programs_keep_their_place(redis, nodes[0])

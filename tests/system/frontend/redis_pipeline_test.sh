@@ -11,6 +11,7 @@ need redis-server redis-cli python3
 "${CC:-cc}" -D_GNU_SOURCE -shared -fPIC -o "$TMPDIR/slow_disk.so" tests/bench/slow_disk.c || exit 1
 export SYNC_COUNT=$TMPDIR/syncs SLOW_DISK=$TMPDIR/delay LD_PRELOAD=$TMPDIR/slow_disk.so
 export ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0
+echo 'redis-block-overlap = yes' >"$TMPDIR/node.conf" # until the first node reloads it
 # shellcheck source=tests/lib/redis_nodes.sh
 . tests/lib/redis_nodes.sh
 unset LD_PRELOAD
