@@ -42,6 +42,7 @@
 #include "node/core/route/delays.h"
 #include "node/core/route/forward.h"
 #include "node/core/route/hold.h"
+#include "node/core/route/region_lock.h"
 #include "node/core/route/returning.h"
 #include "node/core/route/shutdown.h"
 #include "node/core/route/succession.h"
@@ -479,6 +480,7 @@ const struct actions *node_step(struct node *node, const struct event *event)
         break;
     case EVENT_CLIENT_GONE:
         op_client_gone(node, event->ticket);
+        region_lock_client_gone(node, event->ticket);
         break;
     case EVENT_MESSAGE:
         message_arrived(node, event->from, event->message);

@@ -26,6 +26,7 @@
 #include "node/core/route/forward.h"
 #include "node/core/route/hold.h"
 #include "node/core/route/owners_first.h"
+#include "node/core/route/region_lock.h"
 #include "node/core/route/returning.h"
 #include "node/core/route/succession.h"
 #include "node/core/runtime/operation.h"
@@ -233,7 +234,7 @@ static bool is_kept_out(struct node *node, const struct origin *origin,
     return queue != NULL;
 }
 
-// Returns false if the program was declined or rerouted, or waits for its database's properties.
+// Returns false if the program was declined or rerouted, or waits for properties or locks.
 static bool program_admit(struct node *node, const struct origin *origin,
                           const struct request *request, const struct key *key)
 {
@@ -248,7 +249,8 @@ static bool program_admit(struct node *node, const struct origin *origin,
         park_request(node, origin, request, waits_for);
     else if (leader_suits(node, request, key->shard,
                           err ? bucket_last_known(node, request->bucket) : &properties))
-        return !forward_declined(node, origin, request, key);
+        return region_lock_admit(node, origin, request, key->shard) &&
+               !forward_declined(node, origin, request, key);
     else
         reply_send(node, origin, reply_new(node, request->method));
     return false;

@@ -4,8 +4,8 @@
 // Otherwise a script could miss its client's last write, and the next read could miss the script's.
 //
 // Only owners decide a commit. For a level above a majority, fallback nodes then store it in place
-// of missing owners, as they do a plain write. No write may rest on a fallback node's answer, so the
-// read round only checks that enough of them are reachable.
+// of missing owners, as they do a plain write. No write may rest on a fallback node's answer, so
+// the read round only checks that enough of them are reachable.
 #include "node/core/conditional/levels.h"
 
 #include "node/core/conditional/api.h"
@@ -73,6 +73,8 @@ struct program_levels program_levels(const struct node *node, const struct reque
         if (counts_owners)
             need->owners = (uint8_t)count;
     }
+    // That owner passes a lock on before the previous holder's write has reached other replicas.
+    levels.awaits_first |= levels.is_regional && request->lock.id;
     return levels;
 }
 

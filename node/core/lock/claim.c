@@ -136,7 +136,7 @@ void member_enqueue(struct node *node, struct claim *set, uint64_t name, uint64_
     *member = (struct claim){.op.id = node->next_op++,
                              .name = name,
                              .is_exclusive = set->is_exclusive,
-                             .is_joint = set->is_joint,
+                             .is_joint = set->is_joint || set->is_for_program,
                              .set = set};
     if (name)
         table_set(&node->locks->claims, name, member);

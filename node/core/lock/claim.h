@@ -21,7 +21,8 @@ struct claim {
     uint32_t shard;
     uint32_t ranks; // of the owners among which its holder chooses the first
     bool is_exclusive;
-    bool is_joint; // it counts as exclusive
+    bool is_joint;       // it counts as exclusive
+    bool is_for_program; // a lock set with LOCK_JOINT, whose members are joint
     bool is_of_record;
     bool is_portable; // it moves to the next leader in a transition
     bool is_urgent;

@@ -63,6 +63,7 @@ static struct claim *claim_new(struct node *node, const struct request *request,
     claim->is_of_record = bucket_class_of(key->bucket)->locks_records;
     claim->is_joint = request_is_program(request);
     claim->is_exclusive = request->lock.mode >= LOCK_EXCLUSIVE || claim->is_joint;
+    claim->is_for_program = request->lock.is_set && request->lock.mode == LOCK_JOINT;
     claim->is_urgent = request->lock.is_urgent;
     if (request->lock.is_set || claim->is_joint) {
         set_reserve(node, claim, (uint32_t)(set_groups(request).size / sizeof(uint64_t)));
@@ -106,7 +107,7 @@ static void claim_enter(struct node *node, struct claim *claim, struct origin *o
     claim->peer = origin->peer;
     claim->pending += 1;
     claim->open += 1;
-    if (claim->members && !claim->is_joint && !request->lock.is_bare)
+    if (claim->members && !claim->is_joint && (!request->lock.is_bare || claim->is_for_program))
         claim->busy_until_us = node->now_us + PROGRESS_US;
     if (request_is_program(request) && program_of(request).retry & RETRY_IN_PARTS)
         claim->busy_until_us = due_us;
@@ -164,7 +165,8 @@ static void claim_prolong(struct node *node, struct claim *claim)
         const struct request *request = &((struct parked *)op)->request;
 
         // A RENAME that waits for its second lock would outlast the lease of its first.
-        if (op_left_us(node, op) < PROLONG_US && !(request->lock.is_bare && request->is_continued))
+        if (op_left_us(node, op) < PROLONG_US &&
+            !(request->lock.is_bare && request->is_continued && !claim->is_for_program))
             wait_prolong(node, op, request);
         if (op->deadline.item.key + IDLE_US > claim->op.deadline.item.key)
             op_expire_at(node, &claim->op, op->deadline.item.key + IDLE_US);

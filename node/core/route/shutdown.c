@@ -46,6 +46,7 @@ void shutdown_new(struct node *node)
 void shutdown_done(struct node *node)
 {
     free(node->route->delays);
+    table_done(&node->route->region_locks);
     free(node->route);
 }
 

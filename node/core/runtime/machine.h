@@ -170,7 +170,7 @@ enum op_kind {
     OP_SIZES,            // the members are asked for the sizes of buckets
     OP_CHANGES,          // a request for a page of the change feed
     OP_FED,              // an owner's answer to one, which waits for the disk
-    OP_WATCH,            // a write of a key that has an abandoned put (abandoned/abandoned.c)
+    OP_WATCH,            // waits for a request's reply (abandoned.c, region_lock.c)
     OP_POLLS = OP_PARKED // those before are a struct poll
 };
 
@@ -354,6 +354,9 @@ struct node {
     uint64_t aside_changed_us; // when any node last stepped aside or returned; 0: never
     uint64_t hold_due_us;      // when route/hold.c next reviews its requests; 0: it holds none
     uint64_t late_peer;        // one that has answered late since the last upkeep, or 0
+    // Set by route/region_lock.c: sees each reply to a client. Returns true if it takes the reply.
+    bool (*on_region_reply)(struct node *node, const struct origin *origin,
+                            const struct reply *reply);
 };
 
 enum {

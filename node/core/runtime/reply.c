@@ -83,6 +83,9 @@ void reply_send(struct node *node, const struct origin *origin, const struct rep
 
         buffer_add(&node->claim_events, &event, sizeof event);
     }
+    if (node->on_region_reply && origin->kind == ORIGIN_CLIENT &&
+        node->on_region_reply(node, origin, reply))
+        return;
     if (is_failure(reply)) {
         node->counts.requests_refused += 1;
         node->has_timed_out |= reply->err == ERR_TIMEOUT || reply->err == ERR_UNAVAILABLE;

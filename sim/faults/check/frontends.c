@@ -76,7 +76,6 @@ struct frontend *frontends_start(struct sim *sim, const struct knobs *knobs, uin
     struct frontend *list = NULL;
 
     setup.has_succession = setup.is_fast && !setup.is_local;
-    setup.is_remote = at[KNOB_LOCAL_DEFAULT] && setup.nodes & ~layout_of_knobs(knobs).nodes[0];
     for (size_t i = 0; i < sizeof workloads / sizeof *workloads; i++) {
         setup.clients = (uint32_t)at[workloads[i].clients];
         if (setup.clients)

@@ -45,7 +45,6 @@ struct frontend_setup {
     bool keeps_up;         // disks and links are fast enough that a healthy node must not time out
     bool is_fast;          // the same holds while replicas move
     bool has_succession;   // planned changes of leader must change no result
-    bool is_remote;        // the clients use `local` in a region other than home
     bool is_local;         // the default levels are `local`
     bool is_everywhere;    // Redis clients use `local` in several regions
     bool has_tags;         // further Redis clients use several keys with one hash tag

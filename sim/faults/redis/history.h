@@ -54,10 +54,9 @@ struct redis_key {
     enum redis_role role;
     uint64_t hash;                           // for incidents
     uint64_t element_hashes[REDIS_ELEMENTS]; // of the element's record if it has one, else `hash`
-    bool is_lock;           // it receives only ROW_LOCK commands, and neither disks nor clocks fail
-    bool is_led;            // the same for ROW_LED; a flush or a declined program ends that
-    bool has_remote_leader; // see redis_allow_remote_leader
-    struct buffer ops;      // struct redis_op, in the order in which they ended
+    bool is_lock;      // it receives only ROW_LOCK commands, and neither disks nor clocks fail
+    bool is_led;       // the same for ROW_LED; a flush or a declined program ends that
+    struct buffer ops; // struct redis_op, in the order in which they ended
 };
 
 static inline const struct redis_op *redis_ops(const struct redis_key *key, uint32_t *out_count)
@@ -78,10 +77,6 @@ static inline bool redis_op_writes(const struct redis_op *op)
 void redis_check_order(const struct redis_key *key, struct verdict *verdict);
 
 bool redis_may_compare_and_set(const struct redis_key *key, const struct redis_op *op);
-
-// For `local` clients outside the home region, before both checks. The leader at home does not take
-// their region's lock, so no operation of a key that had a compare-and-set command stays calm.
-void redis_allow_remote_leader(struct redis_key *key);
 
 // ---- truth.c: under faults
 

@@ -218,8 +218,6 @@ void redis_keys_judge(struct redis_run *run)
 
         hashes_find(key, verdict->incidents);
         key->is_led &= !table_find(&run->ports.leaderless, key->hash) && !has_plain_write(key);
-        if (run->frontend->setup.is_remote)
-            redis_allow_remote_leader(key);
         redis_check_truth(key, &run->rules, verdict);
         redis_check_order(key, verdict);
         if (i / 2 % MUTANT_SHARE == 0 && verdict_is_clean(verdict))

@@ -262,9 +262,7 @@ static uint32_t attempts_of(const struct redis_run *run, uint32_t client)
     if (run->phase == FRONTEND_FINAL)
         return client == 0 ? READS_MAX : 0;
     if (run->phase == FRONTEND_HEALTHY)
-        return redis_is_calm(run, redis_now_us(run)) && !run->frontend->setup.is_remote
-                   ? HEALTHY_ATTEMPTS
-                   : 0;
+        return redis_is_calm(run, redis_now_us(run)) ? HEALTHY_ATTEMPTS : 0;
     return run->phase == FRONTEND_FAULTS ? FAULT_BEATS : 0;
 }
 

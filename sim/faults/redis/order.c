@@ -263,19 +263,6 @@ bool redis_may_compare_and_set(const struct redis_key *key, const struct redis_o
     return action->verb != VERB_EXPIRE && action->shape == SHAPE_VALUES; // GETSET, GETDEL
 }
 
-void redis_allow_remote_leader(struct redis_key *key)
-{
-    struct redis_op *ops = (void *)key->ops.data;
-    size_t count = key->ops.size / sizeof *ops;
-    bool uses_leader = false;
-
-    for (size_t i = 0; i < count; i++)
-        uses_leader |= redis_may_compare_and_set(key, &ops[i]);
-    key->has_remote_leader = uses_leader;
-    for (size_t i = 0; uses_leader && i < count; i++)
-        ops[i].is_calm = false;
-}
-
 // The time from which no disturbed write of the key is running any longer.
 static uint64_t healed_from(const struct redis_key *key)
 {

@@ -92,16 +92,6 @@ static bool must_succeed(const struct redis_player *player)
                           : redis_is_steady(run, player->began);
 }
 
-// Outside the home region, a compare-and-set can come between the writes of a command. It can
-// change the key's type, or make one of the conditions of a block fail.
-static bool may_be_interrupted(const struct redis_run *run, const struct redis_command *command,
-                               const struct redis_reply *reply)
-{
-    return run->frontend->setup.is_remote && command->pair &&
-           (command->pair->key.role == ROLE_MIXED || command->ops[0].is_in_block) &&
-           redis_text_begins(reply->text, "ERR INCOMPLETE");
-}
-
 static uint32_t region_of(const struct sim *sim, uint32_t node)
 {
     uint32_t first = 0;
@@ -120,8 +110,7 @@ static enum redis_outcome conclude(struct redis_player *player, struct redis_com
     enum redis_outcome outcome = redis_reply_outcome(reply, &error);
     bool is_denied = command->row->form == FORM_DENIED && redis_text_begins(reply->text, "NOPERM");
 
-    if (outcome != OUTCOME_ANSWERED && !is_denied && must_succeed(player) &&
-        !may_be_interrupted(run, command, reply))
+    if (outcome != OUTCOME_ANSWERED && !is_denied && must_succeed(player))
         complain(player, command->ops[0].command, command->row->text, reply);
     player->has_failed |= outcome != OUTCOME_ANSWERED;
     for (struct redis_op *op = command->ops; op < command->ops + command->count; op++) {

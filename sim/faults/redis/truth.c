@@ -149,8 +149,7 @@ bool redis_was_disturbed(const struct redis_key *key, const struct incidents *in
                               time)))
             return true;
     }
-    return key->has_remote_leader ||
-           incidents_on_key(incidents,
+    return incidents_on_key(incidents,
                             INCIDENT_DISTURBED | INCIDENT_FALLBACK | INCIDENT_DECLARED_DEAD,
                             key->hash, 0, time) ||
            incidents_on_key(incidents, INCIDENT_DISK_LOST | INCIDENT_MOVED, key->hash, since, time);

@@ -67,7 +67,7 @@ struct event_row {
     const char *reply;
 };
 
-enum cluster { HEALTHY, REMOTE, STRICT, SLOPPY, SPARED }; // SPARED: faults reach only other keys
+enum cluster { HEALTHY, STRICT, SLOPPY, SPARED }; // SPARED: faults reach only other keys
 enum { BLOCK = 50 };      // the commands that begin at this time are one MULTI block
 enum { HEALED = 100 };    // from this time on, the replicas have converged
 enum { CALM = 20000000 }; // from this time on, clients write to the healed cluster
@@ -106,8 +106,7 @@ static void record(struct redis_target *pair, enum cluster cluster, const struct
     }
     op->ended = op->outcome == OUTCOME_UNKNOWN ? UINT64_MAX : event->ended;
     op->is_final = event->began >= HEALED && event->began < CALM;
-    op->is_calm = op->is_faultless =
-        cluster == HEALTHY || cluster == REMOTE || event->began >= CALM;
+    op->is_calm = op->is_faultless = cluster == HEALTHY || event->began >= CALM;
     buffer_add(&pair->key.ops, op, sizeof *op);
     buffer_done(&bytes);
     arena_done(&arena);
@@ -129,8 +128,6 @@ static bool is_accepted(enum redis_role role, enum cluster cluster, const struct
         incidents_add(&incidents, INCIDENT_FALLBACK, ALL_SLOTS, events->ended);
     for (; events->command; events++)
         record(pair, cluster, events);
-    if (cluster == REMOTE)
-        redis_allow_remote_leader(&pair->key);
     redis_check_truth(&pair->key, &rules, &verdict);
     redis_check_order(&pair->key, &verdict);
     is_clean = verdict_is_clean(&verdict);
@@ -198,7 +195,7 @@ static void the_order_of_a_key_returns_after_faults(void **state)
     assert_true(is_accepted(ROLE_TEXT, STRICT, events));
 }
 
-static void only_compare_and_set_interleaves_outside_the_home_region(void **state)
+static void compare_and_set_excludes_plain_commands(void **state)
 {
     struct event_row events[] = {{"set $k $v", 1, 2, "+OK"},
                                  {"getdel $k", 3, 6, "+A"},
@@ -208,12 +205,8 @@ static void only_compare_and_set_interleaves_outside_the_home_region(void **stat
 
     (void)state;
     assert_false(is_accepted(ROLE_TEXT, HEALTHY, events));
-    assert_true(is_accepted(ROLE_TEXT, REMOTE, events));
-    events[3].reply = "+A";
-    assert_false(is_accepted(ROLE_TEXT, REMOTE, events));
-    events[3].reply = "_";
-    events[1] = (struct event_row){"del $k", 3, 6, ":1"};
-    assert_false(is_accepted(ROLE_TEXT, REMOTE, events));
+    events[2].reply = ":0";
+    assert_true(is_accepted(ROLE_TEXT, HEALTHY, events));
 }
 
 static void reads_are_regular(void **state)
@@ -396,7 +389,7 @@ int main(void)
         cmocka_unit_test(a_removal_of_another_type_removes_nothing),
         cmocka_unit_test(one_of_two_deletions_wins),
         cmocka_unit_test(the_order_of_a_key_returns_after_faults),
-        cmocka_unit_test(only_compare_and_set_interleaves_outside_the_home_region),
+        cmocka_unit_test(compare_and_set_excludes_plain_commands),
         cmocka_unit_test(reads_are_regular),
         cmocka_unit_test(a_retryable_error_has_no_effect),
         cmocka_unit_test(a_condition_fails_only_if_the_key_can_exist),
