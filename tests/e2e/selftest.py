@@ -1,0 +1,83 @@
+# SPDX-License-Identifier: Apache-2.0
+"""selftest.py PORCUPINE: each checker accepts a right history, and rejects its corrupted copy."""
+import re
+import sys
+
+import checkers
+import compare
+from history import Call, Fault, History, Key
+
+# Calls are COMMAND VALUE OUTCOME RESULT..., one after another unless they begin with &. "." is no
+# value. {A|B} is A in the right history and B in the corrupted one.
+CASES = """
+register strict plain: write a {unknown|refused}, final . ok a: a refused write
+register strict siblings: write a ok, final . ok a {|a}: a write applied twice
+register one plain: write a ok, write b ok, final . ok {b|a}: an acknowledged write is lost
+register one plain: write a unknown, write b ok, final . ok {b|a}: an unknown write replaced
+register one plain: remove . unknown, write b ok, final . ok {b|}: an unknown write replaced
+register one block: write a unknown, remove . ok, final . ok {|a}: an unknown write outlived
+register strict lww: write a ok, remove . {unknown|ok}, final . ok a: a deleted value
+register {one|strict} plain: write a ok, write b ok, read . ok a: a stale read
+register default lww: write a ok, write b ok, read . ok {b|a}: a stale read
+cart default lww: append a ok, append b ok {a|}: a stale read
+cart one siblings: append a ok, append b ok, final . ok {a|} b: an item is lost
+cart strict lww: append a ok, append b ok a, final . ok {ab|b}: an item is lost
+counter one typed: count . ok 1, count . unknown, final . ok {1|0}: an increment is lost
+counter one typed: count . ok 1, count . {unknown|refused}, final . ok 2: an increment counted twice
+counter strict plain: count . ok 1, &count . ok {2|1}: a repeated number
+counter default script: count . ok 2, {&|}count . ok 1: a total did not rise
+pipeline strict block: pairs a unknown, final . ok aa {--|a-}: a torn write
+pipeline one plain: pairs a ok, final . ok aa {aa|--}: an acknowledged write is lost
+conditional default lock: claim a ok, claim b {conflict|ok}: not linearizable
+conditional default lock: claim a ok, replace {b|a} conflict: not linearizable
+conditional default lww: swap a ok, swap b {unknown|ok a}, latest . ok a: not linearizable
+"""
+PARTITION = [Fault("partition", [1], -20, 100)]
+
+
+def history_of(title, calls, faults=PARTITION, seed=1, copies=1):
+    def call(at, text):
+        command, value, outcome, *result = text.lstrip("&").split()
+        return Call(command, value.strip("."), outcome, result, at - (text[0] == "&"), at + 0.5,
+                    "c" if is_native else "redis", 0 if is_native else 1, style=style,
+                    error="FAILED" * (outcome in ("refused", "unknown")))
+
+    workload, level, style = title.split()
+    is_native = style in ("siblings", "lww", "typed")
+    made = [call(*one) for one in enumerate(calls.split(", "))]
+    return History(seed, {"regions": [""] * 5}, faults,
+                   [Key(str(name), workload, level, made) for name in range(copies)])
+
+
+def broken(history):
+    return [one.rule for one in checkers.check(history, sys.argv[1])
+            if one.rank != checkers.PERMITTED and history.timeline(one.calls)]
+
+
+def tally(calls, rounds=2):
+    counts = compare.Tally()
+    for seed in range(rounds):
+        history = history_of("pipeline strict block", calls, seed=seed, copies=10)
+        counts.add(history, checkers.check(history, None))
+    return counts
+
+
+for case in CASES.strip().splitlines():
+    right, wrong = (re.sub(r"{(.*?)\|(.*?)}", side, case).split(": ") for side in (r"\1", r"\2"))
+    if sys.argv[1] or "linearizable" not in case:
+        assert not broken(history_of(*right[:2])), case
+        assert any(rule.startswith(wrong[2]) for rule in broken(history_of(*wrong[:2]))), case
+
+refusal = "register default plain", "write a refused"
+assert not broken(history_of(*refusal, [Fault("restart", [1], 0, 9)]))
+assert broken(history_of(*refusal, [Fault("restart", [2], 0, 9)]))
+assert "redis" in checkers.too_few_successes(history_of(*refusal, copies=99))
+assert "redis" not in checkers.too_few_successes(history_of(refusal[0], "write a ok", copies=99))
+
+ordered, reordered = "pairs a ok, &read . ok -- aa", "pairs a ok, &read . ok aa --"
+for new, old, count in [(tally(reordered), tally(ordered), 1),
+                        (tally(reordered), tally(reordered), 0),
+                        (tally(reordered, rounds=1), tally(ordered), 0),
+                        (tally("pairs a refused"), tally(ordered), 1),
+                        (tally("pairs a refused"), tally("pairs a ok, final . ok --"), 0)]:
+    assert len(list(compare.regressions(new, old))) == count

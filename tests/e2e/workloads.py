@@ -1,0 +1,102 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What the applications do. A session makes a few calls on a new key and then leaves it, so that
+later writes cannot hide a wrong result. Each write of a key has its own letter as its value."""
+import asyncio
+import string
+
+from history import Key
+
+WORKLOADS = {"register": 5, "cart": 2, "counter": 3, "conditional": 1, "pipeline": 2}
+
+
+class Session:
+    def __init__(self, load, api, rng, name):
+        self.load, self.api, self.rng, self.letters = load, api, rng, iter(string.ascii_letters)
+        names = [one for one in WORKLOADS
+                 if (api, one) not in (("native", "pipeline"), ("dynamo", "cart"))]
+        workload = rng.choices(names, [WORKLOADS[one] for one in names])[0]
+        level = "default" if api == "dynamo" else rng.choice(["default", *load.levels])
+        self.key = Key(name, workload, level)
+        self.style = rng.choice({"native": ["siblings", "lww", "typed"], "dynamo": ["item"],
+                                 "redis": ["plain", "block", "script"]}[api])
+
+    def team(self, size):
+        """Half of the teams share one node. The command line cannot update."""
+        clients = [one for one in self.load.clients[self.api]
+                   if one.name != "cli" or self.key.workload in ("register", "counter")]
+        node = self.rng.choice(clients).node
+        if self.rng.random() < 0.5:
+            clients = [one for one in clients if one.node == node]
+        return self.rng.choices(clients, k=size)
+
+    async def call(self, client, command, value="", style=None):
+        return await self.load.call(client, self.key, command, value, style or self.style)
+
+    async def steps(self, team, act):
+        """The members act at nearly the same moment, a few times."""
+        async def member(client):
+            await asyncio.sleep(self.rng.uniform(0, 0.02))
+            await act(client)
+
+        for _ in range(self.rng.randint(2, 4)):
+            await self.load.think(self.rng)
+            await asyncio.gather(*map(member, team))
+
+    async def register(self):
+        """A single writer. After an error, it soon writes again, and then usually stops."""
+        async def write(deletes):
+            words = ["remove"] if self.rng.random() < deletes else ["write", next(self.letters)]
+            return (await self.call(client, *words)).is_ok
+
+        client, = self.team(1)
+        for step in range(self.rng.randint(2, 5)):
+            await self.load.think(self.rng)
+            if step and self.rng.random() < 0.4:
+                await self.call(client, "read")
+            if not await write(0.15):
+                for attempt in range(6):
+                    if await write(0.5):
+                        break
+                    await asyncio.sleep(0.1 * attempt)
+                if self.rng.random() < 0.8:
+                    return
+
+    async def cart(self):
+        merges = self.style == "siblings" or self.api == "redis"
+        await self.steps(self.team(self.rng.randint(1, 2) if merges else 1),
+                         lambda client: self.call(client, "append", next(self.letters)))
+
+    async def counter(self):
+        programs = ["script", "block", "watched"]
+        self.style = "typed" if self.api == "native" else self.style
+        styles = [self.style] if self.api != "redis" else self.rng.choice(
+            [["plain"], programs, ["plain", self.rng.choice(programs)]])
+        await self.steps(self.team(self.rng.randint(1, 3)),
+                         lambda client: self.call(client, "count", "", self.rng.choice(styles)))
+
+    async def conditional(self):
+        async def act(client):
+            command, value = self.rng.choice(commands), next(self.letters)
+            last = ["z", *(call.value[-1] for call in self.key.writes() if call.value)][-1]
+            values = {"replace": last + value * (self.api == "dynamo"), "pop": "", "latest": ""}
+            await self.call(client, command, values.get(command, value), self.rng.choice(styles))
+
+        commands, styles = self.rng.choice({
+            "native": [(["claim", "swap", "swap", "latest"], [one]) for one in ("siblings", "lww")],
+            "dynamo": [(["claim", "swap", "replace", "pop"], ["item"])],
+            "redis": [(["claim", "replace"], ["lock"]), (["swap", "swap", "pop"], ["set"]),
+                      (["swap", "swap", "pop"], ["script", "watched"])]}[self.api])
+        for _ in range(2):
+            if len(self.key.writes("unknown")) < 4:  # Each can double Porcupine's search.
+                await self.steps(self.team(3), act)
+
+    async def pipeline(self):
+        """One client writes, and another reads until the writer has its replies."""
+        writer, reader = self.team(2)
+        self.style = self.rng.choice(["plain", "hash"]) if self.style == "plain" else self.style
+        await self.load.think(self.rng)
+        writing = asyncio.create_task(self.call(writer, "pairs", "a"))
+        for wait in self.rng.uniform(0, 0.05), 0.05, 0.2:
+            if not (await asyncio.wait([writing], timeout=wait))[0]:
+                await self.call(reader, "read")
+        await writing
