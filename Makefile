@@ -77,21 +77,31 @@ BIN      := $(CURDIR)/build/release/bin
 
 RELEASE  := $(call programs,release,release) $(call pick,$(wildcard tests/release/*_test.sh) $(SIZED))
 
+# Builds the goals $3 in the configuration $1 from what the sources $2 include, or else from everything.
+only = $(MAKE) CFG=$1 ONLY="$2" $3 || { echo "building all sources instead"; $(MAKE) CFG=$1 $3; }
+source_of     = $(patsubst build/$1/%,%.c,$2)
+OBJECT_CHECKS := $(filter %/purity.sh %/circles.sh %/names.sh %/lint.sh,$(CHECKS))
+SYSTEM_GOALS  := cfg-library $(if $(T),cfg-helpers $(filter build/%,$(SYSTEM)),cfg-system-tests)
+SYSTEM_MAINS   = $(call below,node client gossip tests,*_main.c) $(call source_of,release,$(filter build/%,$(SYSTEM)))
+USES_SIM       = $(if $(T),$(OBJECT_CHECKS)$(findstring /sim,$(SYSTEM))$(findstring /packaging/,$(SYSTEM))$(shell \
+    grep -lE -e '-sim|demo\.sh' $(call source_of,release,$(SYSTEM)) /dev/null),yes)
+
 # Arguments for tests/run.sh, which builds the other configurations while the system tests run. Recipes
 # that use them begin with +, so that the builds can use all processors.
-before_release = $(if $(SYSTEM)$(filter %/purity.sh %/circles.sh %/names.sh %/lint.sh,$(CHECKS)),\
-    --before 'release build' '$(MAKE) CFG=release cfg-programs cfg-library \
-    $(if $(T),cfg-helpers $(filter build/%,$(SYSTEM)),cfg-system-tests)')
+before_release = $(if $(SYSTEM)$(OBJECT_CHECKS),--before 'release build' \
+    '$(if $(USES_SIM),$(MAKE) CFG=release cfg-programs $(SYSTEM_GOALS),\
+    $(call only,release,$(SYSTEM_MAINS),$(addprefix build/release/bin/quorate,-node -members) \
+    build/release/bin/quorate $(SYSTEM_GOALS)))')
 before_tools   = $(if $(filter true,$(CI)),--before 'linters and optional tools' 'tests/deps.sh --extra')
 with_units     = $(if $(UNIT),--meanwhile '$1 build of the unit tests' \
-    '$(MAKE) CFG=$1 $(if $(T),$(call units,$1),cfg-tests)')
+    '$(if $(T),$(call only,$1,$(call source_of,$1,$(call units,$1)),$(call units,$1)),$(MAKE) CFG=$1 cfg-tests)')
 with_asserts   = $(if $(filter %sim_asserts_test.sh,$1),\
     --meanwhile 'asan build of the simulator' '$(MAKE) CFG=asan cfg-simulator')
 with_plants    = $(if $(filter %plants_test.sh,$(SYSTEM)),\
     --meanwhile 'build with planted bugs' '$(MAKE) CFG=plant cfg-simulator')
 
 .PHONY: all asan clang tsan demo quick test test-unit test-system test-s3 release-check check check-static other-system bench \
-        bench-programs profile fuzz soak soak-cluster plants coverage sim-reference install dist deb clean deps deps-extra help
+        bench-programs profile fuzz e2e soak soak-cluster plants coverage sim-reference install dist deb clean deps deps-extra help
 
 all: ## build the programs and the client library in build/release/
 	@tests/deps.sh --check
@@ -165,6 +175,10 @@ fuzz: deps ## run each fuzz target for FUZZ_SECONDS=60 seconds (needs clang)
 	@tests/deps.sh --tools clang
 	$(Q)$(MAKE) CFG=fuzz cfg-fuzzers
 	$(Q)FUZZ_SECONDS=$(FUZZ_SECONDS) tests/fuzz.sh $(FUZZERS)
+
+e2e: deps ## check what real clients see under random faults; ARGS='--seconds 900 --seed 7', or --help
+	$(Q)$(MAKE) CFG=release cfg-programs cfg-library cfg-helpers
+	$(Q)tests/e2e/run.sh $(ARGS)
 
 soak: deps ## run long campaigns: QUORATE_SOAK_SEEDS=50000 simulator seeds, ROUNDS=2000 kills, PLACES=100
 	$(Q)$(MAKE) all
@@ -320,8 +334,10 @@ SYSTEM_TESTS  := $(call below,tests/system,*_test.c)
 INSIDE_TESTS  := $(call below,tests/unit tests/scenario tests/release,*_test.c)
 FUZZ_SOURCES  := $(wildcard tests/fuzz/*_fuzz.c)
 
-ARCHIVES     := $(foreach f,$(LIVE_FOLDERS),$(call archive,$f)) $(SOURCE_LIBS)
-TEST_ARCHIVE := $(if $(TEST_LIB),$(call archive,tests/lib))
+# ONLY=SOURCES links with only what those sources need, so that nothing else is compiled.
+NEEDED       := $(if $(ONLY),base $(shell tests/needs.sh $(ONLY)),%)
+ARCHIVES     := $(foreach f,$(filter $(NEEDED),$(LIVE_FOLDERS)),$(call archive,$f)) $(SOURCE_LIBS)
+TEST_ARCHIVE := $(if $(ONLY),$(B)/obj/tests_$(firstword $(shell echo $(NEEDED) | cksum)).a,$(call archive,tests/lib))
 group         = -Wl,--start-group $(filter %.a,$1) -Wl,--end-group $(LIBS)
 
 ALL_SOURCES := $(foreach f,$(FOLDERS),$(call sources,$f)) $(MAIN_SOURCES) \
@@ -338,7 +354,7 @@ cfg-programs: $(BIN_PROGRAMS)
 cfg-simulator: $(B)/bin/quorate-sim
 cfg-tests: $(patsubst %.c,$(B)/%,$(filter-out tests/release/%,$(INSIDE_TESTS))) $(FUZZ_PROGRAMS)
 cfg-system-tests: $(patsubst %.c,$(B)/%,$(SYSTEM_TESTS)) cfg-helpers
-cfg-helpers: $(patsubst %.c,$(B)/%,$(TEST_MAINS))
+cfg-helpers: $(patsubst %.c,$(B)/%,$(TEST_MAINS)) $(B)/tests/bench/slow_disk.so
 cfg-fuzzers: $(FUZZ_PROGRAMS)
 cfg-everything: cfg-programs cfg-library $(TEST_PROGRAMS) $(FUZZ_PROGRAMS)
 cfg-objects: $(call objects,$(ALL_SOURCES))
@@ -409,7 +425,7 @@ $(1): $(2) $(B)/sources
 endef
 $(foreach f,$(LIVE_FOLDERS),\
     $(eval $(call archive_rule,$(call archive,$f),$(call objects,$(call sources,$f)))))
-$(eval $(call archive_rule,$(call archive,tests/lib),$(call objects,$(TEST_LIB))))
+$(eval $(call archive_rule,$(TEST_ARCHIVE),$(call objects,$(filter $(NEEDED),$(TEST_LIB)))))
 
 # Overrides the weak definition in base/version.c.
 $(B)/version.c: FORCE
@@ -430,6 +446,11 @@ $(foreach p,$(LIVE_PROGRAMS),\
 # These tests load the project as one shared library, so a change relinks only that library.
 SHARED_asan    := $(TEST_PROGRAMS) $(FUZZ_PROGRAMS)
 SHARED_release := $(filter $(B)/tests/unit/%,$(TEST_PROGRAMS)) $(FUZZ_PROGRAMS)
+# With ONLY they are linked statically, and get an old date so that the next build replaces them.
+ifneq ($(ONLY),)
+$(SHARED_$(CFG)): private AFTER_LINK = && touch -d @1 $@
+SHARED_$(CFG) :=
+endif
 $(SHARED_$(CFG)): | $(B)/lib/libtested.so
 $(filter-out $(SHARED_$(CFG)),$(TEST_PROGRAMS) $(FUZZ_PROGRAMS)): $(ARCHIVES)
 to_root = $(subst $() ,/,$(patsubst %,..,$(subst /, ,$(dir $1))))
@@ -442,7 +463,7 @@ $(B)/lib/libtested.so: $(ARCHIVES) $(B)/sources
 $(TEST_PROGRAMS): $(B)/%: $(B)/obj/%.o $(TEST_ARCHIVE) $(B)/sources
 	@mkdir -p $(@D)
 	$(call say,Linking $*)
-	$(Q)$(call link,$@) -o $@ $(filter %.o,$^) $(call tested,$@) $(TEST_LIBS)
+	$(Q)$(call link,$@) -o $@ $(filter %.o,$^) $(call tested,$@) $(TEST_LIBS) $(AFTER_LINK)
 
 ifeq ($(CFG),fuzz)
 FUZZ_DRIVER := -fsanitize=fuzzer
@@ -452,7 +473,7 @@ endif
 $(FUZZ_PROGRAMS): $(B)/%: $(B)/obj/%.o $(TEST_ARCHIVE) $(B)/sources
 	@mkdir -p $(@D)
 	$(call say,Linking $*)
-	$(Q)$(call link,$@) $(FUZZ_DRIVER) -o $@ $(filter %.o,$^) $(call tested,$@) $(TEST_LIBS)
+	$(Q)$(call link,$@) $(FUZZ_DRIVER) -o $@ $(filter %.o,$^) $(call tested,$@) $(TEST_LIBS) $(AFTER_LINK)
 
 # The client library exports the names quorate_* and nothing else; in the static one the other
 # names are made local, so that they cannot meet the application's.
