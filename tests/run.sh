@@ -13,7 +13,7 @@
 # The commands of --before run together, before any program. Two lanes then run at once:
 # - Programs that start real processes mostly wait, so SYSTEM_JOBS of them run at a time: 6, or 4 with
 #   CI=true, whose campaigns keep the processors busy anyway. Those that saturate a node or a gossip
-#   pool come first, one at a time.
+#   pool come first, one at a time. The two that wait for minutes share an additional slot.
 # - The commands of --meanwhile build what the other programs need. Those programs only compute, and
 #   follow TEST_JOBS (one per processor) at a time. This lane has the lowest priority.
 #
@@ -177,7 +177,9 @@ waiting_lane() {
     local jobs=6
     [ "${CI:-}" != true ] || jobs=4
     [ ${#alone[@]} = 0 ] || phase 'real processes, one test at a time' run_programs 1 "${alone[@]}"
+    TEST_TIMEOUT=$((timeout_seconds * 3)) run_programs 1 "${lengthy[@]}" &
     [ ${#waiting[@]} = 0 ] || phase 'real processes' run_programs "${SYSTEM_JOBS:-$jobs}" "${waiting[@]}"
+    wait
 }
 
 computing_lane() {
@@ -206,9 +208,11 @@ choose_lanes() {
     for program in "$@"; do
         case $program in
         */overload_test.sh | */bound_test | */hostile_test | */bench_test.sh | */gossip_forty_* | \
-            */memory_test.sh | */campaigns_test.sh | */debian_13_test.sh | */conda_test.sh | */arm64_test.sh)
+            */memory_test.sh | */release/e2e_test.sh | \
+            */campaigns_test.sh | */debian_13_test.sh | */conda_test.sh | */arm64_test.sh)
             alone+=("$program")
             ;;
+        */e2e_test.sh | */client_contract_test.sh) lengthy+=("$program") ;;
         */sim_report_*) waiting+=("$program") ;; # a browser
         */unit/client/* | */unit/net/*) sockets+=("$program") ;;
         tests/*/sim_*.sh | tests/*/plants_* | tests/*/deb_* | tests/check/*) long+=("$program") ;;
@@ -254,7 +258,7 @@ python_unwrap() {
 }
 
 run_all() {
-    local before=() meanwhile=() long=() short=() sockets=() waiting=() alone=() groups=() i
+    local before=() meanwhile=() long=() short=() sockets=() waiting=() alone=() lengthy=() groups=() i
     while :; do
         case ${1:-} in
         --before) before+=("$2" "$3") ;;
