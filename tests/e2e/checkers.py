@@ -62,11 +62,12 @@ def duplicates(history, key):
                 *(call for call in key.calls if read.result.count(call.value) > 1), read]
 
 
-def late_write(history, early, last):
+def late_write(history, key, early, last):
     """The conditions under "Writes with an unknown outcome" in docs/reference/limits.md."""
     faults = [fault for fault in history.during(early, last) if last.node in fault.nodes]
-    is_ordered = last.node and not any(fault.hits_clients for fault in faults)
+    is_ordered = last.node > 0 and not any(fault.hits_clients for fault in faults)
     if last.command == "remove":
+        is_ordered &= key.level in ("default", "strict") or early.style not in ("block", "script")
         return "an unknown write outlived a later delete", rank(
             is_ordered and not any(fault.kind == "kill" for fault in faults))
     return "an unknown write replaced a later write", rank(is_ordered)
@@ -87,7 +88,7 @@ def last_write(history, key):
         deletes = [call for call in writes[at:] if call.command == "remove"]
         is_final, calls = read.command == "final", [last, *shown, read]
         if unknown:
-            rule, firmness = late_write(history, unknown[-1], last)
+            rule, firmness = late_write(history, key, unknown[-1], last)
             is_judged = is_final and (not deletes or last in deletes and unknown == shown)
             yield rule, firmness if is_judged else PERMITTED, [*unknown, last, read]
         elif deletes and shown:

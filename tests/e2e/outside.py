@@ -129,7 +129,10 @@ class Redis:
 
     def pipeline(self, db, key, call):
         pairs, value = [(f"{{{key}.{i}}}a", f"{{{key}.{i}}}b") for i in range(PAIRS)], call.value
-        if call.command != "pairs":
+        if call.command == "read":  # Reading both halves would wait for the writer.
+            return [2 * ((db.hget(a, a) if call.style == "hash" else db.get(a)) or "-")
+                    for a, _ in reversed(pairs)]
+        if call.command == "final":
             return ["".join(one or "-" for one in (
                 db.hmget(a, a, b) if call.style == "hash" else db.mget(a, b)))
                 for a, b in reversed(pairs)]

@@ -15,7 +15,7 @@ register strict siblings: write a ok, final . ok a {|a}: a write applied twice
 register one plain: write a ok, write b ok, final . ok {b|a}: an acknowledged write is lost
 register one plain: write a unknown, write b ok, final . ok {b|a}: an unknown write replaced
 register one plain: remove . unknown, write b ok, final . ok {b|}: an unknown write replaced
-register one block: write a unknown, remove . ok, final . ok {|a}: an unknown write outlived
+register default block: write a unknown, remove . ok, final . ok {|a}: an unknown write outlived
 register strict lww: write a ok, remove . {unknown|ok}, final . ok a: a deleted value
 register {one|strict} plain: write a ok, write b ok, read . ok a: a stale read
 register default lww: write a ok, write b ok, read . ok {b|a}: a stale read

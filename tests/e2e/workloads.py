@@ -2,11 +2,13 @@
 """What the applications do. A session makes a few calls on a new key and then leaves it, so that
 later writes cannot hide a wrong result. Each write of a key has its own letter as its value."""
 import asyncio
+import itertools
 import string
 
 from history import Key
 
-WORKLOADS = {"register": 5, "cart": 2, "counter": 3, "conditional": 1, "pipeline": 2}
+WORKLOADS = {"register": 5, "cart": 2, "counter": 3, "conditional": 1, "pipeline": 3}
+LEVEL_WEIGHTS = {"default": 2, "local": 5, "local-strict": 3, "each": 2}  # Few rounds have regions.
 
 
 class Session:
@@ -15,7 +17,8 @@ class Session:
         names = [one for one in WORKLOADS
                  if (api, one) not in (("native", "pipeline"), ("dynamo", "cart"))]
         workload = rng.choices(names, [WORKLOADS[one] for one in names])[0]
-        level = "default" if api == "dynamo" else rng.choice(["default", *load.levels])
+        weights = [LEVEL_WEIGHTS.get(one, 1) for one in load.levels]
+        level = "default" if api == "dynamo" else rng.choices([*load.levels], weights)[0]
         self.key = Key(name, workload, level)
         self.style = rng.choice({"native": ["siblings", "lww", "typed"], "dynamo": ["item"],
                                  "redis": ["plain", "block", "script"]}[api])
@@ -69,17 +72,19 @@ class Session:
     async def counter(self):
         programs = ["script", "block", "watched"]
         self.style = "typed" if self.api == "native" else self.style
-        styles = [self.style] if self.api != "redis" else self.rng.choice(
-            [["plain"], programs, ["plain", self.rng.choice(programs)]])
-        await self.steps(self.team(self.rng.randint(1, 3)),
-                         lambda client: self.call(client, "count", "", self.rng.choice(styles)))
+        styles = itertools.cycle([self.style] if self.api != "redis" else [
+            self.rng.choice(["plain", self.rng.choice(programs)]) for _ in range(2)])
+        await self.steps(self.team(self.rng.choice([1, 2, 2, 3])),
+                         lambda client: self.call(client, "count", "", next(styles)))
 
     async def conditional(self):
         async def act(client):
             command, value = self.rng.choice(commands), next(self.letters)
             last = ["z", *(call.value[-1] for call in self.key.writes() if call.value)][-1]
             values = {"replace": last + value * (self.api == "dynamo"), "pop": "", "latest": ""}
-            await self.call(client, command, values.get(command, value), self.rng.choice(styles))
+            if len(self.key.writes("unknown")) < 4:  # Each can double Porcupine's search.
+                await self.call(client, command, values.get(command, value),
+                                self.rng.choice(styles))
 
         commands, styles = self.rng.choice({
             "native": [(["claim", "swap", "swap", "latest"], [one]) for one in ("siblings", "lww")],
@@ -87,8 +92,7 @@ class Session:
             "redis": [(["claim", "replace"], ["lock"]), (["swap", "swap", "pop"], ["set"]),
                       (["swap", "swap", "pop"], ["script", "watched"])]}[self.api])
         for _ in range(2):
-            if len(self.key.writes("unknown")) < 4:  # Each can double Porcupine's search.
-                await self.steps(self.team(3), act)
+            await self.steps(self.team(3), act)
 
     async def pipeline(self):
         """One client writes, and another reads until the writer has its replies."""
