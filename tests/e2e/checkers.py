@@ -66,6 +66,7 @@ def late_write(history, key, early, last):
     """The conditions under "Writes with an unknown outcome" in docs/reference/limits.md."""
     faults = [fault for fault in history.during(early, last) if last.node in fault.nodes]
     is_ordered = last.node > 0 and not any(fault.hits_clients for fault in faults)
+    is_ordered &= history.cluster["processes"] == 1 or last.client not in ("redis", "boto3", "go")
     if last.command == "remove":
         is_ordered &= key.level in ("default", "strict") or early.style not in ("block", "script")
         return "an unknown write outlived a later delete", rank(

@@ -54,7 +54,9 @@ class Redis:
             text = str(error) if code == "RESPONSE" else f"{code} {error}"
             is_refused = text.startswith(("CLUSTERDOWN", "TRYAGAIN", "WATCH Watched variable"))
             is_refused &= call.command != "pairs"
-            return f"{'refused' if is_refused or 'connecting to' in text else 'unknown'} {text}"
+            # After a watched block has failed, the error can be that of its UNWATCH.
+            is_refused |= "connecting to" in text and call.style != "watched"
+            return f"{'refused' if is_refused else 'unknown'} {text}"
         if result is False:
             return "refused PRECONDITION"
         return " ".join(["ok", *(str(one) for one in result or [] if one is not None)])

@@ -45,7 +45,7 @@ def history_of(title, calls, faults=PARTITION, seed=1, copies=1):
     workload, level, style = title.split()
     is_native = style in ("siblings", "lww", "typed")
     made = [call(*one) for one in enumerate(calls.split(", "))]
-    return History(seed, {"regions": [""] * 5}, faults,
+    return History(seed, {"regions": [""] * 5, "processes": 1}, faults,
                    [Key(str(name), workload, level, made) for name in range(copies)])
 
 
