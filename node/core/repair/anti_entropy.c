@@ -2,9 +2,10 @@
 // The coordinator of anti-entropy (DeCandia et al., "Dynamo", SOSP 2007, section 4.7).
 //
 // Each write has a unique ID, its dot, and a replica's shard clock is the set of dots that it has
-// applied. A replica offers its durable clock to the shard's owners when the clock has changed,
-// when a link comes up, and then repeatedly while they differ (offer.c). The difference of two
-// clocks names the missing writes, so there are no Merkle trees.
+// applied. A replica offers its durable clock to the shard's other replicas, including fallback
+// nodes, when the clock has changed, when a link comes up, and then repeatedly while they differ
+// (offer.c). The difference of two clocks names the missing writes, so there are no Merkle trees. A
+// replica's dot log maps its recent dots to their keys.
 //
 // Nothing is pushed. The replica that is behind pulls pages of records from one source at a time:
 // another owner, or a fallback node (handoff/handoff.c). So a node that returns after an outage
@@ -19,7 +20,7 @@
 //   FREE ──────────▶ WAITING ────────▶ ASKING ─────────────▶ APPLYING ───────────────▶ FREE
 //      a difference    ▲      allows     │                     │  ▲
 //                      └─────────────────┘   the store is busy ▼  │ timer
-//                 a transfer's source is busy                 HOLDING
+//                 a transfer's source is busy                 DEFERRED
 //
 // A pull can fail in any state, and that is harmless. The source keeps no session, and a dot enters
 // the local clock only together with its write. The clocks therefore still differ, and a new pull
@@ -132,6 +133,7 @@ static struct pull *pull_find(struct node *node, uint64_t from, const struct mes
 static void pull_rule_out(struct node *node, struct pull *pull)
 {
     struct peer_copy *source = pull_source(node, pull);
+    // Only a complete replica can send a whole shard. A pending one (`heir`) says when it is.
     bool can_transfer =
         source && ((source->owner && !source->heir) || source->offer.flags & OFFER_SERVES);
 
@@ -219,7 +221,7 @@ static void pull_apply(struct node *node, struct pull *pull, struct page page)
     uint64_t backlog = lane == LANE_LOCAL ? wan_backlog(node, page.shard) : 0;
     struct page_result result;
 
-    check(pull->state == PULL_ASKING || pull->state == PULL_HOLDING);
+    check(pull->state == PULL_ASKING || pull->state == PULL_DEFERRED);
     pull->state = PULL_APPLYING;
     result = page_merge(node, pull, &page);
     // While this region supplies the writes of other regions, they need not cross the WAN again.
@@ -232,7 +234,7 @@ static void pull_apply(struct node *node, struct pull *pull, struct page page)
         return;
     }
     if (result.next == NEXT_RETRY && held_page_keep(node, &pull->held, &page)) {
-        pull->state = PULL_HOLDING; // cheaper than fetching a large page again
+        pull->state = PULL_DEFERRED; // cheaper than fetching a large page again
         return;
     }
     if (result.next == NEXT_OTHER_METHOD)
@@ -247,7 +249,7 @@ static void pull_apply(struct node *node, struct pull *pull, struct page page)
 
 void pull_release(struct node *node, struct pull *pull)
 {
-    check((pull->state == PULL_HOLDING) == (pull->held.bytes.size > 0));
+    check((pull->state == PULL_DEFERRED) == (pull->held.bytes.size > 0));
     held_page_done(node, &pull->held);
     clock_done(&pull->skipped);
     *pull = (struct pull){.state = PULL_FREE};
@@ -317,7 +319,7 @@ void anti_entropy_continue(struct node *node)
             pull_ask(node, pull);
         else if (pull->state == PULL_ASKING)
             pull_check_timeout(node, pull);
-        else if (pull->state == PULL_HOLDING && node->now_us >= pull->held.retry_us)
+        else if (pull->state == PULL_DEFERRED && node->now_us >= pull->held.retry_us)
             pull_apply(node, pull, held_page_take(node, &pull->held));
         check(pull->state != PULL_APPLYING);
     }

@@ -20,7 +20,7 @@ enum pull_state {
     PULL_WAITING,  // for the budget, here or at the source
     PULL_ASKING,   // one request is in flight
     PULL_APPLYING, // only within a step
-    PULL_HOLDING,  // a page waits for room in the store
+    PULL_DEFERRED, // a page waits for room in the store
 };
 
 // Fetches one shard from one source, a page at a time (anti_entropy.c).
