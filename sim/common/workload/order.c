@@ -6,7 +6,7 @@
 
 #include <stdlib.h>
 
-enum { ODD_KEYS_MAX = 3, KEYS_PER_ODD_KEY = 20 };
+enum { ODD_KEYS_MAX = 3, KEYS_PER_ODD_KEY = 10 }; // in each window
 
 struct entry {
     struct slice text;
@@ -50,7 +50,7 @@ static bool is_digit(uint8_t byte)
     return byte >= '0' && byte <= '9';
 }
 
-// The longest prefix of a typical key that at most `odd_max` keys lack.
+// The longest prefix of the median key that at most `odd_max` keys lack.
 static struct slice prefix_find(const struct entry *entries, size_t count, size_t odd_max)
 {
     struct slice typical = text_trim(entries[count / 2].text);
@@ -76,7 +76,7 @@ static size_t numbers_read(struct entry *entries, size_t count, struct slice pre
     for (struct entry *entry = entries; entry < entries + count; entry++) {
         struct slice text = text_trim(entry->text);
 
-        entry->is_odd = prefix_size(prefix, text) < prefix.size;
+        entry->is_odd = prefix_size(prefix, text) < prefix.size || text.size == prefix.size;
         for (size_t at = prefix.size; at < text.size && !entry->is_odd; at++) {
             entry->is_odd = !is_digit(text.data[at]) || entry->value > (UINT64_MAX - 9) / 10;
             entry->value = 10 * entry->value + text.data[at] - '0';
@@ -124,16 +124,19 @@ static void odd_keys_place(struct entry *entries, size_t count, struct buffer *n
         if (!entries[i].is_odd)
             continue;
         entries[i].value = least;
+        if (i > 0 && slice_equal(entries[i - 1].text, entries[i].text))
+            continue;
         buffer_add_format(note, "%s", before);
         text_add_shown(note, entries[i].text);
         before = ", ";
     }
 }
 
-static void entries_sort(struct entry *entries, size_t count, struct buffer *note)
+// The entries are in dictionary order at first.
+static void entries_sort(struct entry *entries, size_t count, size_t windows, struct buffer *note)
 {
-    size_t odd_max =
-        count / KEYS_PER_ODD_KEY < ODD_KEYS_MAX ? count / KEYS_PER_ODD_KEY : ODD_KEYS_MAX;
+    size_t few = count / KEYS_PER_ODD_KEY;
+    size_t odd_max = few < ODD_KEYS_MAX * windows ? few : ODD_KEYS_MAX * windows;
     struct slice prefix = prefix_find(entries, count, odd_max);
     size_t odd = numbers_read(entries, count, prefix);
 
@@ -184,7 +187,8 @@ void traces_order(struct traces *traces, struct buffer *note)
         for (uint32_t key = 0; key < trace->keys; key++)
             entries[count++] = (struct entry){trace_key(trace, key), 0, &trace->places[key], false};
     }
-    entries_sort(entries, count, note ? note : &unused);
+    qsort(entries, count, sizeof *entries, entry_compare);
+    entries_sort(entries, count, traces->count, note ? note : &unused);
     buffer_done(&unused);
     places_fill(entries, count);
     free(entries);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sim/study/placement/placement.h"
+#include "base/check.h"
 #include "base/file.h"
 #include "sim/common/output/output.h"
 #include "sim/study/placement/effect.h"
@@ -9,6 +10,7 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -119,6 +121,21 @@ int deliver_check_input(const struct options *options, const char *program, cons
     return code;
 }
 
+// In the notation of a delay, a path ends with the text, or at a + if it is part of a mixture.
+static int delay_spare(const struct options *options, const char *program, const char *delay)
+{
+    int code = 0;
+
+    while (!code && delay && (delay = strstr(delay, "file:"))) {
+        char *path = memory_text(delay += strlen("file:")), *plus;
+
+        while (!(code = deliver_check_input(options, program, path)) && (plus = strrchr(path, '+')))
+            *plus = 0;
+        free(path);
+    }
+    return code;
+}
+
 int deliver_check(const struct options *options, const char *program)
 {
     struct stat is;
@@ -127,6 +144,10 @@ int deliver_check(const struct options *options, const char *program)
     if (deliver_check_input(options, program, options->trace_path) ||
         deliver_check_input(options, program, options->owners_path))
         return err_exit(ERR_INVALID);
+    for (unsigned i = 0; i < options->leg_count * LEGS; i++) {
+        if (delay_spare(options, program, options->legs[i / LEGS].text[i % LEGS]))
+            return err_exit(ERR_INVALID);
+    }
     if (err)
         return complain(program, "cannot write the report", options->report_path, err);
     err = options->csv_path ? file_savable(options->csv_path) : 0;

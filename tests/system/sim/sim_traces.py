@@ -252,7 +252,8 @@ class Inputs(unittest.TestCase):
     def test_a_stray_line_does_not_change_the_order(self):
         for prefix in "", "user:":
             keys = [f"{prefix}{number}" for number in range(1, 2001)]
-            for changed in ["id", *keys], [*keys, f"{prefix}2001 "], [key + " " for key in keys]:
+            for changed in (["id", *keys], [*keys, f"{prefix}2001 "], [key + " " for key in keys],
+                            [*keys[:1000], "total", *keys[1000:]], [prefix, *keys[1000:]]):
                 self.assertAlmostEqual(self.peak(changed), 1, places=2)
         self.assertIn("numeric order; these do not fit, and come first: id", run(
             "placement --trace - " + self.RANGES, lines_of(zip(["id", *keys])), wants_notes=True))
@@ -263,11 +264,11 @@ class Inputs(unittest.TestCase):
         self.assertAlmostEqual(self.peak(["customer", *keys]), 1, delta=0.02)
 
     def test_no_output_replaces_an_input(self):
-        (FOLDER / "input").write_text("a\n")
+        (FOLDER / "input").write_text("1\n")
         for command in ("placement --trace input --table-csv", "cluster --trace input --csv",
-                        "cluster --script input --report"):
+                        "cluster --script input --report", "cluster --latency file:input --csv"):
             self.assertIn("is an input", run(command + " ./input", status=2))
-        self.assertEqual((FOLDER / "input").read_text(), "a\n")
+        self.assertEqual((FOLDER / "input").read_text(), "1\n")
 
     def test_wide_tables(self):
         text = lines_of([[f"c{number}" for number in range(200)]] * 2)
@@ -287,9 +288,10 @@ class Inputs(unittest.TestCase):
         self.assertEqual(means("4ms"), means("const:4"))
 
     def test_overloaded_requests_time_out(self):
-        rows = json.loads(run("cluster -n 3 --keys 50 --service-us 2000 --rate 1500 --seconds 2 "
+        rows = json.loads(run("cluster -n 3 --keys 50 --service-us 2000 --rate 450 --seconds 8 "
                               "--timeout 1000 --repetitions 1 -s static -f json"))["rows"]
         self.assertLessEqual(max(row["mean"] or 0 for row in rows if row["metric"] == "p99"), 1000)
+        self.assertTrue(0 < max(row["mean"] for row in rows if row["metric"] == "available") < 0.9)
 
 
 class Files(unittest.TestCase):
