@@ -80,6 +80,7 @@ struct service {
     bool draining;
     bool is_leaving;
     bool has_left;
+    uint64_t address_check_ms;
 };
 
 // --- What the machine and gossip want ------------------------------------------------------------
@@ -233,6 +234,15 @@ static const struct ring_calls ring_calls = {.lets_in = lets_in,
                                              .load = on_load,
                                              .is_linked = is_linked};
 
+// A development node listens for clients only once it is ready, so that a client which has waited
+// for a port or a ping can write at once.
+static int ports_release(struct service *service)
+{
+    return listener_hold(&service->clients.port.listener, false) ||
+           listener_hold(&service->web.port.listener, false) ||
+           listener_hold(&service->redis.port.listener, false);
+}
+
 // A development node is ready only when it has formed its cluster. Returns an exit code.
 static int report_ready(struct service *service)
 {
@@ -240,7 +250,8 @@ static int report_ready(struct service *service)
         (service->settings->dev && !service->meta.cluster))
         return 0;
     service->is_ready = true;
-    if (supervised_ready(&service->process, &service->places, service->meta.host))
+    if ((service->settings->dev && ports_release(service)) ||
+        supervised_ready(&service->process, &service->places, service->meta.host))
         service->code = EXIT_FAILURE_CODE;
     return service->code;
 }
@@ -265,11 +276,29 @@ static void announce_health(struct service *service)
     announce(service);
 }
 
+static void address_check(struct service *service)
+{
+    enum { CHECK_MS = 2000 };
+    const struct place *peer = &service->places.peer;
+
+    if (service->loop.hub.now_ms < service->address_check_ms)
+        return;
+    service->address_check_ms = service->loop.hub.now_ms + CHECK_MS;
+    if (place_is_lost(peer) == service->web.has_lost_address)
+        return;
+    service->web.has_lost_address = !service->web.has_lost_address;
+    if (service->web.has_lost_address)
+        log_warning("%s: " WEB_ADDRESS_LOST, peer->text);
+    else
+        log_info("%s: this machine has the advertised address again", peer->text);
+}
+
 static void on_sweep(void *data)
 {
     struct service *service = data;
 
     inbound_sweep(&service->inbound);
+    address_check(service);
     announce_health(service);
     if (service->announce_ms && service->loop.hub.now_ms >= service->announce_ms)
         announce(service);
@@ -435,6 +464,7 @@ static struct port port_for(struct service *service, uint32_t connections_max)
     return (struct port){.loop = &service->loop,
                          .tickets = &service->tickets,
                          .logins = &service->logins,
+                         .listener.is_held = service->settings->dev,
                          .connections_max = connections_max};
 }
 

@@ -23,7 +23,7 @@ void supervised_share(const struct supervised *process, struct port *port)
 
     port->listener.is_shared =
         slot_of(settings) && (port == &process->web->port || processes_share_redis(settings));
-    port->listener.is_held = port->listener.is_shared && settings->processes.number > 1;
+    port->listener.is_held |= port->listener.is_shared && settings->processes.number > 1;
 }
 
 int supervised_explain_port(const struct settings *settings, struct buffer *why)
@@ -83,7 +83,7 @@ void supervised_learn(const struct supervised *process, const struct topology *t
     slot_of(settings)->has_cluster = true;
     for (size_t i = 0; i < 2 && settings->processes.number > 1; i++) {
         if (shared[i]->is_shared)
-            listener_hold(shared[i], !is_member);
+            (void)listener_hold(shared[i], !is_member);
     }
 }
 

@@ -161,6 +161,21 @@ static void warn_if_other_family(const struct place *place)
                 place->text, bound);
 }
 
+static int announced_probe(const struct place *place)
+{
+    struct sockaddr_storage address;
+
+    if (address_read(place->text, &address))
+        return EINVAL;
+    address_set_port((struct sockaddr *)&address, 0);
+    return address_probe((struct sockaddr *)&address, SOCK_DGRAM);
+}
+
+bool place_is_lost(const struct place *place)
+{
+    return place->is_own && announced_probe(place) == EADDRNOTAVAIL;
+}
+
 // `own` is the advertise setting of this port.
 static int announce(struct place *place, const struct endpoint *own,
                     const struct settings *settings, struct buffer *why)
@@ -187,6 +202,7 @@ static int announce(struct place *place, const struct endpoint *own,
     address_set_port((struct sockaddr *)&address, own->port ? own->port : address_port(bind));
     place->announced = address_to_swim((struct sockaddr *)&address);
     address_text((struct sockaddr *)&address, place->text);
+    place->is_own = announced_probe(place) == 0;
     warn_if_other_family(place);
     return 0;
 }

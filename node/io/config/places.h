@@ -11,6 +11,7 @@ struct place {
     struct sockaddr_storage bind;  // asked for, then as bound
     struct swim_address announced; // what others get
     char text[ADDRESS_TEXT];       // the same
+    bool is_own; // the machine had that address at the start, unlike one that NAT translates
 };
 
 struct places {
@@ -36,5 +37,8 @@ int places_resolve(struct places *places, const struct settings *settings,
 // What to announce, once `bind` has real ports; and notes these for the next start. ERR_CONNECT.
 int places_announce(struct places *places, const struct settings *settings, struct known *known,
                     struct buffer *why);
+
+// Whether the machine no longer has the announced address that it had at the start.
+bool place_is_lost(const struct place *place);
 
 #endif

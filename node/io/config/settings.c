@@ -145,7 +145,7 @@ static int set_advertise(const struct option_row *row, void *at, const char *tex
     return 0;
 }
 
-static int add_join(const struct option_row *row, void *into, const char *text, struct buffer *why)
+static int add_seed(const struct option_row *row, void *into, const char *text, struct buffer *why)
 {
     struct settings *settings = into;
     struct endpoint *next = &settings->join[settings->join_count];
@@ -158,6 +158,17 @@ static int add_join(const struct option_row *row, void *into, const char *text, 
         return option_refuse(why, "give the port of another node's --gossip");
     settings->join_count++;
     return 0;
+}
+
+static int add_join(const struct option_row *row, void *into, const char *text, struct buffer *why)
+{
+    char *list = memory_text(text), *rest, *seed = strtok_r(list, ", ", &rest);
+    int err = add_seed(row, into, seed ? seed : text, why);
+
+    while (!err && (seed = strtok_r(NULL, ", ", &rest)))
+        err = add_seed(row, into, seed, why);
+    free(list);
+    return err;
 }
 
 static int set_founders(const struct option_row *row, void *into, const char *text,
@@ -261,8 +272,8 @@ const struct option_row settings_table[] = {
     {"peer", "HOST:PORT",
      "Address to listen on for other nodes (default: host of listen; port 7399, or any if taken)",
      set_peer, AT(peer), .repeat = OPTION_LAST},
-    {"join", "HOST:PORT", "Gossip address of a node to join; repeatable", .read = add_join,
-     .repeat = OPTION_EACH},
+    {"join", "HOST:PORT", "Gossip address of a node to join; repeatable, or a list with commas",
+     .read = add_join, .repeat = OPTION_EACH},
     {"secrets", "DIR",
      "This node's directory from quorate secrets; turns on encryption and authentication", set_path,
      AT(secrets), .later = true, .repeat = OPTION_LAST},
@@ -454,9 +465,9 @@ const struct option_row settings_table[] = {
      AT(link_stall_ms), "5s", 10, 3600 * SECOND, .rare = true, .repeat = OPTION_LAST},
     {"drain-timeout", "TIME", "Time allowed for requests to finish at shutdown", option_ms,
      AT(drain_ms), "5s", 0, 3600 * SECOND, .rare = true, .repeat = OPTION_LAST},
-    {"resolve-timeout", "TIME", "Time to wait at startup for this node's own host names to resolve",
-     option_ms, AT(resolve_ms), "2m", 0, 3600 * SECOND, .rare = true, .later = true,
-     .repeat = OPTION_LAST},
+    {"resolve-timeout", "TIME",
+     "Time to wait at startup for this node's own host names and addresses", option_ms,
+     AT(resolve_ms), "2m", 0, 3600 * SECOND, .rare = true, .later = true, .repeat = OPTION_LAST},
     {"hedge-min", "TIME", "Minimum delay before a hedged read to another replica", option_ms,
      AT(hedge_min_ms), "1ms", 0, 60 * SECOND, .rare = true, .repeat = OPTION_LAST},
     {"log-segment", "SIZE", "Size of a write-ahead log segment; raised to 4M or twice value-max",

@@ -31,6 +31,9 @@ struct web_tables {
     struct rng rng;
 };
 
+#define WEB_ADDRESS_LOST                                                                           \
+    "this machine no longer has the address that the node advertises: restart the node"
+
 struct web {
     struct port port;
     const struct sessions *redis; // of Redis clients
@@ -44,6 +47,7 @@ struct web {
     struct ticket_list publishing; // the status request of web_metrics_publish
     uint64_t published_ms;
     bool is_local; // listens on loopback
+    bool has_lost_address;
 };
 
 // See port_open; `redis` and `native` are set too. After port_stop, no connection stays open after

@@ -127,7 +127,9 @@ static void ready_finish(struct web_conn *conn, const struct reply *reply)
                    "the certificate of this node or its CA has expired");
     else if (node_is_cut_off(conn->web->port.loop->turn.node))
         web_refuse(conn, HTTP_STATUS_SERVICE_UNAVAILABLE, err_code(ERR_UNAVAILABLE),
-                   "this node reaches fewer than half of the members");
+                   conn->web->has_lost_address
+                       ? WEB_ADDRESS_LOST
+                       : "this node reaches fewer than half of the members");
     else if (is_slower_than_peers(conn->web->port.loop->turn.node))
         web_refuse(conn, HTTP_STATUS_SERVICE_UNAVAILABLE, err_code(ERR_UNAVAILABLE),
                    "the disk of this node is stalled");

@@ -111,19 +111,20 @@ int listener_open(struct listener *listener, uv_loop_t *uv, const struct sockadd
     return 0;
 }
 
-void listener_hold(struct listener *listener, bool is_held)
+int listener_hold(struct listener *listener, bool is_held)
 {
-    int err;
+    int err = 0;
 
     if (listener->is_held == is_held || listener->stopped)
-        return;
+        return 0;
     listener->is_held = is_held;
     if (!listener->is_open || uv_is_closing((uv_handle_t *)&listener->tcp))
-        return; // it opens again soon, in the new state
+        return 0; // it opens again soon, in the new state
     if (is_held)
         uv_close((uv_handle_t *)&listener->tcp, on_closed);
     else if ((err = uv_listen((uv_stream_t *)&listener->tcp, BACKLOG, on_connection)))
         open_later(listener, err);
+    return err ? ERR_CONNECT : 0;
 }
 
 const char *peer_text(const struct stream *stream, char out[ADDRESS_TEXT])

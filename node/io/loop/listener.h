@@ -35,8 +35,9 @@ struct listener {
 int listener_open(struct listener *listener, uv_loop_t *uv, const struct sockaddr *address,
                   struct buffer *why);
 
-// While a shared listener is held, new connections go to the other processes.
-void listener_hold(struct listener *listener, bool is_held);
+// While a shared listener is held, new connections go to the other processes. ERR_CONNECT: it
+// cannot listen now, which it has logged.
+int listener_hold(struct listener *listener, bool is_held);
 
 // Who is at the other end, for the log.
 const char *peer_text(const struct stream *stream, char out[ADDRESS_TEXT]);

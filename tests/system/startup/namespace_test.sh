@@ -68,13 +68,32 @@ ip address add 10.77.3.1/24 dev eth0
 await 'the node starts on its late address' test -s ports1
 stop 1
 
+# n1 loses its address. Its seeds are one list.
+start 2
+start 3
+seeds=$(address 2 gossip),$(address 3 gossip)
+rm -r ports2 ports3 n1
+start 1 --peer 10.77.3.1:7399 --join "$seeds"
+says 0 cluster init --nodes 3 --shards 4
+readyz_says() {
+    exec 3<>"/dev/tcp/$(address 1 http | tr : /)"
+    printf 'GET /readyz HTTP/1.0\r\nHost: localhost\r\n\r\n' >&3
+    grep -q "$1" <&3
+}
+ip address del 10.77.3.1/24 dev eth0
+await 'the log names the lost address' logged 1 '10.77.3.1:7399: this machine no longer has the address'
+await '/readyz advises a restart' readyz_says 'restart the node'
+ip address add 10.77.3.1/24 dev eth0
+await 'the node is ready again' readyz_says ' 200 '
+for n in 1 2 3; do stop $n; done
+rm -r n2 n3
+
 # --dev with the variables of the container image. A published port arrives at the container's
 # interface, and the clients cannot reach the address that the node advertises.
 env "${image[@]}" QUORATE_NODE_DEV=yes "$QUORATE_BIN/quorate-node" --data n3 --port-file ports3 \
     --advertise 10.77.9.9 >/dev/null 2>n3.log &
 supervisors[3]=$!
-await 'the development node is ready' test -s ports3
-exec 3<>/dev/tcp/10.77.2.1/6379
+until exec 3<>/dev/tcp/10.77.2.1/6379; do kill -0 $! || exit 1; done 2>/dev/null # an open port means ready
 printf 'SET k by-redis\r\nGET k\r\nQUIT\r\n' >&3
 out=$(cat <&3)
 has by-redis
@@ -96,6 +115,7 @@ if command -v node >/dev/null; then
         "$root/client/node" || fail 'the Node.js client'
 fi
 stop 3
+! logged 3 'no longer has the address' || fail 'a mapped address counts as lost'
 
 # as_init [SETTING...]: the node is process 1, and inherits a child that ends when `release` is opened.
 as_init() {
