@@ -44,10 +44,21 @@ struct batch *batch_new_recovered(struct node *node, const struct op_form *form,
     return batch;
 }
 
+// The batch continues at the end of the step, so that a long line causes no deep recursion.
+static void schedule(struct node *node, const struct op *op)
+{
+    if (op)
+        buffer_add(&node->conditional->turns, &op->id, sizeof op->id);
+}
+
 void batch_end(struct node *node, struct batch *batch)
 {
     check(!batch_first(batch));
-    node->conditional->terms_changed |= batch->bars_others;
+    while (batch->barred.first) {
+        schedule(node, queue_first(&batch->barred));
+        queue_remove(batch->barred.first);
+    }
+    queue_remove(&batch->bar);
     queue_remove(&batch->open);
     room_leave(node, batch);
     line_leave(node, batch);
@@ -154,13 +165,6 @@ static struct wait_queue *line_take(struct node *node, const struct batch *batch
     return line;
 }
 
-// The batch continues at the end of the step, so that a long line causes no deep recursion.
-static void schedule(struct node *node, const struct op *op)
-{
-    if (op)
-        buffer_add(&node->conditional->turns, &op->id, sizeof op->id);
-}
-
 void line_append(struct node *node, struct batch *batch)
 {
     batch->state = BATCH_QUEUED;
@@ -238,8 +242,7 @@ struct leading *batch_term(const struct node *node, const struct batch *batch)
 void batch_note_open(struct node *node, struct batch *batch)
 {
     check(batch->number && !batch->open.queue);
-    if (bucket_class_of(batch->poll.key.bucket)->has_kinds)
-        queue_append(&batch_term(node, batch)->open, &batch->open, &batch->poll.op);
+    queue_append(&batch_term(node, batch)->open, &batch->open, &batch->poll.op);
 }
 
 static bool holds_locks(const struct batch *batch)
@@ -253,6 +256,8 @@ static bool holds_locks(const struct batch *batch)
 
 struct batch *batch_find_unlocked(const struct leading *leading, const struct key *key)
 {
+    if (!bucket_class_of(key->bucket)->has_kinds)
+        return NULL;
     for (const struct waiter *at = leading->open.first; at; at = at->next) {
         struct batch *open = (struct batch *)at->op;
 
@@ -263,12 +268,14 @@ struct batch *batch_find_unlocked(const struct leading *leading, const struct ke
     return NULL;
 }
 
-bool batch_is_barred(const struct leading *leading, const struct batch *batch)
+bool batch_is_barred(const struct leading *leading, struct batch *batch)
 {
     struct batch *open = batch_find_unlocked(leading, &batch->poll.key);
 
-    if (open)
-        open->bars_others = true;
+    if (open && batch->bar.queue != &open->barred) {
+        queue_remove(&batch->bar);
+        queue_append(&open->barred, &batch->bar, &batch->poll.op);
+    }
     return open != NULL;
 }
 
@@ -299,15 +306,22 @@ void batch_void(struct batch *batch)
     batch->dot = (struct dot){0};
 }
 
+bool batch_accepts_first(const struct batch *batch)
+{
+    const struct waiter *at = batch->open.queue->first;
+
+    while (((const struct batch *)at->op)->state != BATCH_ACCEPTS)
+        at = at->next;
+    return at == &batch->open;
+}
+
 void batches_list_open(struct node *node, const struct leading *leading, struct acceptor *out)
 {
-    const struct op *op;
-
     *out = (struct acceptor){.opens = arena_alloc(&node->arena, OPENS_MAX * sizeof *out->opens)};
-    for (size_t at = 0; (op = table_next(&node->ops, &at));) {
-        const struct batch *batch = (const struct batch *)op;
+    for (const struct waiter *at = leading->open.first; at; at = at->next) {
+        const struct batch *batch = (const struct batch *)at->op;
 
-        if (op->form->kind != OP_BATCH || !batch->number || batch_term(node, batch) != leading)
+        if (!batch->number)
             continue;
         check(out->count < OPENS_MAX && batch->number > leading->settled);
         out->opens[out->count++] =

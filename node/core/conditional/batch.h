@@ -21,16 +21,17 @@ enum batch_state {
 struct batch {
     struct poll poll; // the current round
     enum batch_state state;
-    struct term term;        // in which it reads or proposes
-    struct wait_queue tasks; // in the order of arrival
-    uint32_t joined;         // tasks so far, including those that have ended
-    struct waiter turn;      // in the key's line
-    struct waiter room;      // in the term's queue, while too many proposals are open
-    size_t room_size;        // the bytes that it waits for there
-    struct waiter open;      // in the term's queue; see batch_is_barred
-    bool has_lost_task;      // since it made its proposal
-    bool bars_others;
-    bool checks_clock; // in place of a diff (clock_check.h)
+    struct term term;         // in which it reads or proposes
+    struct wait_queue tasks;  // in the order of arrival
+    uint32_t joined;          // tasks so far, including those that have ended
+    struct waiter turn;       // in the key's line
+    struct waiter room;       // in the term's queue, while too many proposals are open
+    size_t room_size;         // the bytes that it waits for there
+    struct waiter open;       // in the term's queue; see batch_is_barred
+    struct wait_queue barred; // the batches that wait for its proposal
+    struct waiter bar;        // in that queue of another batch
+    bool has_lost_task;       // since it made its proposal
+    bool checks_clock;        // in place of a diff (clock_check.h)
     bool runs_programs;
     bool is_termless;  // it has one program with RETRY_WITHOUT_TERM, and is in no line
     bool is_recovered; // it applies a proposal of an earlier term, and has no tasks
@@ -93,7 +94,7 @@ struct leading *batch_term(const struct node *node, const struct batch *batch);
 // apart. It does not guard a proposal that was recovered, or one of whose tasks has timed out or
 // was cancelled. No batch of its slot starts until such a proposal has been applied.
 void batch_note_open(struct node *node, struct batch *batch);
-bool batch_is_barred(const struct leading *leading, const struct batch *batch);
+bool batch_is_barred(const struct leading *leading, struct batch *batch);
 
 // Such a commit of the key's slot, or of any slot if the key has no name; or NULL.
 struct batch *batch_find_unlocked(const struct leading *leading, const struct key *key);
@@ -103,6 +104,9 @@ void batch_commit(struct node *node, struct batch *batch);
 
 // The proposal can never take effect: those tasks will be evaluated again.
 void batch_void(struct batch *batch);
+
+// Whether a batch in its accept round has the oldest undecided proposal of its term.
+bool batch_accepts_first(const struct batch *batch);
 
 // All open proposals of a term, for an acceptor that has missed some.
 void batches_list_open(struct node *node, const struct leading *leading, struct acceptor *out);

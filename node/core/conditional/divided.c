@@ -23,7 +23,7 @@ static bool term_is_ready(struct node *node, uint32_t shard)
     return leading->phase == TERM_LEADS;
 }
 
-bool divided_slot_bars(struct node *node, const struct batch *batch)
+bool divided_slot_bars(struct node *node, struct batch *batch)
 {
     uint32_t own = batch->poll.key.shard, shards = node->topology->shards;
     bool bars = false;

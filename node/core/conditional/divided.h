@@ -8,7 +8,7 @@
 
 // Whether the batch must wait until the slot's other shards have applied or voided such commits.
 // Otherwise it could read or overwrite a part of one. It begins their terms for that purpose.
-bool divided_slot_bars(struct node *node, const struct batch *batch);
+bool divided_slot_bars(struct node *node, struct batch *batch);
 
 // Handles MESSAGE_RECOVER, with which a node asks to separate the shard from its slot's others.
 void divided_recover(struct node *node, uint64_t from, uint64_t own);

@@ -208,8 +208,9 @@ static void apply_end(struct node *node, struct batch *batch)
 
 // ---- the accept round ---------------------------------------------------------------------------
 
-// A repeated message has all open proposals, because its receiver may have missed the term's start.
-static void accept_ask(struct node *node, struct batch *batch, bool is_repeated)
+// The receiver of a repeated message may have missed the term's start, and then needs all open
+// proposals. Only the oldest batch sends them, or the traffic would grow with their square.
+static void accept_ask(struct node *node, struct batch *batch, bool sends_all)
 {
     struct leading *leading = batch_term(node, batch);
     struct open_write write = {batch->number, batch->poll.key.low, buffer_slice(&batch->proposal)};
@@ -217,9 +218,9 @@ static void accept_ask(struct node *node, struct batch *batch, bool is_repeated)
     struct message message;
 
     check(leading && leading->settled < batch->number && batch->number <= leading->number);
-    if (is_repeated)
+    if (sends_all)
         batches_list_open(node, leading, &opens);
-    message = term_message(node, leading, &opens, is_repeated);
+    message = term_message(node, leading, &opens, sends_all);
     round_ask(node, &batch->poll, &message, UINT32_MAX);
 }
 
@@ -625,7 +626,7 @@ static void batch_look(struct node *node, struct op *op)
     if (batch->state < BATCH_ACCEPTS)
         read_ask(node, batch, UINT32_MAX);
     else if (batch->state == BATCH_ACCEPTS)
-        accept_ask(node, batch, true);
+        accept_ask(node, batch, batch_accepts_first(batch));
     else
         apply_ask(node, batch);
     batch_settle(node, op);
@@ -830,6 +831,8 @@ static void turn_take(struct node *node, struct batch *batch)
 {
     if (batch->room.queue)
         batch_settle(node, &batch->poll.op);
+    else if (batch->state == BATCH_WAITS) // the proposal that barred it has been applied
+        batch_follow(node, &batch->poll.op);
     else if (!line_is_first(batch) || batch->state != BATCH_QUEUED)
         return;
     else if (is_handed_over(node, batch) || moved_back(node, batch->poll.key.shard))

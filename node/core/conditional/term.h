@@ -37,7 +37,7 @@ struct leading {
     uint8_t done[OPENS_MAX / 8]; // a bit by number modulo that: one before it is not settled yet
     size_t open_bytes;
     struct wait_queue waiting; // batches whose writes do not fit among the open ones yet
-    struct wait_queue open;    // batches with a proposal for Redis keys
+    struct wait_queue open;    // batches with a proposal
     bool wanted;               // somebody waits for it since it last asked
     bool expects_no_diff;      // its last batch of programs wrote, and had only empty diffs
     uint64_t used_us;          // when it last had something to do

@@ -27,8 +27,6 @@ void reply_outcome(struct node *node, const struct op *op, struct reply *reply)
         reply_of_key(node, reply, &((const struct poll *)op)->key);
     if (is_coordinated(op) && !reply->err)
         latencies_add(&node->latencies, op->method, op_age_us(node, op));
-    if (op->origin.kind == ORIGIN_CLIENT && op->started_us != node->now_us)
-        pace_answered(&node->pace, op_age_us(node, op));
     reply_send(node, &op->origin, reply);
 }
 

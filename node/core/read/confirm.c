@@ -490,8 +490,6 @@ static bool reply_same(struct node *node, const struct asked *get, const struct 
         get_doubts_type(node, &get->origin, key, &object.rest, get->properties.strict))
         return false;
     at_hand_measure(node, age_us);
-    if (get->origin.kind == ORIGIN_CLIENT && age_us)
-        pace_answered(&node->pace, age_us);
     reply_of_key(node, reply, key);
     reply_send(node, &get->origin, reply);
     return true;

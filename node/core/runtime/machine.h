@@ -357,6 +357,9 @@ struct node {
     // Set by route/region_lock.c: sees each reply to a client. Returns true if it takes the reply.
     bool (*on_region_reply)(struct node *node, const struct origin *origin,
                             const struct reply *reply);
+
+    struct table ops_by_origin; // the ids of operations (operation.c)
+    uint64_t indexed_op;        // the first id that it does not cover
 };
 
 enum {

@@ -139,28 +139,85 @@ static void origin_left(struct node *node, struct op *op)
     op_origin_done(node, op);
 }
 
-void op_client_gone(struct node *node, uint64_t ticket)
-{
-    size_t at = 0;
-    struct op *op;
+// ---- finding operations by their origin ---------------------------------------------------------
+//
+// An overloaded node cancels thousands of requests, and a healthy one none. So only a cancellation
+// updates the index, with the operations that have begun since the last one. Entries of ended
+// operations stay until the index is rebuilt. Operations of one origin have consecutive keys.
 
-    while ((op = table_next(&node->ops, &at))) {
-        if (op->origin.kind == ORIGIN_CLIENT && op->origin.id == ticket)
+static uint64_t origin_key(uint64_t peer, uint64_t id)
+{
+    return rng_mix(peer ^ id);
+}
+
+static uint64_t origin_peer(const struct origin *origin)
+{
+    return origin->kind == ORIGIN_PEER ? origin->peer : 0;
+}
+
+static void index_add(struct node *node, const struct op *op)
+{
+    uint64_t key;
+
+    if (!op || op->origin.kind == ORIGIN_NONE)
+        return;
+    key = origin_key(origin_peer(&op->origin), op->origin.id);
+    while (table_find(&node->ops_by_origin, key))
+        key += 1;
+    table_set(&node->ops_by_origin, key, (void *)(uintptr_t)op->id);
+}
+
+static void index_update(struct node *node)
+{
+    const struct op *op;
+
+    if (node->ops_by_origin.count + (node->next_op - node->indexed_op) <= 2 * node->ops.capacity) {
+        for (uint64_t id = node->indexed_op; id < node->next_op; id++)
+            index_add(node, op_find(node, id));
+    } else {
+        table_done(&node->ops_by_origin);
+        for (size_t at = 0; (op = table_next(&node->ops, &at));)
+            index_add(node, op);
+    }
+    node->indexed_op = node->next_op;
+}
+
+// `peer` is 0 for a client of this node.
+static void origin_cancel(struct node *node, uint64_t peer, uint64_t id)
+{
+    const void *found;
+
+    index_update(node);
+    for (uint64_t key = origin_key(peer, id); (found = table_find(&node->ops_by_origin, key));
+         key++) {
+        struct op *op = op_find(node, (uintptr_t)found);
+
+        if (op && op->origin.kind == (peer ? ORIGIN_PEER : ORIGIN_CLIENT) &&
+            origin_peer(&op->origin) == peer && op->origin.id == id)
             origin_left(node, op);
     }
+}
+
+void op_client_gone(struct node *node, uint64_t ticket)
+{
+    origin_cancel(node, 0, ticket);
 }
 
 void op_cancelled(struct node *node, uint64_t peer, uint64_t id)
 {
-    size_t at = 0;
     struct op *op;
 
-    while ((op = table_next(&node->ops, &at))) {
-        if (op->origin.kind == ORIGIN_PEER && op->origin.peer == peer &&
-            (!id || op->origin.id == id))
+    if (id) {
+        origin_cancel(node, peer, id);
+        return;
+    }
+    for (size_t at = 0; (op = table_next(&node->ops, &at));) {
+        if (origin_peer(&op->origin) == peer)
             origin_left(node, op);
     }
 }
+
+// ---- ending -------------------------------------------------------------------------------------
 
 void op_remove(struct node *node, struct op *op)
 {
@@ -196,6 +253,7 @@ void ops_done(struct node *node)
         op_free(op);
     }
     table_done(&node->ops);
+    table_done(&node->ops_by_origin);
     heap_done(&node->timers);
 }
 

@@ -67,6 +67,15 @@ static bool is_failure(const struct reply *reply)
            (reply->err != ERR_UNVERIFIED || reply->method == METHOD_CHANGES);
 }
 
+// Every request that was in flight counts, even one that only waited for a page and never became a
+// quorum operation. A feed's wait for events is no load, and a refusal is no service.
+static void pace_note(struct node *node, const struct origin *origin, const struct reply *reply)
+{
+    if (origin->since_us != node->now_us && reply->method != METHOD_CHANGES &&
+        reply->err != ERR_OVERLOADED)
+        pace_answered(&node->pace, node->now_us - origin->since_us);
+}
+
 void reply_send(struct node *node, const struct origin *origin, const struct reply *reply)
 {
     struct action *action;
@@ -95,6 +104,7 @@ void reply_send(struct node *node, const struct origin *origin, const struct rep
     if (origin->kind == ORIGIN_CLIENT) {
         if (origin->is_watched && node->on_watched(node, origin, reply))
             return;
+        pace_note(node, origin, reply);
         action = node_act(node, ACTION_REPLY);
         action->ticket = origin->id;
         action->reply = reply;

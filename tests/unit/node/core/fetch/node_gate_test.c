@@ -413,6 +413,29 @@ static void a_small_node_loads_its_pages_and_counts_exactly(void **state)
     assert_int_equal(reply.reply->sizes.items[0].keys, KEYS);
 }
 
+static void reads_that_wait_briefly_for_pages_are_no_overload(void **state)
+{
+    enum { GETS = 400, ROUNDS = 16 };
+    uint64_t ticket = 0;
+    char key[16];
+
+    (void)state;
+    evict(0);
+    for (int round = 0; round < ROUNDS; round++) {
+        cache_memory_init(&caches[0], 0, 0);
+        for (int i = 0; i < GETS; i++) {
+            snprintf(key, sizeof key, "cold%d", i);
+            ticket = get(key, 1);
+        }
+        world_run(world, MOMENT_US);
+        assert_false(world_reply(world, ticket).came);
+        disk_complete(0);
+        assert_true(world_reply(world, ticket).came);
+        assert_int_equal(world_reply(world, ticket).err, 0);
+        world_run(world, UINT64_C(2) * MOMENT_US);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -420,6 +443,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_cached_read_passes_many_reads_in_flight),
         TEST(a_cached_read_passes_an_uncached_one_in_the_same_message),
+        TEST(reads_that_wait_briefly_for_pages_are_no_overload),
         TEST(requests_for_one_key_keep_their_order),
         TEST(a_write_that_times_out_at_the_gate_is_not_done),
         TEST(a_cancelled_conditional_write_is_dropped),
