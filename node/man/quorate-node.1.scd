@@ -79,7 +79,7 @@ order mark, and with any line ending. PEM files cannot be UTF-16.
 	Address to listen on for other nodes (default: host of listen; port 7399, or any if taken).
 
 *join* _HOST:PORT_
-	Gossip address of a node to join; repeatable.
+	Gossip address of a node to join; repeatable, or a list with commas.
 
 *secrets* _DIR_
 	This node's directory from quorate secrets; turns on encryption and authentication.
@@ -280,7 +280,7 @@ order mark, and with any line ending. PEM files cannot be UTF-16.
 	Time allowed for requests to finish at shutdown [0..1h]. Default: 5s.
 
 *resolve-timeout* _TIME_
-	Time to wait at startup for this node's own host names to resolve [0..1h]. Default: 2m.
+	Time to wait at startup for this node's own host names and addresses [0..1h]. Default: 2m.
 
 *hedge-min* _TIME_
 	Minimum delay before a hedged read to another replica [0..1m]. Default: 1ms.
