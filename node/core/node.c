@@ -93,6 +93,7 @@ void node_settings_init(struct node_settings *settings)
                                        .slow_us = 100000,
                                        .fold_lives = 6,
                                        .feeds = true,
+                                       .holds_writes = true,
                                        .finalizes = true,
                                        .features = FEATURES_ALL,
                                        .build = "",

@@ -73,6 +73,7 @@ struct node_settings {
     updater *update; // runs the updates of buckets whose class is_led; NULL: they are declined
     void (*execute)(struct execution *execution); // the same for programs (node/data/program.h)
     bool steps_aside;                             // while it is much slower than its peers
+    bool holds_writes;                            // while their leader is overdue
     uint64_t (*cpu_us)(void); // the CPU time of the thread that steps the node; may be NULL
 };
 

@@ -61,7 +61,7 @@ void reload_tunables(const struct settings *settings, struct node_settings *to)
     to->repair_keys_per_s = settings->repair_keys;
     to->repair_keys_idle_per_s =
         settings->repair_keys == REPAIR_KEYS_DEFAULT ? REPAIR_KEYS_IDLE : 0;
-    to->steps_aside = settings->step_aside;
+    to->steps_aside = to->holds_writes = settings->step_aside;
     to->slow_us = settings->slow_ms * 1000;
 }
 

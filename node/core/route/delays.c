@@ -170,7 +170,7 @@ static void echo_send(struct node *node, uint64_t to, uint64_t time_us)
         uint64_t trip_us = network_us(delays, 2, false);
 
         fields[SLOW_BY_CPU] = recurring_us(delays, SERIES_LATE, 2, false);
-        fields[SLOW_BY_DISK] = recurring_us(delays, SERIES_SYNC_MAX, 2, true);
+        fields[SLOW_BY_DISK] = recurring_us(delays, SERIES_SYNC_MAX, 2, false);
         fields[SLOW_BY_NETWORK] = MAX(trip_us, fields[SLOW_BY_CPU]);
     }
     succession_send(node, to, SUCCESSION_ECHO, fields, SLOW_REASONS);

@@ -43,8 +43,8 @@ bool hold_for_leader(struct node *node, const struct origin *origin, const struc
     struct hold *hold = &node->route->hold;
     uint64_t leader;
 
-    if (origin->kind != ORIGIN_CLIENT || origin->is_stray || !method_has_key(request->method) ||
-        !(method_writes(request->method) || request->lock.id) ||
+    if (origin->kind != ORIGIN_CLIENT || origin->is_stray || !node->settings.holds_writes ||
+        !method_has_key(request->method) || !(method_writes(request->method) || request->lock.id) ||
         !(request_is_led(request) || bucket_is_typed(request->bucket)))
         return false;
     leader = leader_among(node, key->shard, locality_of(node, request, key->shard).first);

@@ -4,6 +4,7 @@
 # Five real nodes in network namespaces meet each kind of fault. quorate-members and cluster status
 # must name it, the status page must not contradict them, and the manual must quote real output.
 set -u
+export QUORATE_NODE_STEP_ASIDE=no # a busy machine must not change routes or add warnings
 cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=tests/lib/netns.sh
 . tests/lib/netns.sh

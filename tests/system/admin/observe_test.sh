@@ -4,6 +4,7 @@
 # quorate top, quorate slow and SLOWLOG on real nodes, through every API and with permissions. Then
 # the settings that SIGHUP reloads, and the JSON log.
 set -u
+export QUORATE_NODE_STEP_ASIDE=no # a busy machine must not change routes or add warnings
 cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=tests/lib/says.sh
 . tests/lib/says.sh
@@ -94,7 +95,7 @@ again logged 'n1.conf:2: slow-threshold soon'
 soon 0 slow --reset
 printf 'log-format = json\nlog-level = warning\nrepair-rate = 1M\nrepair-keys = 500\nwan-rate = 2M\n' >"$config"
 kill -HUP "${node_pids[1]}"
-again logged 'repair-rate = 1M, repair-keys = 7000, wan-rate = 2M, slow-threshold = 100ms, log-level = warning, log-format = json'
+again logged 'repair-rate = 1M, repair-keys = 7000, wan-rate = 2M, slow-threshold = 100ms, step-aside = no, log-level = warning, log-format = json'
 
 # ---- slow
 

@@ -4,6 +4,7 @@
 # The cluster in one look: what a node serves at / and /cluster.json, and what a reader sees of it in a
 # real browser while members die. $TMPDIR/page.png is for who wants to look.
 set -u
+export QUORATE_NODE_STEP_ASIDE=no # a busy machine must not change routes or add warnings
 cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=tests/lib/says.sh
 . tests/lib/says.sh

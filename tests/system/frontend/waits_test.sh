@@ -4,6 +4,7 @@
 # A write that waits in a front end does not run after its timeout or after its client has gone.
 # node/io/frontend/README.md lists the places where it can wait.
 set -u
+export QUORATE_NODE_STEP_ASIDE=no # a busy machine must not change routes or add warnings
 cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=tests/lib/says.sh
 . tests/lib/says.sh

@@ -4,6 +4,7 @@
 # Redis writes that reached only their coordinator undo no later DEL, EXPIRE or SET, even if that
 # coordinator and the client's node are killed.
 set -u
+export QUORATE_NODE_STEP_ASIDE=no # a busy machine must not change routes or add warnings
 cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=tests/lib/netns.sh
 . tests/lib/netns.sh

@@ -4,6 +4,7 @@
 # A node that was paused refuses the writes that waited in its sockets, in every API, and the
 # writes that were forwarded to it meanwhile undo no later ones.
 set -u
+export QUORATE_NODE_STEP_ASIDE=no # a busy machine must not change routes or add warnings
 cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=tests/lib/says.sh
 . tests/lib/says.sh

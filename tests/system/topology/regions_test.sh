@@ -4,6 +4,7 @@
 # A cluster without regions gains one. With the first region stopped, the second serves `local`
 # requests through every client. The status, a plan and the status page describe the regions.
 set -u
+export QUORATE_NODE_STEP_ASIDE=no # a busy machine must not change routes or add warnings
 cd "$(dirname "$0")/../../.." || exit 1
 node_count=5
 # shellcheck source=tests/lib/says.sh
