@@ -48,12 +48,16 @@ struct overlay *overlay_new(struct node *node, const struct key *key, const stru
                             uint32_t count, bool only_reads);
 void overlay_free(struct overlay *overlay);
 
+// Whether a strict DEL may need the diffs of all owners, because these differ by a long backlog.
+bool diffs_have_backlog(struct node *node, uint32_t shard, const struct diff *diffs,
+                        uint32_t count);
+
 // Raises the limits for one program with RETRY_IN_PARTS.
 void overlay_enlarge(struct overlay *overlay);
 
-// Begins a program on these groups. New values get the bucket's TTL unless they have another.
-void overlay_begin(struct overlay *overlay, struct slice groups,
-                   const struct bucket_properties *properties);
+// Begins a program on these groups. New values get `ttl_ms` unless they have another expiry.
+// With `is_strict`, a DEL is postponed if it cannot tell whether it has named all records.
+void overlay_begin(struct overlay *overlay, struct slice groups, uint64_t ttl_ms, bool is_strict);
 
 // What has happened since overlay_begin.
 struct overlay_run {

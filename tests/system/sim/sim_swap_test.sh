@@ -2,10 +2,12 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # An oversized script swaps two pairs of large keys through one temporary name, which already exists
-# and is about to expire. Wherever its leader crashes, each value survives with its own expiry.
+# and is about to expire. It also rewrites the temporary key. Wherever its leader crashes,
+# each value survives with its own expiry.
 set -eu
 keys='5 {v}a {v}b {v}c {v}d {v}t'
-swap="local c,k=redis.call,KEYS for i=1,3,2 do c('rename',k[i],k[5])c('rename',k[i+1],k[i])c('rename',k[5],k[i+1])end"
+swap="local c,k=redis.call,KEYS for i=1,3,2 do c('rename',k[i],k[5])
+    c('hset',k[5],unpack(c('hgetall',k[5])))c('rename',k[i+1],k[i])c('rename',k[5],k[i+1])end"
 fill="redis.call('hset',KEYS[1],'name',ARGV[1],'bulk',('x'):rep(1000):rep(2200))"
 list="local r={} for i,k in ipairs(KEYS) do local v=redis.pcall('hget',k,'name')
     if type(v)=='table' then v=redis.call('getrange',k,-1,-1) end
