@@ -8,6 +8,7 @@
 #include "net/stream_private.h"
 #include "net/uptime.h"
 
+#include <errno.h>
 #include <stdlib.h>
 
 void hub_init(struct hub *hub, uv_loop_t *uv, size_t read_size)
@@ -262,6 +263,24 @@ static void on_read(uv_stream_t *handle, ssize_t size, const uv_buf_t *buffer)
     stream->is_stale = false;
     if (is_stale)
         stream->stale_input = stream->input.size + stream->late.size;
+}
+
+void stream_read_now(struct stream *stream)
+{
+    enum { READS_MAX = 32 }; // as in one poll of libuv
+    uv_handle_t *handle = (uv_handle_t *)&stream->handle;
+    uv_os_fd_t fd;
+
+    for (int i = 0; i < READS_MAX && stream->reading && !uv_fileno(handle, &fd); i++) {
+        uv_buf_t buffer;
+        ssize_t size;
+
+        on_alloc(handle, 0, &buffer);
+        size = recv(fd, buffer.base, buffer.len, MSG_DONTWAIT);
+        if (size < 0 && errno == EAGAIN)
+            return;
+        on_read((uv_stream_t *)handle, size > 0 ? size : size ? -errno : UV_EOF, &buffer);
+    }
 }
 
 void stream_read_on(struct stream *stream)

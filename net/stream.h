@@ -195,9 +195,11 @@ void stream_keep_alive_idle(struct stream *stream);
 // Whether all output has been given to the kernel, and none is on its way to the other side.
 bool stream_is_acknowledged(const struct stream *stream);
 
-// During `take`: how long after the offered input the other side's last packet arrived, such as the
-// end of its output.
+// How long after its last byte the other side's last packet arrived, such as the end of its output.
 int64_t stream_end_delay_ms(const struct stream *stream);
+
+// Offers what has arrived, without waiting for the loop's next poll. Not from within `take`.
+void stream_read_now(struct stream *stream);
 
 // Closes a paused connection if the other side has closed or reset it, but not if that side has
 // only stopped sending. It takes two calls, a round trip apart, to tell these cases apart.

@@ -50,7 +50,9 @@ bool stream_is_acknowledged(const struct stream *stream)
 
 int64_t stream_end_delay_ms(const struct stream *stream)
 {
-    return (int64_t)stream->wait.ms - socket_info(stream).tcpi_last_ack_recv;
+    const struct tcp_info info = socket_info(stream);
+
+    return (int64_t)info.tcpi_last_data_recv - info.tcpi_last_ack_recv;
 }
 
 // A time by which all bytes in the socket had arrived.

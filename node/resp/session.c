@@ -135,6 +135,20 @@ static bool fits(struct session *session, const struct command *command,
     return !has_conflict;
 }
 
+bool session_is_writing(const struct session *session, const struct command *command,
+                        const struct filter *filter)
+{
+    for (uint32_t i = 0; i < session->count && filters_meet(&session->writes, filter); i++) {
+        const struct task *task = task_nth(session, i);
+
+        if (!task->is_done &&
+            (task->command->flags & (COMMAND_WRITES | COMMAND_ALL)) == COMMAND_WRITES &&
+            task_conflicts(task, command, filter))
+            return true;
+    }
+    return false;
+}
+
 // Who logs in is somebody else for what follows, and not for what went before.
 static bool is_apart(const struct session *session, const struct command *command)
 {
@@ -494,6 +508,11 @@ static int begin(struct session *session, struct slice bytes, struct slice *rest
         command = &command_closed;
     if (session->is_stale)
         command = unless_stale(session, command);
+    if (session->all->has_departed && rest && command->flags & COMMAND_WRITES) {
+        filter = filter_of(command, args);
+        if (session->all->calls->must_follow(session->client, command, &filter))
+            return ERR_AGAIN;
+    }
     command = instead(session, command, bytes);
     filter = filter_of(command, args);
     // Only another block may be read while a block waits or runs.

@@ -43,7 +43,7 @@ struct route_state {
     struct delays *delays;        // NULL unless delays.c is measuring
     uint64_t work, busy_until_us; // the replicas' reads and writes; when the node counts as idle
     uint64_t log_end;             // at the last upkeep
-    struct table region_locks; // by the ticket of their program, plus one
+    struct table region_locks;    // by the ticket of their program, plus one
 };
 
 #endif

@@ -14,8 +14,7 @@ enum {
     PERIOD_MS = 128,
     HEAVY_BYTES = 16 << 10,
     PIECE_BYTES = 512,
-    COOL_MS = 50,
-    BATCH_END_MS = 20
+    COOL_MS = 50
 };
 
 // ---- requests and logins ------------------------------------------------------------------------
@@ -62,7 +61,7 @@ static void on_login(void *holder, const struct login_user *user)
     struct port_conn *conn = holder;
 
     conn->login = NULL;
-    conn->has_awaited_login = true;
+    conn->was_held = true;
     conn->port->protocol->logged_in(conn, user);
 }
 
@@ -273,17 +272,18 @@ static size_t take_in_turn(struct port_conn *conn, struct slice bytes)
 // ---- input of a closed connection ---------------------------------------------------------------
 
 // Whether another connection could be served while this input waited, for a reason other than the
-// connection's own pipeline. A single process that stalls reads its sockets in order of arrival.
+// connection's own pipeline. A single process that stalls reads its sockets in the order in which
+// they became ready.
 static bool may_be_overtaken(const struct port_conn *conn)
 {
     const struct stream *stream = &conn->stream;
     bool has_advanced = stream->hub->running_ms - conn->served_ms <= stream->wait.ms;
 
-    // A batch ends with its last byte. A client that ends later has given up on its login.
-    if (conn->has_awaited_login)
-        return stream_end_delay_ms(stream) >= BATCH_END_MS;
-    return conn->port->listener.is_shared && stream->wait.ms >= PORT_CLOSE_GRACE_MS &&
-           !has_advanced;
+    if (has_advanced)
+        return false;
+    if (conn->was_held)
+        return stream_end_delay_ms(stream) >= PORT_BATCH_END_MS;
+    return conn->port->listener.is_shared && stream->wait.ms >= PORT_CLOSE_GRACE_MS;
 }
 
 // A closed socket answers a reply with a reset, and a half-closed one acknowledges it.
@@ -308,7 +308,7 @@ static bool delayed_input_admit(struct port_conn *conn)
     }
     if ((remote == REMOTE_ENDED || is_last) && conn->end <= END_SEEN)
         conn->end = may_be_overtaken(conn) ? END_OVERTAKEN : END_SEEN;
-    conn->has_awaited_login = false;
+    conn->was_held = false;
     stream->is_stale |= conn->end == END_OVERTAKEN;
     if (is_last || (conn->end != END_SEEN && conn->end != END_PROBING))
         return true;
@@ -328,7 +328,7 @@ static size_t on_input(struct stream *stream, struct slice bytes)
     struct port_conn *conn = (struct port_conn *)stream;
     const struct node *node = conn->port->loop->turn.node;
 
-    if ((stream->wait.ms >= PORT_CLOSE_GRACE_MS || conn->has_awaited_login || conn->end) &&
+    if ((stream->wait.ms >= PORT_CLOSE_GRACE_MS || conn->was_held || conn->end) &&
         !delayed_input_admit(conn))
         return 0;
     if (bytes.size > PIECE_BYTES && conn->end != END_SEEN && node && node_is_contended(node))
@@ -349,10 +349,12 @@ static void on_sent(struct stream *stream)
 // The client sends nothing more, but may still wait for replies.
 static void on_ended(struct stream *stream)
 {
-    const struct port_conn *conn = (const struct port_conn *)stream;
+    struct port_conn *conn = (struct port_conn *)stream;
 
     if (!conn->port->protocol->is_busy(conn))
         stream_finish(stream);
+    else if (conn->port->protocol->ended)
+        conn->port->protocol->ended(conn);
 }
 
 static void refuse(struct port_conn *conn)
@@ -414,6 +416,9 @@ static void on_accept(struct listener *listener)
     requester_init(conn);
     if (is_full)
         refuse(conn);
+    // Its client has given up during a stall, and may have written again on an older connection.
+    else if (stream_end_delay_ms(&conn->stream) >= PORT_BATCH_END_MS)
+        stream_read_now(&conn->stream);
 }
 
 void port_conn_cancel(struct port_conn *conn)

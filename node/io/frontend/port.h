@@ -38,10 +38,10 @@ struct port_conn {
     uint64_t served_ms;            // when a request last ended without a timeout or outage
     enum port_end end;
     bool has_turn;
-    bool has_awaited_login; // since its input was last offered
-    bool is_taking;         // the protocol's `take` is running
-    bool is_admitted;       // see port_conn_admit
-    bool is_refused;        // accepted beyond connections_max
+    bool was_held;    // since the last offer, for a login or for another connection's write
+    bool is_taking;   // the protocol's `take` is running
+    bool is_admitted; // see port_conn_admit
+    bool is_refused;  // accepted beyond connections_max
     TAILQ_ENTRY(port_conn) entry;
     TAILQ_ENTRY(port_conn) cooling;
 };
@@ -78,6 +78,8 @@ struct protocol {
     void (*logged_in)(struct port_conn *conn, const struct login_user *user);
     // The pause of port_conn_cool has ended. NULL if the protocol never pauses.
     void (*cooled)(struct port_conn *conn);
+    // The client has stopped sending while it is owed a reply. May be NULL.
+    void (*ended)(struct port_conn *conn);
 };
 
 struct port {
@@ -163,6 +165,9 @@ struct audit_source port_conn_source(const struct port_conn *conn);
 
 // A command that is sent just before a close gets some time to begin, because Redis would run it.
 enum { PORT_CLOSE_GRACE_MS = 250 };
+
+// A batch half-closes right after its last byte. A client that ends later has probably given up.
+enum { PORT_BATCH_END_MS = 20 };
 
 enum { PORT_UNSENT_MAX = 256 << 10 }; // bytes above which no further request is read
 

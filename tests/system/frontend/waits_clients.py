@@ -251,6 +251,31 @@ class OneProcess(Closed):
         if time.monotonic() - began < 1.5:  # a longer pause rightly refuses it
             self.assertEqual(heard, b":1\r\n:2\r\n:3\r\n")
 
+    def test_the_next_write_uses_an_older_connection(self):
+        pooled = send("redis", b"PING\r\n")
+        pooled.recv(4096)
+        answered("redis", b"SET pooled first\r\n")
+        with paused(NODE, 0):
+            with send("redis", b"SET pooled old\r\n"):
+                time.sleep(0.3)
+            pooled.sendall(b"SET pooled newer\r\n")
+        if not has_failed(pooled.recv(4096)):
+            time.sleep(0.2)
+            self.assertIn(b"newer", answered("redis", b"GET pooled\r\n"))
+
+    def test_a_write_waits_for_an_abandoned_one(self):
+        ports = Path(sys.argv[1]).with_name("ports2").read_text()  # n2 reads a longer pipeline
+        PORTS["n2"] = re.search(r"redis=.*:(\d+)", ports)[1]
+        answered("n2", b"APPEND begun first\r\n")
+        with paused(NODE, 0.05):
+            with send("n2", b"PING\r\nSET begun a\r\nAPPEND begun old\r\n") as link:
+                link.recv(4096)
+                time.sleep(0.05)
+            link = send("n2", b"SET begun newer\r\n")
+        if not has_failed(link.recv(4096)):
+            time.sleep(0.2)
+            self.assertEqual(answered("redis", b"GET begun\r\n"), b"$5\r\nnewer\r\n")
+
     def test_every_port_has_a_keepalive_timer(self):
         for port in "client", "redis", "http":
             link = send(port)
@@ -276,8 +301,9 @@ class Logins(Waits):
         auth = b"AUTH gateway open-sesame\r\n"
         with paused(NODE, 0):
             closed = send("redis", auth + b"SET closed v\r\n")
-            ended = send("redis")
-            ended.send(auth + b"SET ended v\r\n", socket.MSG_MORE)  # in one packet with the end
+            ended = send("redis", auth)
+            time.sleep(0.05)  # a round trip
+            ended.send(b"SET ended v\r\n", socket.MSG_MORE)  # in one packet with the end
             ended.shutdown(socket.SHUT_WR)
             web = send("http", http("PUT /kv/b/late?timeout=20ms", b"v", "gateway"))
             large = send("http", http("PUT /kv/b/late?timeout=20ms", bytes(50000), "gateway"))

@@ -14,7 +14,7 @@ need python3
 
 node_start 1 "$QUORATE_BIN/quorate-node" --http 127.0.0.1:0 --redis 127.0.0.1:0 \
     --in-flight-max 2 --buffers-max 8M --stall-timeout 10m
-node_start 2 "$QUORATE_BIN/quorate-node"
+node_start 2 "$QUORATE_BIN/quorate-node" --redis 127.0.0.1:0
 node_ready 1 2 || exit 1
 export QUORATE_ENDPOINTS=127.0.0.1:${node_clients[1]}
 soon 0 cluster init --nodes 2 --replicas 2 --shards 4 --if-absent
