@@ -64,14 +64,21 @@ def duplicates(history, key):
 
 def late_write(history, key, early, last):
     """The conditions under "Writes with an unknown outcome" in docs/reference/limits.md."""
-    faults = [fault for fault in history.during(early, last) if last.node in fault.nodes]
-    is_ordered = last.node > 0 and not any(fault.hits_clients for fault in faults)
+    faults, rule = history.during(early, last), "an unknown write replaced a later write"
+    own = [fault for fault in faults if last.node in fault.nodes]
+    is_ordered = last.node > 0 and not any(fault.hits_clients for fault in own)
     is_ordered &= history.cluster["processes"] == 1 or last.client not in ("redis", "boto3", "go")
     if last.command == "remove":
+        rule = "an unknown write outlived a later delete"
         is_ordered &= key.level in ("default", "strict") or early.style not in ("block", "script")
-        return "an unknown write outlived a later delete", rank(
-            is_ordered and not any(fault.kind == "kill" for fault in faults))
-    return "an unknown write replaced a later write", rank(is_ordered)
+        is_ordered &= not any(fault.kind == "kill" for fault in own)
+    # The node does not know these clients' timeouts, so it can still be running the write.
+    is_running = early.client in ("redis", "boto3") and early.end - early.start >= early.timeout
+    is_awaited = early.style in ("plain", "script") and last.end < early.end + 3
+    is_stall = all(one.kind == "pause" and one.nodes == [last.node]
+                   for one in faults if one.end > early.start)
+    return rule, rank(is_ordered and (is_awaited or not is_running),
+                      is_ordered and is_stall and any(one.end > early.start for one in own))
 
 
 def last_write(history, key):

@@ -52,10 +52,8 @@ class Session:
             return (await self.call(client, *words)).is_ok
 
         client, = self.team(1)
-        for step in range(self.rng.randint(2, 5)):
+        for _ in range(self.rng.randint(2, 5)):
             await self.load.think(self.rng)
-            if step and self.rng.random() < 0.4:
-                await self.call(client, "read")
             if not await write(0.15):
                 for attempt in range(6):
                     if await write(0.5):
@@ -63,6 +61,8 @@ class Session:
                     await asyncio.sleep(0.1 * attempt)
                 if self.rng.random() < 0.8:
                     return
+            if self.rng.random() < 0.4:
+                await self.call(client, "read")
 
     async def cart(self):
         merges = self.style == "siblings" or self.api == "redis"
