@@ -185,7 +185,7 @@ static void apply_end(struct node *node, struct batch *batch)
     bool has_more = batch->parts_at < batch->parts.size;
 
     for (const struct task *task = batch_first(batch); task; task = task_next(task)) {
-        if (task->dot.counter && program_add_fallbacks(node, &task->levels, poll, &task->poll.op))
+        if (task->dot.counter && program_add_fallbacks(node, &task->levels, poll))
             apply_ask(node, batch);
     }
     if (batch->runs_programs && execute_awaits_owners(node, batch))

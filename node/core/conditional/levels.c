@@ -18,6 +18,8 @@
 #include "node/data/program.h"
 #include "node/data/region.h"
 
+enum { SILENT_US = 250000 }; // after which a fallback node may replace an owner
+
 static bool is_weak(int r, int w, const struct bucket_properties *properties, uint32_t replicas)
 {
     int majority = level_resolve(LEVEL_QUORUM, replicas);
@@ -165,14 +167,34 @@ bool program_is_replicated(const struct node *node, const struct program_levels 
                        levels->is_sloppy ? count_of(answered >> round->owner_count) : 0);
 }
 
-// After a quarter of its time, a task accepts a fallback node for an owner that has not answered.
-static bool is_late(const struct node *node, const struct op *task)
+// The time since an owner last answered. A task's own age includes its wait for locks.
+static uint64_t silence_us(const struct node *node, const struct poll *round)
 {
-    return op_age_us(node, task) >= op_time_us(task) / 4;
+    uint64_t last_us = 0;
+
+    for (const struct answer *at = round->answers; at < round->answers + round->owner_count; at++) {
+        if (at->state == ANSWER_OK && at->answered_us > last_us)
+            last_us = at->answered_us;
+    }
+    return node->now_us - last_us;
+}
+
+// A silent owner must not make the other programs of the slot time out. A task that relies on
+// fallback nodes gets the time to use them, though.
+static bool may_wait(const struct node *node, const struct program_levels *levels,
+                     const struct poll *round, const struct op *task)
+{
+    uint64_t left_us = op_left_us(node, task);
+
+    if (op_age_us(node, task) < left_us)
+        return true;
+    return levels->is_sloppy &&
+           (levels->read.replicas || levels->write.replicas || levels->write.is_each) &&
+           silence_us(node, round) < left_us;
 }
 
 bool program_add_fallbacks(struct node *node, const struct program_levels *levels,
-                           struct poll *round, const struct op *task)
+                           struct poll *round)
 {
     uint32_t before = round->answer_count;
 
@@ -182,7 +204,8 @@ bool program_add_fallbacks(struct node *node, const struct program_levels *level
     round->sloppy = true;
     for (uint32_t rank = 0; rank < before; rank++) {
         struct answer *answer = &round->answers[rank];
-        bool is_missing = answer_is_guest(round, rank) ? answer->busy : is_late(node, task);
+        bool is_missing =
+            answer_is_guest(round, rank) ? answer->busy : silence_us(node, round) >= SILENT_US;
 
         if (answer->state == ANSWER_OK || answer->replaced ||
             !answer_is_replaceable(node, round, rank))
@@ -218,7 +241,10 @@ static bool region_is_awaited(const struct node *node, const struct program_leve
 bool program_read_waits(struct node *node, const struct program_levels *levels,
                         const struct poll *round, const struct op *task)
 {
-    return !need_can_be_met(node, levels->read, levels->is_sloppy && is_late(node, task), round) ||
+    if (!may_wait(node, levels, round, task))
+        return false;
+    return !need_can_be_met(node, levels->read,
+                            levels->is_sloppy && silence_us(node, round) >= SILENT_US, round) ||
            !program_may_write(node, levels, round) ||
            region_is_awaited(node, levels, round, &task->origin);
 }
@@ -226,6 +252,8 @@ bool program_read_waits(struct node *node, const struct program_levels *levels,
 bool program_apply_waits(const struct node *node, const struct program_levels *levels,
                          const struct poll *round, const struct op *task)
 {
+    if (!may_wait(node, levels, round, task))
+        return false;
     return !program_is_replicated(node, levels, round) ||
            region_is_awaited(node, levels, round, &task->origin);
 }

@@ -42,6 +42,6 @@ bool program_apply_waits(const struct node *node, const struct program_levels *l
 // Adds fallback nodes to the apply round, for the owners that have failed or are late. Returns
 // whether it has added any.
 bool program_add_fallbacks(struct node *node, const struct program_levels *levels,
-                           struct poll *round, const struct op *task);
+                           struct poll *round);
 
 #endif

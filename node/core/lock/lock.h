@@ -7,7 +7,7 @@
 #include "node/core/runtime/machine.h"
 
 // The mode of a lock set that shares its keys with programs and with other such sets. Only records
-// use LOCK_TRY, and release 0.7 makes a set with that mode exclusive.
+// use LOCK_TRY, and the wire has no room for another mode.
 enum { LOCK_JOINT = LOCK_TRY };
 
 // The time by which a request decides what has expired and when a new time to live begins.

@@ -23,7 +23,7 @@
 #include "node/core/shard/first.h"
 #include "node/data/program.h"
 
-enum { RENEW_US = 100000 };
+enum { RENEW_US = 100000, RETRY_US = 50000, LONG_WAIT_US = 1000000, PATIENCE_US = 5000000 };
 enum { PROGRAM_ROUND_TRIPS = 4 }; // to the leader, and for its three rounds
 
 #define ID_OF_CORE (UINT64_C(1) << 63) // no lock id of a front end has this bit
@@ -35,7 +35,7 @@ struct region_lock {
     enum region_lock_state state;
     struct request program;
     struct lock_use use;
-    uint64_t ticket, leader;
+    uint64_t ticket, leader, first;
 };
 
 static struct request lock_request(const struct region_lock *lock)
@@ -78,21 +78,54 @@ static void lock_release(struct node *node, struct op *op)
     op_end(node, op);
 }
 
+static void lock_acquire(struct node *node, struct region_lock *lock, const struct origin *origin,
+                         uint64_t pause_us)
+{
+    struct request request;
+
+    lock->use = (struct lock_use){
+        .id = node->next_op++ | ID_OF_CORE, .mode = LOCK_JOINT, .is_bare = true, .is_set = true};
+    request = lock_request(lock);
+    request.write.value = program_of(&lock->program).groups;
+    request.timeout_ms =
+        lock->program.timeout_ms - lock->program.timeout_ms / 4; // within the lease
+    if (pause_us)
+        park_for(node, origin, &request, pause_us);
+    else
+        park_restart(node, origin, &request);
+}
+
+// Whether the first owner answers, but is overloaded or has a long command on one of the keys.
+static bool is_worth_retrying(const struct node *node, const struct region_lock *lock, int err)
+{
+    uint64_t age_us = op_age_us(node, &lock->op);
+
+    return (err == ERR_OVERLOADED || age_us >= LONG_WAIT_US) && age_us < PATIENCE_US &&
+           node_reachable(node, lock->first) && !peer_is_stuck(node, lock->first);
+}
+
 // The wait for the set does not count against the program's timeout.
-static void program_send(struct node *node, struct region_lock *lock, struct origin origin)
+static void acquisition_end(struct node *node, struct region_lock *lock, struct origin origin,
+                            int err)
 {
     uint64_t end_us = node->now_us + UINT64_C(1000) * lock->program.timeout_ms;
+    bool has_lease = !lease_has_ended(node, &origin);
 
-    if (lock->state == HELD) {
+    if (has_lease && origin.lease_end_us < end_us)
+        origin.lease_end_us = end_us;
+    origin.claim = 0;
+    if (err) {
+        notice_send(node, lock, true);
+    } else {
         lock->program.lock.id = lock->use.id;
         lock->program.lock.mode = LOCK_SHARED;
         op_look_at(node, &lock->op, node->now_us + RENEW_US);
-    } else {
-        notice_send(node, lock, true);
     }
-    if (!lease_has_ended(node, &origin) && origin.lease_end_us < end_us)
-        origin.lease_end_us = end_us;
-    origin.claim = 0;
+    if (err && has_lease && is_worth_retrying(node, lock, err)) {
+        lock_acquire(node, lock, &origin, RETRY_US);
+        return;
+    }
+    lock->state = err ? REFUSED : HELD;
     park_restart(node, &origin, &lock->program);
 }
 
@@ -107,8 +140,7 @@ static bool reply_take(struct node *node, const struct origin *origin, const str
         lock_release(node, &lock->op);
         return false;
     }
-    lock->state = reply->err ? REFUSED : HELD;
-    program_send(node, lock, *origin);
+    acquisition_end(node, lock, *origin, reply->err);
     return true;
 }
 
@@ -124,9 +156,9 @@ static uint64_t remote_leader(const struct node *node, const struct request *req
         return 0;
     first = leader_among(node, shard, owners_local(node, shard));
     leader = leader_among(node, shard, RANKS_ALL);
-    return first && first != leader && owners_reachable(node, shard) > replicas_count(node) / 2
-               ? leader
-               : 0;
+    if (first != node->settings.self.id && !peer_has(node, first, FEATURE_0_8))
+        return 0; // there is none, or it lacks joint sets
+    return first != leader && owners_reachable(node, shard) > replicas_count(node) / 2 ? leader : 0;
 }
 
 bool region_lock_admit(struct node *node, const struct origin *origin,
@@ -138,7 +170,6 @@ bool region_lock_admit(struct node *node, const struct origin *origin,
                                         .timed_out = lock_release};
     uint64_t leader = cluster_has_regions(node) ? remote_leader(node, request, shard) : 0;
     struct region_lock *lock;
-    struct request acquire;
 
     if (!leader || origin->kind != ORIGIN_CLIENT || origin->claim ||
         request->lock.mode > LOCK_SHARED || table_find(&node->route->region_locks, origin->id + 1))
@@ -148,6 +179,7 @@ bool region_lock_admit(struct node *node, const struct origin *origin,
     lock->program = op_copy_request(node, &lock->op, request);
     lock->ticket = origin->id;
     lock->leader = leader;
+    lock->first = leader_among(node, shard, owners_local(node, shard));
     table_set(&node->route->region_locks, origin->id + 1, lock);
     node->on_region_reply = reply_take;
     if (request->lock.id) { // its block has a set, which the release of one key only keeps alive
@@ -157,12 +189,7 @@ bool region_lock_admit(struct node *node, const struct origin *origin,
         op_look_at(node, &lock->op, node->now_us + RENEW_US);
         return true;
     }
-    lock->use = (struct lock_use){
-        .id = lock->op.id | ID_OF_CORE, .mode = LOCK_JOINT, .is_bare = true, .is_set = true};
-    acquire = lock_request(lock);
-    acquire.write.value = program_of(request).groups;
-    acquire.timeout_ms = request->timeout_ms - request->timeout_ms / 4; // the lease outlasts it
-    park_restart(node, origin, &acquire);
+    lock_acquire(node, lock, origin, 0);
     return false;
 }
 
