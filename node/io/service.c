@@ -101,6 +101,16 @@ static void on_send(void *data, uint64_t to, const struct message *message)
 
 static const struct loop_calls loop_calls = {.reply = on_reply, .send = on_send};
 
+// A development node listens for clients only once it has a cluster, so that a client which has
+// waited for a port or a ping can write at once.
+static void ports_release(struct service *service)
+{
+    if (listener_hold(&service->clients.port.listener, false) ||
+        listener_hold(&service->web.port.listener, false) ||
+        listener_hold(&service->redis.port.listener, false))
+        service->code = EXIT_FAILURE_CODE;
+}
+
 static void describe_cluster(struct service *service, const struct topology *topology)
 {
     int index = topology_member(topology, service->self.id);
@@ -112,6 +122,8 @@ static void describe_cluster(struct service *service, const struct topology *top
     service->meta.epoch = service->hello.epoch = topology->epoch;
     service->meta.digest = topology_digest(topology);
     service->meta.shards = index < 0 ? 0 : topology_owned(topology, index);
+    if (service->settings->dev)
+        ports_release(service);
     redis_learn(&service->redis, topology);
     supervised_learn(&service->process, topology, service->self.id);
     replace_note(&service->known, topology, &service->self, service->settings);
@@ -234,15 +246,6 @@ static const struct ring_calls ring_calls = {.lets_in = lets_in,
                                              .load = on_load,
                                              .is_linked = is_linked};
 
-// A development node listens for clients only once it is ready, so that a client which has waited
-// for a port or a ping can write at once.
-static int ports_release(struct service *service)
-{
-    return listener_hold(&service->clients.port.listener, false) ||
-           listener_hold(&service->web.port.listener, false) ||
-           listener_hold(&service->redis.port.listener, false);
-}
-
 // A development node is ready only when it has formed its cluster. Returns an exit code.
 static int report_ready(struct service *service)
 {
@@ -250,8 +253,7 @@ static int report_ready(struct service *service)
         (service->settings->dev && !service->meta.cluster))
         return 0;
     service->is_ready = true;
-    if ((service->settings->dev && ports_release(service)) ||
-        supervised_ready(&service->process, &service->places, service->meta.host))
+    if (!service->code && supervised_ready(&service->process, &service->places, service->meta.host))
         service->code = EXIT_FAILURE_CODE;
     return service->code;
 }

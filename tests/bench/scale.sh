@@ -476,6 +476,7 @@ part_overload() {
     overload_row 'GET r=1' read --r 1
     overload_row 'GET r=2' read --r 2
     overload_row 'PUT w=2' write --w 2
+    overload_row 'Conditional PUT' write --conditional
     say
     cluster_stop
 }

@@ -133,6 +133,11 @@ static void ready_finish(struct web_conn *conn, const struct reply *reply)
     else if (is_slower_than_peers(conn->web->port.loop->turn.node))
         web_refuse(conn, HTTP_STATUS_SERVICE_UNAVAILABLE, err_code(ERR_UNAVAILABLE),
                    "the disk of this node is stalled");
+    else if (conn->web->has_lost_address) // probes may compare the body, so it stays the same
+        web_respond(conn, &(struct http_response){
+                              .status = HTTP_STATUS_OK,
+                              .headers = slice_of_text("Quorate-Warning: " WEB_ADDRESS_LOST "\r\n"),
+                              .body = slice_of_text("ok\n")});
     else
         answer_ok(conn);
 }

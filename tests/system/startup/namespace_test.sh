@@ -68,10 +68,10 @@ ip address add 10.77.3.1/24 dev eth0
 await 'the node starts on its late address' test -s ports1
 stop 1
 
-# n1 loses its address. Its seeds are one list.
+# n1 loses its address. Its seeds are one list, and the first is down.
 start 2
 start 3
-seeds=$(address 2 gossip),$(address 3 gossip)
+seeds=127.0.0.1:7401,$(address 3 gossip)
 rm -r ports2 ports3 n1
 start 1 --peer 10.77.3.1:7399 --join "$seeds"
 says 0 cluster init --nodes 3 --shards 4
@@ -82,7 +82,8 @@ readyz_says() {
 }
 ip address del 10.77.3.1/24 dev eth0
 await 'the log names the lost address' logged 1 '10.77.3.1:7399: this machine no longer has the address'
-await '/readyz advises a restart' readyz_says 'restart the node'
+readyz_says 'restart the node' || fail '/readyz advises no restart'
+await 'the node is cut off' readyz_says 'UNAVAILABLE.*restart the node'
 ip address add 10.77.3.1/24 dev eth0
 await 'the node is ready again' readyz_says ' 200 '
 for n in 1 2 3; do stop $n; done
