@@ -3,6 +3,7 @@
 
 #include "node/core/conditional/api.h"
 #include "node/core/conditional/premise.h"
+#include "node/core/conditional/state.h"
 #include "node/core/quorum/answer.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/park.h"
@@ -347,6 +348,7 @@ bool forwarder_confirms(struct node *node, const struct leading *leading, const 
         clocks_heard(node, op->origin.peer, leading->led_us))
         return true;
     clocks_ask(node, op->origin.peer, leading->led_us);
+    node->conditional->awaits_forwarder = true;
     return false;
 }
 

@@ -845,8 +845,10 @@ void leader_step(struct node *node)
 {
     struct conditional_state *state = node->conditional;
 
-    if (clocks_take_heard(node) && state->terms.count) // see forwarder_confirms
+    if (clocks_take_heard(node) && state->awaits_forwarder) {
+        state->awaits_forwarder = false;
         batches_visit(node, batch_settle);
+    }
     while (state->terms_changed || state->turns.size) {
         if (state->terms_changed) {
             state->terms_changed = false;

@@ -28,6 +28,7 @@ struct conditional_state {
     struct buffer clock_checks; // for clock_check_take
     struct buffer corrupt;      // for leader_take_corrupt
     struct buffer provisional;  // for node_take_provisional
+    bool awaits_forwarder;      // some batch may wait in forwarder_confirms
 };
 
 #endif
