@@ -75,19 +75,19 @@ def panel(left: int, top: int, steps: Timeline, has_scale: bool) -> list[str]:
 
 def timelines(cases: dict[tuple[str, str], Timeline], before: int, fault_seconds: int) -> str:
     faults, systems = (list(dict.fromkeys(names)) for names in zip(*cases))
-    bottom, parts = 50 + 165 * len(systems), []
+    bottom, parts = 60 + 165 * len(faults), []
     for x, colour, width, text in (
             (140, GREEN, 2.5, "Successful requests"), (330, RED, 1.5, "p99 latency"),
-            (480, BLUE, 1.5, "Median latency"), (640, "#eee", 14, "One node is faulty")):
+            (480, BLUE, 1.5, "Median latency"), (640, "#eee", 14, "During the fault")):
         parts += [line([(x, 18), (x + 22, 18)], colour, width), label(x + 28, 22, text)]
     for (fault, system), steps in cases.items():
-        left, top = 140 + (PANEL + 16) * faults.index(fault), 60 + 165 * systems.index(system)
+        left, top = 140 + (PANEL + 16) * systems.index(system), 70 + 165 * faults.index(fault)
         seconds = round(sum(step["seconds"] for step in steps))
         scale, lasts = PANEL / seconds, seconds - before if fault == "Killed" else fault_seconds
         parts += [box(left + scale * before, top, scale * lasts, 140, "#eee"),
-                  *panel(left, top, steps, fault == faults[0]),
-                  label(left + PANEL / 2, 52, fault, "middle", BOLD),
-                  label(8, top + 24, system, style=BOLD),
+                  *panel(left, top, steps, system == systems[0]),
+                  label(left + PANEL / 2, 52, system, "middle", BOLD),
+                  label(8, top - 6, fault, style=BOLD),
                   *(label(left + scale * (before + at), bottom + 2, f"{at} s", "middle")
                     for at in range(0, seconds - before, max(2, seconds // 6)))]
     return svg(bottom + 14, list(dict.fromkeys(parts)))  # panels share their labels

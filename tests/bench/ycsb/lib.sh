@@ -77,7 +77,7 @@ begin() {
     write=${WRITE:-}
     [ "${1:-}" != --write ] || { write=1 && shift; }
     [ $# = 0 ] || { report "$part" "$@"; exit; }
-    install_peers
+    [ -n "${BENCH_ISOLATED:-}" ] || install_peers
 }
 
 # generate SYSTEM BINDING WORKLOAD PROPERTY=VALUE...: prints a line of results.
@@ -93,7 +93,10 @@ generate() {
 
 quorate() { "$bench_bin/quorate" -e "$cluster_endpoints" "$@"; }
 
-quorate_is_whole() { quorate cluster status; }
+quorate_is_whole() {
+    local status
+    status=$(quorate cluster status) && [[ $status != *' slow ('* ]] || ! echo "$status"
+}
 
 # quorate_start sync|periodic: starts the cluster, or restarts it on its data.
 quorate_start() {

@@ -12,6 +12,7 @@
 //	rate              operations per second; 0 is as fast as possible
 //	watch             the pids of the servers, with commas
 //	started           a file to create when the measurement starts; also asks for a timeline
+//	periods           seconds with commas; asks for a summary between each two
 //	label.NAME        copied to the result
 package main
 
@@ -220,6 +221,13 @@ func measure(p *properties.Properties, db ycsb.DB) map[string]any {
 	for at := time.Duration(0); wantsTimeline && at < duration; at += timelineStep {
 		timeline = append(timeline, w.summary(at, at+timelineStep))
 		result["timeline"] = timeline
+	}
+	var periods []map[string]any
+	bounds := strings.Split(p.GetString("periods", ""), ",")
+	for i, until := range bounds[1:] {
+		periods = append(periods,
+			w.summary(must(time.ParseDuration(bounds[i]+"s")), must(time.ParseDuration(until+"s"))))
+		result["periods"] = periods
 	}
 	return result
 }

@@ -24,7 +24,9 @@ DURABILITIES = {"sync": "synced", "periodic": "periodic"}
 WORKS = {"a": "A (50% updates)", "b": "B (5% updates)", "c": "C (reads)",
          "f": "F (read-modify-write)", "uniform": "A, uniform keys", "wide": "A, ten fields",
          "dynamodb": "A, DynamoDB API"}
-FAULTS = {"kill": "Killed", "pause": "Paused", "disk": "Disk hangs"}
+FAULTS = {"none": "None", "kill": "Killed", "pause": "Paused", "disk": "Disk hangs",
+          "pauses": "Pauses of 600 ms", "cpu": "Runs 5 ms in 100", "sync": "Syncs of 500 ms",
+          "loss": "5% packet loss", "delay": "200 ms of delay", "overload": "Overload"}
 
 
 def number(value: float, digits: int = 3) -> str:
@@ -159,6 +161,12 @@ def failures(results: Results, chart: Path) -> None:
         low, *others = dict.fromkeys(texts)
         return "–".join([low, *others[-1:]])
 
+    def cells(rows: list[Row], period: int) -> list[str]:
+        parts = [row["periods"][period] for row in rows]
+        return [extremes(f"{count:,}" for count in sorted(part["failed"] for part in parts)),
+                *(extremes(number(value, 2) for value in sorted(part[rank] for part in parts))
+                  for rank in ("p99", "p99.9"))]
+
     its = results.settings
     cases = {(title, name): rows for fault, title in FAULTS.items()
              for system, name in SYSTEMS.items()
@@ -168,12 +176,12 @@ def failures(results: Results, chart: Path) -> None:
     print(f"![Successful requests and latency while one node fails]({chart.name})\n\n"
           f"Cassandra {its['cassandra']} after a warm-up of {its['warm_up']} s, and etcd "
           f"{its['etcd']}. {int(its['rate']):,} requests per second on {int(its['records']):,} "
-          f"records of {its['size']} bytes.\nThe table covers the whole timelines of "
+          f"records of {its['size']} bytes.\nEach fault lasts {its['fault_seconds']} s. "
+          "The table covers "
           f"{results.runs}, and the chart shows the latest. Latencies include failed requests.\n")
-    table(["Fault", "System", "Failed requests", "p50 (ms)", "p99 (ms)", "Slowest (ms)"],
-          ([*case, extremes(f"{count:,}" for count in sorted(row["failed"] for row in rows)),
-            *(extremes(number(value, 2) for value in sorted(row[rank] for row in rows))
-              for rank in ("p50", "p99", "max"))] for case, rows in cases.items()), 2)
+    table(["Fault", "System", f"First {its['onset']} s: failed", "p99 (ms)", "p99.9 (ms)",
+           "Later: failed", "p99 (ms)", "p99.9 (ms)"],
+          ([*case, *cells(rows, 0), *cells(rows, 1)] for case, rows in cases.items()), 2)
     chart.write_text(charts.timelines({case: rows[-1]["timeline"] for case, rows in cases.items()},
                                       int(its["before"]), int(its["fault_seconds"])))
 
