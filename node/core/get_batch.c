@@ -156,12 +156,13 @@ static bool hold(struct node *node, struct batch *batch, const struct key *key, 
 static bool may_overtake(const struct node *node, const struct batch *batch, const struct key *key)
 {
     const struct requester *requester = batch->event->requester;
+    uint16_t port = requester ? requester->port : 0;
 
     if (batch->is_typed &&
-        (node->is_aside || (node->transitions.count && transition_is_strict(node, key->shard))))
+        (node->is_aside || (node->avoided_until_us && hold_follows_write(node, port, key)) ||
+         (node->transitions.count && transition_is_strict(node, key->shard))))
         return true;
-    return behind_has_line(node, key) ||
-           (node->hold_due_us && hold_covers(node, requester ? requester->port : 0, key));
+    return behind_has_line(node, key) || (node->hold_due_us && hold_covers(node, port, key));
 }
 
 static void serve(struct node *node, struct batch *batch, const struct key *key,

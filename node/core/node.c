@@ -481,6 +481,7 @@ const struct actions *node_step(struct node *node, const struct event *event)
         break;
     case EVENT_CLIENT_GONE:
         op_client_gone(node, event->ticket);
+        hold_client_gone(node);
         region_lock_client_gone(node, event->ticket);
         break;
     case EVENT_MESSAGE:
@@ -514,7 +515,8 @@ const struct actions *node_step(struct node *node, const struct event *event)
         succession_topology(node);
     }
     ops_renew(node);
-    held_resume(node);
+    if (event->kind != EVENT_CLIENT_GONE) // a connection's requests are cancelled one by one
+        held_resume(node);
     leader_step(node);
     for (uint64_t low; leader_take_corrupt(node, &low);)
         damaged_rebuild_group(node, low, false);

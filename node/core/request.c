@@ -164,12 +164,12 @@ static bool asks_one(struct node *node, const struct request *request)
 
 // Whether a client's request for a typed bucket is the first owner's to coordinate, and that is not
 // this node. A node that has stepped aside sends its reads after the writes that it now forwards.
-static bool first_is_elsewhere(struct node *node, const struct request *request,
-                               const struct key *key)
+static bool first_is_elsewhere(struct node *node, const struct origin *origin,
+                               const struct request *request, const struct key *key)
 {
     return bucket_is_typed(request->bucket) &&
            (method_writes(request->method) || request->lock.mode || node->is_aside ||
-            asks_one(node, request)) &&
+            hold_follows_write(node, origin->client_port, key) || asks_one(node, request)) &&
            leader_is_another(node, key->shard, locality_of(node, request, key->shard).first);
 }
 
@@ -185,7 +185,8 @@ static bool coordinates(struct node *node, const struct origin *origin,
     if (self_steps_aside(node, key->shard) && forward_possible(node, request, key->shard))
         return false;
     if (!request_is_led(request))
-        return node_holds(node, key->shard) && (asked || !first_is_elsewhere(node, request, key));
+        return node_holds(node, key->shard) &&
+               (asked || !first_is_elsewhere(node, origin, request, key));
     return asked ? node_serves(node, key->shard) : leader_is_self(node, key->shard);
 }
 

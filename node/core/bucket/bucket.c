@@ -195,6 +195,9 @@ static void bucket_learn(struct node *node, struct bucket *bucket, const struct 
         node_log(node, LOG_WARNING, "a bucket's properties are malformed; using the defaults");
     bucket->known = true;
     node->has_quotas |= quota_is_set(&bucket->properties.quota);
+    node->has_local_database |=
+        (bucket_class_of(bucket->name)->is_lockable || slice_is(bucket->name, BUCKET_DEFAULTS)) &&
+        (bucket->properties.r == LEVEL_LOCAL || bucket->properties.w == LEVEL_LOCAL);
     if (dot_compare(before, bucket->dot) != 0)
         node->buckets->due_us = node->now_us;
     else if (is_new && !node->buckets->due_us) // no request waits behind a write for this

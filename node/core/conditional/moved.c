@@ -72,6 +72,7 @@ void moved_ask(struct node *node, struct batch *batch)
 
     request_init(read, METHOD_GET);
     read->latest = true;
+    read->lock.is_urgent = true; // the successor must not make it wait for this node's grant
     read->bucket = batch->poll.key.bucket;
     read->key = batch->poll.key.key;
     *read = request_again(node, most_patient(batch), read);

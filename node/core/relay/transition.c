@@ -32,7 +32,7 @@ bool request_is_regional(const struct node *node, const struct request *request,
             locality_of(node, request, shard).first != RANKS_ALL);
 }
 
-bool request_reads_one(const struct node *node, const struct request *request)
+static bool request_reads_one(const struct node *node, const struct request *request)
 {
     int level;
 

@@ -67,9 +67,6 @@ bool transition_is_strict(const struct node *node, uint32_t shard);
 // Whether each region has its own leader for the request, which must not wait for another region.
 bool request_is_regional(const struct node *node, const struct request *request, uint32_t shard);
 
-// Whether it is a read that one replica answers.
-bool request_reads_one(const struct node *node, const struct request *request);
-
 // Whether the request's result depends on the shard having only one leader.
 bool transition_concerns(const struct node *node, const struct request *request, uint32_t shard);
 

@@ -10,7 +10,7 @@
 // enough, the leader stays:
 //
 //   - while a peer runs release 0.7, which would ignore the report;
-//   - while it orders requests that no transition covers (is_pinned_by);
+//   - while it may order `local` commands, which must keep meeting scripts at one lock;
 //   - while it commits a program in parts, which a new term would interrupt.
 #include "node/core/route/aside.h"
 
@@ -32,7 +32,7 @@
 enum {
     SECOND_US = 1000000,
     REPORT_US = 30 * SECOND_US, // for which a peer believes a report; a lossy link delays the next
-    PINNED_US = 60 * SECOND_US,
+    PINNED_S = 3600,            // after a `local` command
     // A throttled node recovers as soon as it has stepped aside, so each relapse doubles the time
     // for which it must keep up.
     PROBATION_US_MIN = 10 * SECOND_US,
@@ -63,22 +63,13 @@ static void aside_toggle(struct node *node, bool *is_aside, uint64_t end_ms)
     hold_leaders_changed(node);
 }
 
-// A region's own leader has no successor, and its commands must keep meeting scripts at one lock.
-// Tables have no transitions, so a new leader's replica may lack the last writes for a moment.
-static bool is_pinned_by(const struct node *node, const struct request *request, uint32_t shard)
-{
-    const struct bucket_class *class = bucket_class_of(request->bucket);
-
-    return class->is_lockable ? request_is_regional(node, request, shard)
-                              : class->is_led && request_reads_one(node, request);
-}
-
 void aside_note_request(struct node *node, const struct request *request, uint32_t shard)
 {
     const struct transition *transition = node->is_aside ? transition_find(node, shard) : NULL;
 
-    if (is_pinned_by(node, request, shard))
-        node->route->verdict.pinned_until_us = node->now_us + PINNED_US;
+    if (node->topology->regions.count > 1 && bucket_class_of(request->bucket)->is_lockable &&
+        request_is_regional(node, request, shard))
+        node->route->verdict.pinned_until_us = node->now_us + (uint64_t)PINNED_S * SECOND_US;
     // The sender may have started or connected too recently to have the report.
     if (node->is_aside && (!transition || transition->end_ms < node->wall_ms + TRANSITION_MS / 3) &&
         transition_concerns(node, request, shard) && leader_is_another(node, shard, RANKS_ALL))
@@ -109,7 +100,8 @@ static bool should_be_aside(struct node *node)
     }
     if (node->now_us < verdict->vetoed_until_us || commits_in_parts(node))
         return node->is_aside;
-    return verdict->reason && node->now_us >= verdict->pinned_until_us;
+    return verdict->reason && node->now_us >= verdict->pinned_until_us &&
+           !(node->has_local_database && node->topology->regions.count > 1);
 }
 
 // ---- the verdict --------------------------------------------------------------------------------
@@ -189,6 +181,9 @@ static void report_take(struct node *node, struct peer *peer, struct reader *rea
     bool is_slow = reader_varint(reader);
     bool is_aside = reader_varint(reader);
 
+    if ((is_slow || is_aside) != (peer->slow_until_us != 0)) // plain writes take another route too
+        hold_leaders_changed(node);
+    node->avoided_until_us = node->now_us + REPORT_US;
     peer->slow_until_us = is_slow || is_aside ? node->now_us + REPORT_US : 0;
     if (is_aside != peer->is_aside)
         aside_toggle(node, &peer->is_aside, reader_varint(reader));
@@ -196,6 +191,8 @@ static void report_take(struct node *node, struct peer *peer, struct reader *rea
 
 static void report_forget(struct node *node, struct peer *peer)
 {
+    if (peer->slow_until_us)
+        hold_leaders_changed(node);
     peer->slow_until_us = 0;
     if (peer->is_aside)
         aside_toggle(node, &peer->is_aside, 0);

@@ -9,7 +9,7 @@
 #include "node/core/route/hold.h"
 
 #include "node/core/bucket/locality.h"
-#include "node/core/relay/relay.h"
+#include "node/core/relay/lease.h"
 #include "node/core/route/state.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
@@ -19,15 +19,20 @@
 #include "node/core/time/api.h"
 
 enum { OVERDUE_US = 20000, REVIEW_US = 10000 };
+enum { ANY_PORT = 0 }; // a write stays behind those of all connections, because clients reconnect
 
 static uint32_t bit_of(uint16_t client_port, const struct key *key)
 {
     return (uint32_t)(rng_mix(key->low + client_port) % HOLD_FILTER_BITS);
 }
 
-static void filter_add(struct hold_filter *filter, uint32_t bit)
+static void filter_add(struct hold_filter *filter, const struct origin *origin,
+                       const struct key *key)
 {
-    filter->bytes[bit / 8] |= (uint8_t)(1U << bit % 8);
+    uint32_t own = bit_of(origin->client_port, key), any = bit_of(ANY_PORT, key);
+
+    filter->bytes[own / 8] |= (uint8_t)(1U << own % 8);
+    filter->bytes[any / 8] |= (uint8_t)(1U << any % 8);
 }
 
 static bool is_doubted(const struct node *node, uint64_t id)
@@ -47,17 +52,26 @@ bool hold_for_leader(struct node *node, const struct origin *origin, const struc
         !method_has_key(request->method) || !(method_writes(request->method) || request->lock.id) ||
         !(request_is_led(request) || bucket_is_typed(request->bucket)))
         return false;
+    if (node->now_us < node->avoided_until_us && !request_is_led(request) &&
+        !may_be_prolonged(request))
+        hold->trail_until_us[bit_of(origin->client_port, key) % HOLD_TRAILS] = origin->lease_end_us;
     leader = leader_among(node, key->shard, locality_of(node, request, key->shard).first);
     if (!is_doubted(node, leader) || (hold->leader && hold->leader != leader))
         return false;
     clocks_ask(node, leader, peer_find(node, leader)->forwarded_us); // it may only await a disk
     hold->leader = leader;
     if (!request->lock.id)
-        filter_add(&hold->all, bit_of(origin->client_port, key));
+        filter_add(&hold->all, origin, key);
     park_in(node, origin, request, &hold->queue);
     if (!node->hold_due_us)
         node->hold_due_us = node->now_us + REVIEW_US;
     return true;
+}
+
+bool hold_follows_write(const struct node *node, uint16_t client_port, const struct key *key)
+{
+    return node->now_us < node->avoided_until_us &&
+           node->now_us < node->route->hold.trail_until_us[bit_of(client_port, key) % HOLD_TRAILS];
 }
 
 bool hold_covers(const struct node *node, uint16_t client_port, const struct key *key)
@@ -72,8 +86,11 @@ bool hold_keep_order(struct node *node, const struct origin *origin, const struc
                      const struct key *key)
 {
     if (origin->kind != ORIGIN_CLIENT || origin->is_stray || origin->is_past_gate ||
-        request->lock.id || !hold_covers(node, origin->client_port, key))
+        request->lock.id ||
+        !hold_covers(node, method_writes(request->method) ? ANY_PORT : origin->client_port, key))
         return false;
+    if (method_writes(request->method))
+        filter_add(&node->route->hold.all, origin, key);
     park_in(node, origin, request, &node->route->hold.queue);
     return true;
 }
@@ -112,8 +129,8 @@ static bool strays_find(struct node *node, bool marks_all)
             key_locate(node, request->bucket, request->key, &key))
             continue;
         op->origin.is_stray = hold->has_strays = true;
-        filter_add(&hold->strays, bit_of(op->origin.client_port, &key));
-        filter_add(&hold->all, bit_of(op->origin.client_port, &key));
+        filter_add(&hold->strays, &op->origin, &key);
+        filter_add(&hold->all, &op->origin, &key);
     }
     return memcmp(&before, &hold->strays, sizeof before) != 0;
 }
@@ -131,6 +148,14 @@ static void restart_all(struct node *node)
 void hold_leaders_changed(struct node *node)
 {
     (void)strays_find(node, true);
+    node->route->hold.has_changed = true;
+    node->hold_due_us = node->now_us;
+}
+
+void hold_client_gone(struct node *node)
+{
+    if (!node->route->hold.queue.first)
+        return;
     node->route->hold.has_changed = true;
     node->hold_due_us = node->now_us;
 }

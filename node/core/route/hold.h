@@ -15,6 +15,14 @@ bool hold_covers(const struct node *node, uint16_t client_port, const struct key
 bool hold_keep_order(struct node *node, const struct origin *origin, const struct request *request,
                      const struct key *key);
 
+// Whether a read must go to the leader, after a native write of its connection and key. A library
+// that avoids a slow first owner would otherwise lose the order of its pipelines.
+bool hold_follows_write(const struct node *node, uint16_t client_port, const struct key *key);
+
+// A write whose client has left is sent before the next request. It could otherwise replace that
+// client's next write.
+void hold_client_gone(struct node *node);
+
 // A node has stepped aside or returned, so new requests may take another route than earlier ones.
 void hold_leaders_changed(struct node *node);
 

@@ -28,7 +28,8 @@ static struct owner_counts owners_count(const struct node *node, uint32_t shard,
     for (uint32_t i = 0; i < group_count; i++) {
         int resolved = level_resolve(level, (uint32_t)__builtin_popcount(groups[i]));
         uint32_t needed = resolved > 0 ? (uint32_t)resolved : 1; // a bad level is refused later
-        uint32_t reachable = owners_reachable_among(node, shard, groups[i]);
+        uint32_t reachable =
+            owners_reachable_among(node, shard, groups[i] & ~owners_unheard(node, shard));
 
         counts.needed += needed;
         counts.reachable += reachable < needed ? reachable : needed;
@@ -40,14 +41,16 @@ bool owners_first_admit(struct node *node, const struct origin *origin,
                         const struct request *request, uint32_t shard)
 {
     bool is_check = request->owners == OWNERS_CHECK;
+    bool is_deaf = owners_unheard(node, shard); // even a strict request would then time out
     struct bucket_properties bucket;
     struct owner_counts counts;
     struct reply *reply;
     uint64_t waits_for;
     int level;
 
-    if (!is_check && (!guests_allowed(node, request->strict) || request_is_led(request) ||
-                      owners_reachable(node, shard) == replicas_count(node)))
+    if (!is_check && !is_deaf &&
+        (!guests_allowed(node, request->strict) || request_is_led(request) ||
+         owners_reachable(node, shard) == replicas_count(node)))
         return true;
     // The bucket's level may be `local`. Other requests wait in locality_admit, and return here.
     if (cluster_has_regions(node) &&
@@ -60,7 +63,7 @@ bool owners_first_admit(struct node *node, const struct origin *origin,
     level = method_writes(request->method) ? level_pick(request->w, bucket.w, LEVEL_QUORUM)
                                            : level_pick(request->r, bucket.r, LEVEL_QUORUM);
     counts = owners_count(node, shard, level);
-    if (!is_check && (bucket.strict || counts.reachable == counts.needed))
+    if (!is_check && ((bucket.strict && !is_deaf) || counts.reachable == counts.needed))
         return true;
     reply = reply_new(node, request->method);
     reply->err = ERR_UNAVAILABLE;

@@ -14,7 +14,7 @@ struct slow_verdict {
     uint64_t pinned_until_us, vetoed_until_us, forced_until_us;
 };
 
-enum { HOLD_FILTER_BITS = 4096 };
+enum { HOLD_FILTER_BITS = 4096, HOLD_TRAILS = 512 };
 
 struct hold_filter {
     uint8_t bytes[HOLD_FILTER_BITS / 8];
@@ -25,6 +25,7 @@ struct hold {
     uint64_t leader; // the overdue one, or 0
     bool has_strays, has_changed;
     struct hold_filter strays, all;
+    uint64_t trail_until_us[HOLD_TRAILS]; // see hold_follows_write
 };
 
 struct route_state {

@@ -315,16 +315,33 @@ static uint64_t key_bit(const struct request *request)
     return UINT64_C(1) << hash_64(request->key) % 64;
 }
 
-// A read that needs no leader must still not overtake a write that waits for one.
-static bool read_admit(struct node *node, struct transition *transition,
-                       const struct origin *origin, const struct request *request)
+// Whether a request that needs no grant waits too. A new term would interrupt the old leader's
+// programs, and a read must not overtake a parked write. A deposed leader grants only after it has
+// learned the outcome of its open writes (moved_ask), so that read never waits.
+static bool waits_too(const struct node *node, const struct transition *transition,
+                      const struct request *request)
 {
-    if (!transition->parked_keys || !(transition->parked_keys & key_bit(request)) ||
-        !transition->parked.first || !bucket_class_of(request->bucket)->is_lockable ||
-        request_is_regional(node, request, transition->shard))
+    if (!transition->is_strict || (request->lock.is_urgent && !request->lock.mode))
+        return false;
+    if (request_is_led(request) && transition->tenure == TENURE_ASKS)
         return true;
-    park_in(node, origin, request, &transition->parked);
-    return false;
+    return transition->parked.first && transition->parked_keys & key_bit(request) &&
+           bucket_class_of(request->bucket)->is_lockable &&
+           !request_is_regional(node, request, transition->shard);
+}
+
+// A slow handover must not fail the Redis commands that wait for it.
+static void parked_prolong(struct node *node, const struct transition *transition)
+{
+    enum { LEFT_US = 1200000 };
+
+    for (const struct waiter *at = transition->parked.first; at; at = at->next) {
+        const struct request *request = &((struct parked *)at->op)->request;
+
+        if (op_left_us(node, at->op) < LEFT_US && bucket_class_of(request->bucket)->is_lockable &&
+            at->op->origin.lease_end_us)
+            wait_prolong(node, at->op, request);
+    }
 }
 
 bool succession_admit(struct node *node, const struct origin *origin, const struct request *request,
@@ -335,8 +352,12 @@ bool succession_admit(struct node *node, const struct origin *origin, const stru
 
     if (!transition)
         return true;
-    if (!transition_concerns(node, request, shard))
-        return read_admit(node, transition, origin, request);
+    if (!transition_concerns(node, request, shard)) {
+        if (!waits_too(node, transition, request))
+            return true;
+        park_in(node, origin, request, &transition->parked);
+        return false;
+    }
     // Plain writes that were sent back could be reordered, so this node borrows the lead for them.
     if (is_misdirected(node, transition, origin) &&
         !(transition->is_strict && !request->lock.mode && !request_is_led(request))) {
@@ -459,6 +480,8 @@ void succession_tick(struct node *node)
     for (size_t at = 0; (transition = table_next(&node->transitions, &at));) {
         waits |= rivals_answer(node, transition);
         transition->is_busy = false;
+        if (transition->is_strict)
+            parked_prolong(node, transition);
         if (transition->tenure == TENURE_ASKS)
             asking_continue(node, transition);
         waits |= transition->tenure == TENURE_ASKS;

@@ -354,6 +354,8 @@ struct node {
     uint64_t aside_changed_us; // when any node last stepped aside or returned; 0: never
     uint64_t hold_due_us;      // when route/hold.c next reviews its requests; 0: it holds none
     uint64_t late_peer;        // one that has answered late since the last upkeep, or 0
+    uint64_t avoided_until_us; // until when libraries may be avoiding a slow peer
+    bool has_local_database;   // set by bucket/: it has seen a Redis database with a `local` level
     // Set by route/region_lock.c: sees each reply to a client. Returns true if it takes the reply.
     bool (*on_region_reply)(struct node *node, const struct origin *origin,
                             const struct reply *reply);

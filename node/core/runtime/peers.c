@@ -308,6 +308,20 @@ bool node_is_cut_off(const struct node *node)
     return node->topology && members_are_cut_off(node, true);
 }
 
+uint32_t owners_unheard(const struct node *node, uint32_t shard)
+{
+    uint64_t owners[REPLICAS_MAX];
+    uint32_t count = node->counts.avoid == AVOID_CUT_OFF ? owners_list(node, shard, owners) : 0;
+    uint32_t ranks = 0;
+
+    for (uint32_t rank = 0; rank < count; rank++) {
+        const struct peer *peer = peer_find(node, owners[rank]);
+
+        ranks |= (uint32_t)(peer && peer->unanswered >= UNANSWERED_MAX) << rank;
+    }
+    return ranks;
+}
+
 uint32_t owners_reachable(const struct node *node, uint32_t shard)
 {
     return owners_reachable_among(node, shard, RANKS_ALL);

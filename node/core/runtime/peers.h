@@ -79,6 +79,9 @@ bool state_is_gone(enum member_state state);
 // reach a majority of the members in its own region, if that region has replicas.
 bool members_are_cut_off(const struct node *node, bool is_local);
 
+// While this node is cut off: the ranks of the owners that it reaches, but does not hear from.
+uint32_t owners_unheard(const struct node *node, uint32_t shard);
+
 // How many owners of a shard can be reached, this node included.
 uint32_t owners_reachable(const struct node *node, uint32_t shard);
 uint32_t owners_reachable_among(const struct node *node, uint32_t shard, uint32_t ranks);

@@ -21,8 +21,9 @@ static struct play {
     uint32_t leader, other; // of the only shard
     uint32_t deaf;          // a bit for each node that receives no message
     uint32_t apart_us[NODES_MAX * NODES_MAX];
-    uint64_t requests, replies, failures, unknown, stale, pulses;
+    uint64_t requests, replies, failures, unknown, stale, pulses, forwards;
     int level;
+    bool wants_owners;
     bool is_busy; // nodes spend all their time on the CPU
 } play;
 
@@ -46,6 +47,7 @@ static bool drops(void *data, uint32_t from, uint32_t to, const struct message *
 {
     (void)data, (void)from;
     play.pulses += message->kind == MESSAGE_SUCCESSION;
+    play.forwards += message->kind == MESSAGE_FORWARD;
     return play.deaf >> to & 1;
 }
 
@@ -115,6 +117,7 @@ static void ask(uint32_t node, enum method method, uint64_t key)
     request.key = buffer_slice(&record);
     if (method == METHOD_PUT) {
         request.w = play.level;
+        request.owners = play.wants_owners ? OWNERS_FIRST : 0;
         request.write.blind = BLIND_OVERWRITE;
         request.write.value = buffer_slice(&value);
     }
@@ -278,9 +281,14 @@ static void the_leader_stays_during_an_upgrade(void **state)
     play.settings.old_nodes = 4;
     begin();
     assert_int_not_equal(play.leader, 2);
+    play.other = !play.leader;
     load(500);
     pauses(1U << play.leader, 4, 300);
     expect(SLOW_BY_CPU, true);
+    // libraries move their pipelines to another owner
+    distance_set(play.leader, 4);
+    repeat(pipeline, play.other, 1, 100);
+    assert_int_equal(play.stale, 0);
 }
 
 static void a_false_verdict_keeps_a_pipeline_in_order(void **state)
@@ -334,6 +342,28 @@ static void writes_wait_for_an_overdue_leader(void **state)
     assert_int_equal(play.failures, play.unknown);
 }
 
+static void client_leave(void *data, uint64_t node)
+{
+    uint64_t ticket = sim_ticket(play.requests, METHOD_PUT) | SIM_TICKET_LOCAL;
+
+    (void)data;
+    host_step(play.sim, (uint32_t)node,
+              &(struct event){.kind = EVENT_CLIENT_GONE, .ticket = ticket});
+}
+
+static void a_write_is_not_held_after_its_client_has_left(void **state)
+{
+    (void)state;
+    begin();
+    load(500);
+    host_pause(play.sim, play.leader);
+    play.forwards = 0;
+    repeat(put, play.other, 100, 200);
+    assert_int_equal(play.forwards, 1);
+    repeat(client_leave, play.other, 1, 1);
+    assert_int_equal(play.forwards, 2);
+}
+
 static void a_node_that_hears_nothing_is_cut_off(void **state)
 {
     (void)state;
@@ -348,6 +378,10 @@ static void a_node_that_hears_nothing_is_cut_off(void **state)
     for (uint32_t i = 0; i < 3; i++)
         assert_int_equal(node_avoid(node_at(i)), i == play.leader ? AVOID_CUT_OFF : AVOID_NONE);
     pass(3000);
+    play.failures = play.unknown = 0;
+    play.wants_owners = true;
+    repeat(put, play.leader, 10, 10);
+    assert_true(play.failures == 1 && play.unknown == 0);
     play.failures = 0;
     play.level = 1;
     repeat(put, play.leader, 1000, 3000);
@@ -372,6 +406,7 @@ int main(void)
                                        TEST(a_false_verdict_keeps_a_pipeline_in_order),
                                        TEST(a_pipeline_does_not_overtake_writes_to_the_old_leader),
                                        TEST(writes_wait_for_an_overdue_leader),
+                                       TEST(a_write_is_not_held_after_its_client_has_left),
                                        TEST(a_node_that_hears_nothing_is_cut_off)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
