@@ -145,6 +145,7 @@ def main():
     for seed in range(options.seed, options.seed + options.seconds // options.round):
         plan = schedule.plan(seed, options.round, options.faults)
         plan.cluster["tls"] &= min(map(release_of, trees.values())) >= (0, 7)  # for `secrets`
+        plan.is_mixed = bool(options.upgrade_from)
         plan.problems = ["the round did not finish: see its record.log"]
         folders = {side: options.out / side / str(seed) for side in trees}
         for process in [record(options, trees[side], folder, plan)
@@ -157,7 +158,10 @@ def main():
             calls = [call for key in history.keys for call in key.calls if call.command != "final"]
             print(f"note: seed {seed}, {side}: {history.cluster}, {len(history.faults)} faults, "
                   f"{len(calls)} calls, {sum(bool(call.error) for call in calls)} errors")
-            failures += judge(history, findings if side == "new" else [], options.safety_only)
+            if side == "new":
+                failures += judge(history, findings, options.safety_only)
+            elif history.problems:
+                print(f"note: seed {seed}, {side}:", *history.problems)
             for lock in [] if history.problems else list(folder.glob("[nx]*/lock")):
                 shutil.rmtree(lock.parent)
     (options.out / "report.txt").write_text("\n".join(compare.table(tallies.values())) + "\n")

@@ -7,7 +7,7 @@ import json
 import subprocess
 from collections import Counter, namedtuple
 
-from history import PLANNED, READS
+from history import NOTICE_SECONDS, PLANNED, READS
 
 SAFETY = "violation"
 TIMING = "violation, unless the machine was overloaded"  # Overload is a fault that is not recorded.
@@ -21,6 +21,18 @@ def rank(is_safety, is_timing=False):
     return SAFETY if is_safety else TIMING if is_timing else PERMITTED
 
 
+def weakest(*ranks):
+    return max(ranks, key=[SAFETY, TIMING, PERMITTED].index)
+
+
+def keeps_majority(history, *calls):
+    """Whether every running node reaches all other nodes but one."""
+    faults = [fault for fault in history.during(*calls) if fault.kind != "move"]
+    return [fault.kind for fault in faults] == ["block"] or (
+        all(fault.kind in ("kill", "restart", "pause") for fault in faults)
+        and len({n for fault in faults for n in fault.nodes}) < 2)
+
+
 def is_calm(history, *calls):
     return all(fault.kind in PLANNED for fault in history.during(*calls))
 
@@ -29,20 +41,30 @@ def visibility(history, key, write, later):
     """How firmly the guarantees say that a later call sees an acknowledged write."""
     is_local = write.node and history.region(write) == history.region(later)
     is_plain = {write.style, later.style} <= {"plain", "siblings", "lww", "typed"}
-    finds_owners = not write.node and not later.node and all(
+    finds_owners = not (write.node or later.node or history.is_mixed) and all(
         history.situation(call) in ("healthy", "known partition") for call in (write, later))
     return rank(key.level in STRICT or write.client == "boto3"
                 or key.level == "local-strict" and is_local and is_plain,
                 key.level == "default" and (finds_owners or is_calm(history, write, later)))
 
 
-def is_linearizable(key, call):
-    """Blocks and pops can run under locks, and INCR is plain, unless the database is strict."""
-    if call.client != "redis":
-        return call.client == "boto3" or key.workload == "conditional"
-    if call.style in ("plain", "block") or call.command == "pop":
-        return key.level == "strict"
-    return key.level in ("default", "strict")
+def isolation(history, key):
+    """How firmly the guarantees say that the key's writes take effect one after another."""
+    def of(call):
+        if call.client != "redis":
+            return rank(call.client == "boto3" or key.workload == "conditional")
+        if call.style == "plain":
+            return rank(key.level == "strict", is_healthy)
+        needs_owners = call.style == "block" or call.command == "pop"  # or it runs under locks
+        return rank(key.level == "strict" or key.level == "default" and not needs_owners,
+                    is_healthy or key.level == "default" and keeps_majority(history, call))
+
+    calls = key.writes("ok", "fallback", "conflict", "unknown")
+    is_healthy = calls and (
+        key.level == "default" and is_calm(history, *calls)
+        or key.level.startswith("local") and not history.is_mixed and not history.during(*calls)
+        and len({history.region(call) for call in calls}) == 1)
+    return weakest(SAFETY, *map(of, calls))
 
 
 def invented_values(history, key):
@@ -68,6 +90,7 @@ def late_write(history, key, early, last):
     own = [fault for fault in faults if last.node in fault.nodes]
     is_ordered = last.node > 0 and not any(fault.hits_clients for fault in own)
     is_ordered &= history.cluster["processes"] == 1 or last.client not in ("redis", "boto3", "go")
+    is_ordered &= not history.is_mixed
     if last.command == "remove":
         rule = "an unknown write outlived a later delete"
         is_ordered &= key.level in ("default", "strict") or early.style not in ("block", "script")
@@ -75,10 +98,9 @@ def late_write(history, key, early, last):
     # The node does not know these clients' timeouts, so it can still be running the write.
     is_running = early.client in ("redis", "boto3") and early.end - early.start >= early.timeout
     is_awaited = early.style in ("plain", "script") and last.end < early.end + 3
-    is_stall = all(one.kind == "pause" and one.nodes == [last.node]
-                   for one in faults if one.end > early.start)
-    return rule, rank(is_ordered and (is_awaited or not is_running),
-                      is_ordered and is_stall and any(one.end > early.start for one in own))
+    is_stall = {(one.kind, *one.nodes) for one in faults if one.end > early.start} == {
+        ("pause", last.node)}
+    return rule, rank(is_ordered and not is_running, is_ordered and (is_awaited or is_stall))
 
 
 def last_write(history, key):
@@ -95,19 +117,29 @@ def last_write(history, key):
         unknown = [call for call in shown if not call.is_ok]
         deletes = [call for call in writes[at:] if call.command == "remove"]
         is_final, calls = read.command == "final", [last, *shown, read]
+        sees_last = SAFETY if is_final else visibility(history, key, last, read)
         if unknown:
             rule, firmness = late_write(history, key, unknown[-1], last)
-            is_judged = is_final and (not deletes or last in deletes and unknown == shown)
-            yield rule, firmness if is_judged else PERMITTED, [*unknown, last, read]
+            if deletes and not (is_final and last in deletes and unknown == shown):
+                firmness = PERMITTED
+            yield rule, weakest(firmness, sees_last), [*unknown, last, read]
         elif deletes and shown:
-            yield "a deleted value is visible", max(
-                visibility(history, key, shown[-1], last),
-                SAFETY if is_final else visibility(history, key, last, read),
-                key=[SAFETY, TIMING, PERMITTED].index), calls
+            yield "a deleted value is visible", weakest(
+                visibility(history, key, shown[-1], last), sees_last), calls
         elif is_final:
             yield "an acknowledged write is lost", SAFETY, calls
         else:
-            yield "a stale read", visibility(history, key, last, read), [read, last, *shown]
+            yield "a stale read", sees_last, [read, last, *shown]
+
+
+def deleted_siblings(history, key):
+    """A deleted value does not return beside a later one."""
+    for write, delete in itertools.combinations(key.writes(), 2):
+        for read in key.answers(*READS) if delete.command == "remove" else []:
+            if delete.end <= read.start and write.value in read.result and read.result[1:]:
+                yield "a deleted value is visible", weakest(
+                    visibility(history, key, write, delete),
+                    visibility(history, key, delete, read)), [delete, write, read]
 
 
 def items(history, key):
@@ -128,28 +160,25 @@ def items(history, key):
 def total(history, key):
     """Each acknowledged increment counts once, unless a put replaces it."""
     done, unknown = key.writes(), key.writes("unknown")
-    is_exact = (all(call.style in ("plain", "typed") for call in done + unknown)
-                or all(is_linearizable(key, call) for call in done + unknown))
+    is_exact = all(call.style in ("plain", "typed") for call in done + unknown)
+    firmness = SAFETY if is_exact else isolation(history, key)
     for read in key.answers("final"):
         number = int("".join(read.result) or 0)
         if number < len(done):
-            yield "an increment is lost", rank(is_exact), key.calls
+            yield "an increment is lost", firmness, key.calls
         elif number > len(done + unknown):
-            yield "an increment counted twice, or after a refusal", rank(is_exact), key.calls
+            yield "an increment counted twice, or after a refusal", rank(
+                firmness == SAFETY, True), key.calls
 
 
 def numbers(history, key):
     """Totals rise, and linearizable increments never return the same one."""
-    writes = key.writes() + key.writes("unknown")
-    is_serial = all(is_linearizable(key, call) for call in writes)
     for first, second in itertools.combinations(key.answers("count"), 2):
-        is_calm_redis = first.client == "redis" and key.level == "default" and is_calm(
-            history, *writes)
         if first.end > second.start and first.result == second.result:
             where = " at one node" * (first.node == second.node != 0)
-            yield "a repeated number" + where, rank(is_serial, is_calm_redis), [second, first]
+            yield "a repeated number" + where, isolation(history, key), [second, first]
         elif first.end <= second.start and int(first.result[0]) >= int(second.result[0]):
-            yield "a total did not rise", rank(is_serial, is_calm_redis), [second, first]
+            yield "a total did not rise", isolation(history, key), [second, first]
 
 
 def pairs(history, key):
@@ -159,11 +188,14 @@ def pairs(history, key):
         is_final = read.command == "final"
         is_atomic = key.level == "strict" or key.level == "default" and write.style != "block"
         if any(a != b for a, b in read.result):
-            yield "a torn write", rank(write.client == "boto3" or is_final and is_atomic), key.calls
+            yield "a torn write", rank(write.client == "boto3" or is_final and is_atomic,
+                                       is_final and isolation(history, key) == TIMING), key.calls
         if write.is_ok and is_final and "-" in "".join(read.result):
             yield "an acknowledged write is lost", SAFETY, [write, read]
         elif not key.writes("unknown") and ("aa", "--") in itertools.combinations(read.result, 2):
-            yield "a pipeline was reordered", PERMITTED, [write, read]
+            is_ordered = write.style == "block" and not history.is_mixed
+            yield "a pipeline was reordered", weakest(
+                rank(False, is_ordered), visibility(history, key, write, read)), [write, read]
 
 
 def availability(history, key):
@@ -179,12 +211,17 @@ def availability(history, key):
                                  and key.workload == "register"
                                  and history.situation(call).startswith("one node down")):
                 yield "a call failed although enough nodes were up", TIMING, [call]
+        if (key.level == "all" and call.error.startswith("CLUSTERDOWN") and not history.is_mixed
+                and history.situation(call) == "one node down"
+                and call.start > history.during(call)[0].start + NOTICE_SECONDS):
+            yield "a call failed although a fallback node was up", TIMING, [call]
         if not call.node and call.outcome == "refused" and call.end - call.start < call.timeout / 2:
             yield "refused long before the timeout", PERMITTED, [call]
         yield f"{call.outcome}: {call.error.split()[0].rstrip(':')}", PERMITTED, [call]
 
 
-CHECKERS = {"register": [invented_values, duplicates, last_write], "cart": [invented_values, items],
+CHECKERS = {"register": [invented_values, duplicates, last_write, deleted_siblings],
+            "cart": [invented_values, items],
             "counter": [total, numbers], "pipeline": [invented_values, pairs],
             "conditional": [invented_values]}
 
@@ -209,9 +246,9 @@ def linearizability(history, porcupine):
     verdicts = subprocess.check_output(porcupine, input="\n".join(lines), text=True).split()
     for key, verdict in zip(keys, verdicts, strict=True):
         if verdict != "Ok":
-            is_promised = all(is_linearizable(key, call) for call in key.calls)
+            firmness = weakest(isolation(history, key), rank(verdict == "Illegal", True))
             yield Finding("not linearizable" if verdict == "Illegal" else "Porcupine timed out",
-                          rank(is_promised and verdict == "Illegal", is_promised), key, key.calls)
+                          firmness, key, key.calls)
 
 
 def too_few_successes(history):

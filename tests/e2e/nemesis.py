@@ -5,6 +5,7 @@ import contextlib
 import itertools
 import json
 import os
+import re
 import signal
 import socket
 import time
@@ -17,6 +18,7 @@ from schedule import PORTS
 
 SPARE, CLIENTS = 7, 8  # hosts after those of the nodes
 WAN_MS = 10
+CRASH = r".*(by signal (?!9\b)|exited with code [1-9]).*"
 
 
 def host(number):
@@ -31,7 +33,7 @@ class Cluster:
         self.nodes = {n: Node(f"n{n}", host(n), PORTS) for n in [*self.regions, SPARE]}
         self.secrets = WORK / "secrets/admin" if self.shape["tls"] else None
         self.active, self.links, self.locks = [], {}, defaultdict(asyncio.Lock)
-        self.zero = time.monotonic()
+        self.zero, self.unfinished = time.monotonic(), list(history.faults)
 
     def now(self):
         return time.monotonic() - self.zero
@@ -77,6 +79,11 @@ class Cluster:
             await eventually(self.command, "cluster status", n)
         await eventually(self.command, "verify --wait 1m")
 
+    def check_logs(self):
+        """A node restarts a crashed process, so only its log shows that."""
+        for log in WORK.glob("[nx]*.log"):
+            assert not (crash := re.search(CRASH, log.read_text())), f"{log.name}: {crash[0]}"
+
     def link(self, source, target):
         """The delay, loss, rate and blocked port from one host to another."""
         ends = {source, target}
@@ -115,6 +122,7 @@ class Cluster:
             fault.start = self.now()
             await action(fault, length)
             fault.end = self.now()
+        self.unfinished.remove(fault)
 
     async def degrade(self, fault, length):
         self.active.append(fault)
@@ -176,11 +184,20 @@ class Cluster:
             members = json.loads(await self.command("cluster plan -f json"))["members"]
             assert is_owner == any(one["name"] == spare.name and one["copies"] for one in members)
 
+        async def insist(*arguments):
+            """The deadline begins when no other fault can block the move any more."""
+            while any(other.kind != "move" for other in self.unfinished):
+                with contextlib.suppress(AssertionError):
+                    return await commit(*arguments)
+                await asyncio.sleep(0.5)
+            await eventually(commit, *arguments)
+
         spare, victim = self.nodes[SPARE], fault.nodes[0]
         spare.name = f"x{self.history.faults.index(fault)}"
         await self.start_node(SPARE, self.regions[victim])
-        await eventually(commit, True, f"join {spare.name}", f"weight n{victim} 0")
+        await insist(True, f"join {spare.name}", f"weight n{victim} 0")
         await asyncio.gather(asyncio.sleep(length),
-                             *[eventually(commit, True, "balance")] if length > 10 else [])
-        await eventually(commit, False, f"weight n{victim} 100", f"leave {spare.name}")
+                             *[insist(True, "balance")] if length > 10 else [])
+        await insist(False, f"weight n{victim} 100", f"leave {spare.name}")
         await spare.stop()
+        assert spare.process.returncode == 0, f"{spare.name} exits with {spare.process.returncode}"

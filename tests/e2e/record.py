@@ -53,6 +53,8 @@ class Load:
             text = await eventually(self.cluster.command, "user key admin")
             api_key = re.findall(r"(?m)^(?:access key id|secret access key) +(\S+)", text)
         for timeout in TIMEOUTS:
+            if secrets:  # Impatient clients would fill the processors with their handshakes.
+                timeout = max(timeout, 0.9)
             for client in clients.available():
                 if client.name in ("c", "go"):
                     client.program = [Path(OPTIONS.adapters, client.name)]
@@ -165,9 +167,11 @@ async def main(history):
         load.application(api, number) for api in SESSIONS for number in range(SESSIONS[api])))
     await load.read_all(load.sessions)
     # No deadline limits when a write with an unknown outcome is completed or retracted.
-    if unsettled := [one for one in load.sessions if one.key.writes("unknown") and any(
-            finding.rank == checkers.SAFETY for finding in checkers.check_key(history, one.key))]:
+    if unsettled := [one for one in load.sessions if any(
+            finding.rank != checkers.PERMITTED and re.search("outlived|torn", finding.rule)
+            for finding in checkers.check_key(history, one.key))]:
         await load.read_all(unsettled)
+    cluster.check_logs()
 
 
 with contextlib.suppress(OSError):  # A higher priority keeps short faults short on a busy machine.

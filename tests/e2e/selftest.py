@@ -19,6 +19,9 @@ register default block: write a unknown, remove . ok, final . ok {|a}: an unknow
 register strict lww: write a ok, remove . {unknown|ok}, final . ok a: a deleted value
 register {one|strict} plain: write a ok, write b ok, read . ok a: a stale read
 register default lww: write a ok, write b ok, read . ok {b|a}: a stale read
+register strict siblings: write a ok, remove . ok, write b ok, final . ok {|a} b: a deleted value
+register strict plain: write a unknown, write b ok, read . ok {b|a}: an unknown write replaced
+pipeline strict {plain|block}: pairs a ok, &read . ok aa --: a pipeline was reordered
 cart default lww: append a ok, append b ok {a|}: a stale read
 cart one siblings: append a ok, append b ok, final . ok {a|} b: an item is lost
 cart strict lww: append a ok, append b ok a, final . ok {ab|b}: an item is lost
@@ -57,7 +60,7 @@ def broken(history):
 def tally(calls, rounds=2):
     counts = compare.Tally()
     for seed in range(rounds):
-        history = history_of("pipeline strict block", calls, seed=seed, copies=10)
+        history = history_of("pipeline one block", calls, seed=seed, copies=10)
         counts.add(history, checkers.check(history, None))
     return counts
 
@@ -67,6 +70,10 @@ for case in CASES.strip().splitlines():
     if sys.argv[1] or "linearizable" not in case:
         assert not broken(history_of(*right[:2])), case
         assert any(rule.startswith(wrong[2]) for rule in broken(history_of(*wrong[:2]))), case
+
+for mild in ("pipeline default block", "pairs a unknown, final . ok a-"), (
+        "counter default block", "count . ok 1, &count . ok 1"):
+    assert not broken(history_of(*mild)) and broken(history_of(*mild, [Fault("kill", [2], 0, 9)]))
 
 refusal = "register default plain", "write a refused"
 assert not broken(history_of(*refusal, [Fault("restart", [1], 0, 9)]))

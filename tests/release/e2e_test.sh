@@ -10,7 +10,9 @@ git cat-file -e "$release^{commit}" || exit 77
 mkdir "$previous" && git archive "$release" | tar x -C "$previous" &&
     make -C "$previous" -j"$(nproc)" LTO= WERROR= || exit 1
 
-tests/e2e/run.sh --seed 1 --seconds 900 --beside "$previous" || bad=1
-tests/e2e/run.sh --seed 12 --seconds 270 --upgrade-from "$previous/build/release/bin" || bad=1
-tests/e2e/run.sh --seed 13 --seconds 180 --faults restart move --think 0.3 || bad=1
+# Each range of seeds has regions and several processes. The first has three nodes, and the second TLS.
+tests/e2e/run.sh --seed 12 --seconds 900 --beside "$previous" || bad=$?
+[ $bad != 77 ] || exit 77
+tests/e2e/run.sh --seed 2 --seconds 270 --upgrade-from "$previous/build/release/bin" || bad=1
+tests/e2e/run.sh --seed 20 --seconds 180 --faults restart move --think 0.3 || bad=1
 exit $bad
