@@ -24,7 +24,8 @@ static struct play {
     uint64_t requests, replies, failures, unknown, stale, pulses, forwards;
     int level;
     bool wants_owners;
-    bool is_busy; // nodes spend all their time on the CPU
+    bool loses_applies; // those of the first leader
+    bool is_busy;       // nodes spend all their time on the CPU
 } play;
 
 // A pipeline puts the numbers of its requests, so its get must return at least its own less one.
@@ -45,10 +46,11 @@ static void on_reply(void *data, uint64_t ticket, const struct reply *reply)
 
 static bool drops(void *data, uint32_t from, uint32_t to, const struct message *message)
 {
-    (void)data, (void)from;
+    (void)data;
     play.pulses += message->kind == MESSAGE_SUCCESSION;
     play.forwards += message->kind == MESSAGE_FORWARD;
-    return play.deaf >> to & 1;
+    return play.deaf >> to & 1 ||
+           (play.loses_applies && from == play.leader && message->kind == MESSAGE_APPLY);
 }
 
 static uint64_t cpu_us(void)
@@ -331,6 +333,39 @@ static void a_pipeline_does_not_overtake_writes_to_the_old_leader(void **state)
     assert_int_equal(play.stale, 0);
 }
 
+// The old leader's write reaches no other owner. The next write must then wait for this long.
+static void successor_waits(int level, uint32_t ms)
+{
+    uint64_t replies;
+
+    begin();
+    load(100);
+    play.loses_applies = true;
+    play.level = level;
+    repeat(put, play.leader, 10, 10);
+    node_force_slow(node_at(play.leader), UINT64_C(5000) * MS);
+    while (!node_avoid(node_at(play.leader)))
+        pass(1);
+    pass(5);
+    replies = play.replies;
+    repeat(put, play.other, ms, ms);
+    assert_int_equal(play.replies, replies);
+    pass(1000);
+    assert_int_equal(play.replies, play.requests);
+}
+
+static void a_successor_waits_for_a_long_request(void **state)
+{
+    (void)state;
+    successor_waits(LEVEL_QUORUM, 1500);
+}
+
+static void a_successor_waits_for_acknowledged_writes(void **state)
+{
+    (void)state;
+    successor_waits(1, 100);
+}
+
 static void writes_wait_for_an_overdue_leader(void **state)
 {
     (void)state;
@@ -405,6 +440,8 @@ int main(void)
                                        TEST(the_leader_stays_during_an_upgrade),
                                        TEST(a_false_verdict_keeps_a_pipeline_in_order),
                                        TEST(a_pipeline_does_not_overtake_writes_to_the_old_leader),
+                                       TEST(a_successor_waits_for_a_long_request),
+                                       TEST(a_successor_waits_for_acknowledged_writes),
                                        TEST(writes_wait_for_an_overdue_leader),
                                        TEST(a_write_is_not_held_after_its_client_has_left),
                                        TEST(a_node_that_hears_nothing_is_cut_off)};
