@@ -3,7 +3,7 @@
 #
 # Counts the disk requests of one node whose data exceeds its memory, and fails if a count is above
 # its limit. The node has a memtable of 2 MiB and 48 MiB of memory.
-#   make bench PARTS=iops            steps: restart, scrub, expiry; KEYS='90000 900000' of 1,000 bytes
+#   make bench PARTS=iops            steps: restart, scrub, expiry; KEYS='90000 900000' of SIZE=1000 bytes
 #   make bench PARTS=iops:throttled  MB=10000 of data file, a tenth of that in memory, IOPS=3000;
 #                                    clients run beside each background job for DURATION=20 seconds
 #
@@ -17,7 +17,7 @@ cd "$(dirname "$0")/../.." || exit 1
 
 group_of() { echo "/sys/fs/cgroup/$1$(sed -n "s/^[0-9]*:$1://p" /proc/self/cgroup)/quorate-iops.$$"; }
 memory=$(group_of memory) blkio=$(group_of blkio) disk=$bench_dir/disk out=$bench_dir/out
-settings=() failed=0 pid='' bench_patience=900
+size=${SIZE:-1000} settings=() failed=0 pid='' bench_patience=900
 export SHIFTED_CLOCKS=$bench_dir/clocks
 
 finish() {
@@ -71,7 +71,7 @@ restart() { bench_stop "$pid" && evict && serve; }
 
 # Sets `answered`. Refused requests do not count.
 client() {
-    quorate bench --keys "$keys" --value-size 1000 --connections 8 --depth 32 --timeout 60s --warm-up 0 \
+    quorate bench --keys "$keys" --value-size "$size" --connections 8 --depth 32 --timeout 60s --warm-up 0 \
         --seed $RANDOM --format json "$@" 2>"$out" | awk -f tests/bench/flat.awk >"$bench_dir/run.flat"
     answered=$(got run latency.all.operations)
 }
@@ -87,7 +87,7 @@ create() {
         bench_fail 'no cluster' "$bench_dir/log"
 }
 
-load() { bench_load -e 127.0.0.1:7400 --value-size 1000 --connections 8 --depth 32 --timeout 60s "$@"; }
+load() { bench_load -e 127.0.0.1:7400 --value-size "$size" --connections 8 --depth 32 --timeout 60s "$@"; }
 
 # shrink MIB SETTING...: restarts the node with so much memory, and with everything in its place.
 shrink() {
@@ -169,7 +169,7 @@ has_caught_up() { [ "$(metric expiry_lag_seconds)" -lt 5 ]; }
 # TTLs are up to 4,000 s. The memtable is as small, relative to the data, as the default is at 200 GB.
 step_expiry() {
     local before stored
-    create 16 256M
+    create 16 2G
     python3 - "$keys" <<'END' || bench_fail 'loading failed'
 import random, socket, sys
 keys = int(sys.argv[1])
@@ -217,7 +217,7 @@ beside() {
 
 step_throttled() {
     local mb=${MB:-10000} iops=${IOPS:-3000} duration=${DURATION:-20} before
-    keys=$((mb * 500))
+    keys=$((mb * 1000000 / (size > 2000 ? size : 2 * size)))
     create 256 4G
     load --keys "$keys"
     shrink $((mb / 10)) --memory $((mb / 80))M
@@ -277,7 +277,7 @@ for keys in ${KEYS:-90000 900000}; do
     for part in ${PARTS:-restart scrub expiry}; do
         case $part in
         restart | scrub)
-            [ -n "$loaded" ] || { create 16 256M && load --keys "$keys" && shrink 48 --memory 32M --memtable 2M; }
+            [ -n "$loaded" ] || { create 16 2G && load --keys "$keys" && shrink 48 --memory 32M --memtable 2M; }
             loaded=yes
             ;;
         expiry) loaded='' ;;

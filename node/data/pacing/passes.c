@@ -14,7 +14,7 @@ const struct pass_row pass_rows[PASS_KINDS] = {
     [PASS_SCRUB] = {"scrub", "the scrub", 8, 10, 32, 192, false},
     [PASS_INDEX] = {"index", "the rebuild of the key index", 50, 5, 128, 1024, true},
     [PASS_INDEX_CHECK] = {"index-check", "the check of the key index", 64, 10, 256, 2048, false},
-    [PASS_COUNT] = {"count", "the count of keys after doubling", 200, 2, 400, 2048, true},
+    [PASS_COUNT] = {"count", "the count of keys", 200, 2, 400, 2048, true},
     [PASS_SIZES] = {"sizes", "the count of bucket sizes", 1024, 10, 400, 2048, false},
 };
 

@@ -34,7 +34,7 @@ struct replica {
     uint64_t digest;
     uint64_t dots;
     uint64_t rests;    // records stored with a rest, be it one that the clock has caught up with
-    bool uncounted;    // it is half of another one: these numbers are guesses, and not too small
+    bool uncounted;    // it was split or repaired: these numbers are guesses, and not too small
     uint32_t erasures; // since start: a memtable's record of an earlier one is void
     bool tree_void;    // so is all that the tree has of this shard, until it is purged
     bool unlisted;     // there are damaged keys for which there was no room in memory

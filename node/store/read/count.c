@@ -4,6 +4,7 @@
 #include "node/store/read/count.h"
 
 #include "base/err.h"
+#include "node/store/read/absence.h"
 #include "node/store/read/fetch.h"
 #include "node/store/read/lookup.h"
 #include "node/store/read/read_state.h"
@@ -97,6 +98,28 @@ void count_restart(struct store *store)
     store->reads->count = (struct count){0};
 }
 
+void shard_recount_later(struct store *store, uint32_t shard)
+{
+    struct replica *replica = &store->replicas[shard];
+    struct count *count = &store->reads->count;
+
+    replica->uncounted = replica->changed = true;
+    replica->timetable.survey_ms = 0;
+    count->running &= count->shard != shard;
+    count->over = false;
+}
+
+// A hidden record would count as none. The repair of its block causes another count.
+static void count_verify(struct store *store, struct key_range passed, bool has_ended)
+{
+    const struct key_range *left = &store->reads->count.left;
+    uint32_t broken;
+
+    if (!has_ended && !range_is_empty(left))
+        memcpy(passed.last, left->first, TREE_KEY_SIZE);
+    (void)absence_check_range(store, &passed, &broken);
+}
+
 static void count_begin(struct store *store)
 {
     struct count *count = &store->reads->count;
@@ -145,6 +168,7 @@ void count_turn(struct store *store)
 {
     struct count *count = &store->reads->count;
     uint32_t most, done = 0;
+    struct key_range from;
     int err = 0;
 
     if (count->over || !store->shards || store->now_ms < count->due_ms)
@@ -164,11 +188,14 @@ void count_turn(struct store *store)
         count->due_ms = store->now_ms + 1;
         return;
     }
+    from = count->left;
     count->stepped = true;
     count->due_ms = store->now_ms + 1;
     for (; done < STEP_RECORDS_MIN + count->more && count->running && !err; done++)
         err = record_count(store, &count->left, &count->so_far);
     passes_advance(store->passes, PASS_COUNT, done);
+    if (done)
+        count_verify(store, from, err == ERR_NOT_FOUND);
     if (err == ERR_NOT_FOUND)
         count_end(store);
 }

@@ -203,6 +203,33 @@ static void a_crash_or_a_full_disk_at_any_commit_hides_no_key(void **state)
     }
 }
 
+static void a_repaired_shard_is_counted_in_the_background(void **state)
+{
+    struct key key = kit_key("key0");
+    struct store_shard before, after;
+    uint8_t tree_key[TREE_KEY_SIZE];
+    uint64_t position;
+
+    (void)state;
+    kit.settings.step_bytes = 2000;
+    key_tree(&key, tree_key);
+    assert_true(tree_memory_flip(kit.tree, TREE_OBJECTS, slice_of(tree_key, TREE_KEY_SIZE), 12));
+    restart();
+    store_shard(kit.store, key.shard, &before);
+    assert_null(kit_get(&kit, "key0"));
+    assert_int_equal(store_rebuild(kit.store, &key, &(struct object){0}, &position), 0);
+    restart();
+    store_shard(kit.store, key.shard, &after);
+    assert_true(after.rests); // so its digest is not compared
+    for (int i = 0; i < 1000; i++) {
+        kit_turn(&kit);
+        (void)cache_memory_complete(&cache);
+    }
+    store_shard(kit.store, key.shard, &after);
+    assert_false(after.rests);
+    assert_int_equal(after.keys, before.keys - 1);
+}
+
 static void the_scrub_resumes_unless_its_position_is_corrupt(void **state)
 {
     struct key_range left;
@@ -233,6 +260,7 @@ int main(void)
         TEST(a_lost_write_of_filters_hides_no_key),
         TEST(corrupt_filters_are_learned_again_during_a_checkpoint),
         TEST(a_crash_or_a_full_disk_at_any_commit_hides_no_key),
+        TEST(a_repaired_shard_is_counted_in_the_background),
         TEST(the_scrub_resumes_unless_its_position_is_corrupt),
     };
 
