@@ -3,7 +3,7 @@
 #
 # Counts the disk requests of one node whose data exceeds its memory, and fails if a count is above
 # its limit. The node has a memtable of 2 MiB and 48 MiB of memory.
-#   make bench PARTS=iops            steps: restart, scrub, expiry; KEYS='90000 900000' of SIZE=1000 bytes
+#   make bench PARTS=iops            steps: restart, scrub, expiry; KEYS='60000 600000' of SIZE=1000 bytes
 #   make bench PARTS=iops:throttled  MB=10000 of data file, a tenth of that in memory, IOPS=3000;
 #                                    clients run beside each background job for DURATION=20 seconds
 #
@@ -81,7 +81,7 @@ create() {
     [ -z "$pid" ] || bench_kill "$pid"
     rm -rf "$disk/n1"
     limit "${MB:-8000}"
-    settings=(--memory "$2")
+    settings=(--memory "$2" --compression no)
     start
     { quorate cluster init --nodes 1 --replicas 1 --shards "$1" >"$out" && bench_await quorate cluster status; } ||
         bench_fail 'no cluster' "$bench_dir/log"
@@ -120,7 +120,7 @@ step_restart() {
     bench_stop "$pid"
     result 'requests of a stop, per unsaved key' "($(requests) - $before) / $answered" 0.5
     start
-    result 'the same with the next start' "($(requests) - $before) / $answered"
+    result 'the same with the next start' "($(requests) - $before) / $answered" 0.8
     shrink 48 "${settings[@]}"
     client --operations $unsaved write
     bench_kill "$pid"
@@ -162,6 +162,7 @@ step_scrub() {
     before=$(reads) began=$EPOCHREALTIME
     sleep 15
     result 'reads of the scrub, per second' "($(reads) - $before) / ($EPOCHREALTIME - $began)" 120
+    [ $(($(reads) - before)) -gt 500 ] || bench_fail 'the scrub does not run'
 }
 
 has_caught_up() { [ "$(metric expiry_lag_seconds)" -lt 5 ]; }
@@ -169,7 +170,7 @@ has_caught_up() { [ "$(metric expiry_lag_seconds)" -lt 5 ]; }
 # TTLs are up to 4,000 s. The memtable is as small, relative to the data, as the default is at 200 GB.
 step_expiry() {
     local before stored
-    create 16 2G
+    create 16 4G
     python3 - "$keys" <<'END' || bench_fail 'loading failed'
 import random, socket, sys
 keys = int(sys.argv[1])
@@ -235,7 +236,6 @@ step_throttled() {
     client --duration $((3 * duration)) write
     result 'overwrites per second' "$(got run rate)"
     result 'requests per overwrite' "($(requests) - $before) / $answered"
-    throttle "$iops" "$iops"
     timed stop bench_stop "$pid"
     timed start serve
     beside 'the checkpoint after a start'
@@ -272,12 +272,12 @@ if [ "${PARTS:-}" = throttled ]; then
     step_throttled
     exit $failed
 fi
-for keys in ${KEYS:-90000 900000}; do
+for keys in ${KEYS:-60000 600000}; do
     loaded=''
     for part in ${PARTS:-restart scrub expiry}; do
         case $part in
         restart | scrub)
-            [ -n "$loaded" ] || { create 16 2G && load --keys "$keys" && shrink 48 --memory 32M --memtable 2M; }
+            [ -n "$loaded" ] || { create 16 4G && load --keys "$keys" && shrink 48 --memory 32M --memtable 2M; }
             loaded=yes
             ;;
         expiry) loaded='' ;;

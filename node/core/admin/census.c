@@ -42,8 +42,7 @@ struct pass {
 struct census {
     struct pass last, running;
     bool has_last, is_running;
-    bool is_awaited;   // the request that started the pass has waited for its pages
-    bool is_requested; // a client has asked for a new count
+    bool is_awaited; // the request that started the pass has waited for its pages
     uint32_t page_records;
     uint64_t due_us;
     uint64_t review_us; // when census_stored next considers a pass; 0: it was never called
@@ -197,7 +196,7 @@ static bool shard_waits(struct node *node, const struct census *census, uint32_t
         return !census->is_awaited;
     fetch.is_cached = !store_fetch_scan(node->store, &scan, NULL) || is_first;
     fetch.reads = store_cache(node->store)->reads - before;
-    reads->is_routine = !census->is_requested && census->last.served == census->running.served &&
+    reads->is_routine = census->has_last && census->last.served == census->running.served &&
                         census->last.is_followed == census->running.is_followed;
     return !passes_admit(passes, reads, fetch, now_ms);
 }
@@ -240,7 +239,7 @@ static void pass_end(struct node *node, struct census *census)
     census->last.ended_us = node->now_us;
     census->running = (struct pass){0};
     census->has_last = true;
-    census->is_running = census->is_requested = false;
+    census->is_running = false;
     passes_end(store_passes(node->store), PASS_SIZES);
 }
 
@@ -334,11 +333,18 @@ static uint64_t pause_us(const struct census *census)
     return PAUSE_US + census->last.records * PAUSE_RECORD_US;
 }
 
+// Such a pass can take days, so it starts again when a current count is needed.
+static bool pass_is_slowed(const struct node *node)
+{
+    return node->admin->census->is_running &&
+           store_passes(node->store)->each[PASS_SIZES].reads.granted_ms;
+}
+
 static bool pass_is_due(const struct node *node, const struct request *request)
 {
     const struct census *census = node->admin->census;
 
-    if (!census)
+    if (!census || (request->list.recount && pass_is_slowed(node)))
         return true;
     return !census->is_running && (request->list.recount || !census->has_last ||
                                    node->now_us - census->last.ended_us >= pause_us(census));
@@ -385,11 +391,10 @@ static void extrapolate(struct node *node, const struct request *request, struct
 void census_list(struct node *node, const struct request *request, struct reply *out)
 {
     struct census *census = node->admin->census ? node->admin->census : memory_new(sizeof *census);
-    uint64_t idle_us = node->now_us - census->last.ended_us;
+    bool is_stale = node->now_us - census->last.ended_us > 2 * pause_us(census) + STALE_US;
 
     node->admin->census = census;
-    census->is_requested |= request->list.recount;
-    if (request->list.recount || idle_us > 2 * pause_us(census) + STALE_US)
+    if (request->list.recount || (is_stale && !pass_is_slowed(node)))
         census->has_last = false;
     if (pass_is_due(node, request))
         pass_begin(node, census, is_small(node));
@@ -397,6 +402,7 @@ void census_list(struct node *node, const struct request *request, struct reply 
         totals_list(&census->last.totals, request, 1, &node->arena, out);
     else
         extrapolate(node, request, out);
+    out->sizes.is_estimate |= is_stale && pass_is_slowed(node);
     out->sizes.age_ms =
         (node->now_us - (census->has_last ? census->last : census->running).began_us) / 1000;
 }
@@ -420,7 +426,8 @@ static void on_resize(void *data, const struct key *key, const uint8_t *tree_key
 static bool recount_is_due(struct node *node, const struct census *census)
 {
     if (census->is_running)
-        return !census->running.is_followed;
+        return !census->running.is_followed ||
+               (pass_is_slowed(node) && census->running.served != served_digest(node));
     return !census->last.is_followed || census->last.served != served_digest(node) ||
            node->now_us - census->last.ended_us > STALE_US + RECOUNT_PAUSES * pause_us(census);
 }

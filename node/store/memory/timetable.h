@@ -27,6 +27,7 @@ struct timetable {
     uint64_t survey_ms;                 // when the next survey is due; 0: at once
     uint8_t bits;                       // there are 2^bits cells
     uint8_t prefix_bits;                // that the keys of one cell have in common
+    bool is_incomplete;                 // the sweep has skipped records after a read error
 };
 
 // Leaves it zeroed.

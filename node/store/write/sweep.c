@@ -336,7 +336,7 @@ static bool run_is_cached(struct store *store, const struct step *step)
 static bool run_continue(struct store *store, struct step *step)
 {
     struct sweep_round *sweep = &store->writes->sweep;
-    uint64_t *survey_ms = &store->replicas[sweep->shard].timetable.survey_ms;
+    struct timetable *timetable = &store->replicas[sweep->shard].timetable;
 
     if (may_wait(store) && !run_is_cached(store, step))
         return false;
@@ -345,8 +345,9 @@ static bool run_continue(struct store *store, struct step *step)
         struct walk_item walk;
         int err = walk_step(store, &left, &walk);
 
-        if (err && err != ERR_NOT_FOUND && *survey_ms > step->wall_ms + RECHECK_MS)
-            *survey_ms = step->wall_ms + RECHECK_MS;
+        timetable->is_incomplete |= err && err != ERR_NOT_FOUND;
+        if (timetable->is_incomplete && timetable->survey_ms > step->wall_ms + RECHECK_MS)
+            timetable->survey_ms = step->wall_ms + RECHECK_MS;
         if (err)
             range_clear(&left);
         else if (record_sweep(store, step, &walk))
@@ -452,6 +453,7 @@ static void timetable_restart(struct store *store, struct replica *replica, uint
 {
     store->writes->queue_budget.free_bytes += timetable_queue_bytes(&replica->timetable);
     timetable_reset(&replica->timetable, store->shards, cell_bits(store, replica));
+    replica->timetable.is_incomplete = false;
     replica->timetable.survey_ms = wall_ms + survey_period_ms(&store->writes->sweep);
 }
 
@@ -463,11 +465,18 @@ static void survey_advance(const struct sweep_round *sweep, uint64_t *survey_ms,
         *survey_ms = wall_ms + RECHECK_MS;
 }
 
-static bool survey_is_due(const struct sweep_round *sweep, uint64_t survey_ms, uint64_t wall_ms)
+static bool has_surveyed(const struct sweep_round *sweep)
 {
-    if (survey_ms && (sweep->patrols || sweep->status.surveyed - sweep->surveyed >= SURVEY_ITEMS))
+    return sweep->status.surveyed - sweep->surveyed >= SURVEY_ITEMS;
+}
+
+static bool survey_is_due(const struct sweep_round *sweep, const struct timetable *timetable,
+                          uint64_t wall_ms)
+{
+    if (timetable->survey_ms &&
+        (has_surveyed(sweep) || (sweep->patrols && !timetable->is_incomplete)))
         return false;
-    return survey_ms <= wall_ms;
+    return timetable->survey_ms <= wall_ms;
 }
 
 // Decides what to examine of the shard that the round has reached. Returns false for nothing.
@@ -486,8 +495,13 @@ static bool shard_enter(struct store *store, struct step *step)
     due_times(replica, step->wall_ms, due_ms);
     is_due = timetable_is_due(&replica->timetable, due_ms);
     survey_advance(sweep, &replica->timetable.survey_ms, step->wall_ms);
-    sweep->is_survey = survey_is_due(sweep, replica->timetable.survey_ms, step->wall_ms) ||
+    sweep->is_survey = survey_is_due(sweep, &replica->timetable, step->wall_ms) ||
                        (is_due && cell_bits(store, replica) > replica->timetable.bits);
+    // Uncached surveys take minutes each, so the other shards are swept between them.
+    if (sweep->is_survey && sweep->patrols && has_surveyed(sweep)) {
+        sweep->is_survey = is_due = false;
+        sweep->has_skipped = true;
+    }
     sweep->uses_cells = sweep->is_survey || is_due;
     if (!sweep->uses_cells)
         return timetable_due_queue(&replica->timetable, due_ms) != EXPIRY_KINDS;
@@ -522,7 +536,8 @@ static void round_seek(struct store *store, struct step *step)
     if (sweep->shard < store->shards)
         return;
     sweep->status.state = SWEEP_IDLE;
-    memcpy(sweep->status.swept_ms, sweep->swept_ms, sizeof sweep->swept_ms);
+    if (!sweep->has_skipped)
+        memcpy(sweep->status.swept_ms, sweep->swept_ms, sizeof sweep->swept_ms);
 }
 
 // Examines a few records, as slowly as periodic surveys would on average, and within the budget of

@@ -16,6 +16,7 @@ struct sweep_round {
     bool is_survey;                  // the run is a whole shard
     bool uses_cells;                 // of this shard; its queues come next
     bool patrols;                    // instead of periodic surveys
+    bool has_skipped;                // a shard that needs a survey, so the round is not complete
     uint64_t keys;                   // of the store, when the round began
     uint64_t surveyed;               // status.surveyed at that time
     uint64_t swept_ms[EXPIRY_KINDS]; // of the shards that it has passed

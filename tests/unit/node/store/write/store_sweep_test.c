@@ -258,6 +258,22 @@ static void the_patrol_removes_what_the_timetable_lacks(void **state)
     assert_int_equal(keys_stored(), 2 * PERMANENT);
 }
 
+static void uncached_surveys_take_several_rounds(void **state)
+{
+    enum { KEYS = 3 * PERMANENT };
+    const struct sweep_status *status = store_sweep_status(kit.store);
+
+    (void)state;
+    put_many(0, KEYS, DEADLINE_MS);
+    cache_memory_init(&cache, 1, 0);
+    kit.tree->cache = &cache.cache;
+    assert_in_range(round_finish(NOW_MS), KEYS / 3, 2 * KEYS / 3);
+    assert_int_equal(status->swept_ms[EXPIRY_PLAIN], 0);
+    (void)round_finish(NOW_MS);
+    assert_int_equal(status->surveyed, KEYS);
+    assert_int_equal(status->swept_ms[EXPIRY_PLAIN], NOW_MS);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -272,6 +288,7 @@ int main(void)
         TEST(a_checkpoint_waits_only_within_a_margin),
         TEST(the_queue_finds_each_deadline_once),
         TEST(an_overflow_loses_no_deadline),
+        TEST(uncached_surveys_take_several_rounds),
         TEST(cells_do_not_grow_with_the_store),
         TEST(an_uncached_key_waits_in_its_queue),
         TEST(the_patrol_removes_what_the_timetable_lacks),
