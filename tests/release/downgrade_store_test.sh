@@ -1,0 +1,68 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+#
+# This build stops with a spool and stored filters. Release 0.7 opens that directory, and adds and
+# deletes keys. This build must then find exactly the right keys, although it trusts its filters.
+set -u
+cd "$(dirname "$0")/../.." || exit 1
+# shellcheck source=tests/lib/released.sh
+. tests/lib/released.sh
+released_build 7001c635 quorate-node
+old=build/released/7001c635/quorate-node new=${QUORATE_BIN:?}/quorate-node data=$TMPDIR/data pid=''
+trap '[ -z "$pid" ] || kill "$pid"' EXIT
+
+fail() {
+    echo "$1"
+    cat "$TMPDIR/log"
+    exit 1
+}
+
+quorate() { "$QUORATE_BIN/quorate" -e "$(sed -n 's/^client=//p' "$TMPDIR/ports")" --timeout 1m "$@"; }
+bench() { quorate bench --keys 4000 --value-size 600 --connections 4 --depth 64 --warm-up 0 "$@"; }
+load() { bench --load-only write -b "$@" >/dev/null || fail "loading $1"; }
+
+await() {
+    until "$@" >/dev/null 2>&1; do
+        kill -0 "$pid" || fail 'the node has ended'
+        sleep 0.1
+    done
+}
+
+start() {
+    rm -f "$TMPDIR/ports"
+    "$1" --data "$data" --name n1 --listen 127.0.0.1:0 --gossip 127.0.0.1:0 --peer 127.0.0.1:0 \
+        --port-file "$TMPDIR/ports" --memory 128M --gossip-profile local >"$TMPDIR/log" 2>&1 &
+    pid=$!
+    await test -s "$TMPDIR/ports"
+}
+
+restart_uncached() {
+    { kill "$pid" && wait "$pid"; } || fail 'the stop failed'
+    dd if="$data/tree/data.mdb" iflag=nocache count=0 status=none
+    start "$1"
+    await quorate cluster status
+}
+
+if [ "$(stat -fc %T "$TMPDIR")" = tmpfs ]; then
+    echo 'this file system does not evict pages'
+    exit 77
+fi
+start "$new"
+await quorate cluster init --nodes 1 --replicas 1 --shards 16
+await quorate cluster status
+load a --keys 12000
+restart_uncached "$new"
+load b
+quorate put gone soon >/dev/null || fail 'put'
+restart_uncached "$old"
+grep -q 'not closed cleanly: 0 log records' "$TMPDIR/log" || fail 'the stop has left no spool'
+load c
+quorate del gone >/dev/null || fail 'delete'
+restart_uncached "$new"
+load d
+restart_uncached "$new"
+for bucket in a b c d; do
+    bench -b "$bucket" --operations 10000 --check -f json read >"$TMPDIR/out" || fail "reading $bucket"
+    grep -q '"missing":0' "$TMPDIR/out" || fail "keys of $bucket are missing"
+done
+[[ $(quorate dump 2>&1 >/dev/null) == '24000 records'* ]] || fail 'the dump has other keys'
