@@ -20,9 +20,10 @@ enum {
     RECHECK_MS = 60000,     // of what could not be read; also the least time between surveys
     SURVEY_MS_PER_KEY = 10, // the time between surveys grows with the store
     SURVEY_ITEMS = 4096,    // a round that has surveyed this many postpones periodic surveys
+    PATROL_MS_PER_KEY = 100,
     CELL_KEYS_MIN = 2,
     CELLS_SHARE = 8,          // the cells of one kind may take this part of a memtable's size
-    CELL_BYTES_MIN = 6 << 10, // or more, to keep a cell near this much of the data file
+    CELL_BYTES_MIN = 4 << 10, // or more, to keep a cell near this much of the data file
     CELLS_PER_ITEM = 4096,    // searching them costs as much as examining a record
     FETCH_MS_MAX = 5000,
     FETCH_RUNS = 32,
@@ -540,8 +541,8 @@ static void round_seek(struct store *store, struct step *step)
         memcpy(sweep->status.swept_ms, sweep->swept_ms, sizeof sweep->swept_ms);
 }
 
-// Examines a few records, as slowly as periodic surveys would on average, and within the budget of
-// routine checks. It only has to remove the expired records that the timetable lacks.
+// Removes expired records that the timetable lacks. Repairs and read errors cause surveys, so this
+// can be slow, and leave most of the budget of routine checks to the scrub.
 static void patrol_step(struct store *store, struct step *step)
 {
     struct sweep_patrol *patrol = &store->writes->patrol;
@@ -562,7 +563,7 @@ static void patrol_step(struct store *store, struct step *step)
             bytes += walk.found.body.size;
             (void)record_sweep(store, step, &walk);
         }
-        patrol->due_ms += SURVEY_MS_PER_KEY;
+        patrol->due_ms += PATROL_MS_PER_KEY;
     }
     if (more)
         memcpy(patrol->next, walk.tree_key, TREE_KEY_SIZE);

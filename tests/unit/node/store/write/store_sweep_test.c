@@ -253,7 +253,7 @@ static void the_patrol_removes_what_the_timetable_lacks(void **state)
         expiry_queue_done(&kit.store->replicas[shard].timetable.queues[EXPIRY_PLAIN]);
     cache_memory_init(&cache, 1, 0);
     kit.tree->cache = &cache.cache;
-    for (int round = 0; round < 1000; round++, kit.now_ms += 200)
+    for (int round = 0; round < 1000; round++, kit.now_ms += 2000)
         assert_int_equal(round_finish(DEADLINE_MS + kit.now_ms), 0); // there is no survey
     assert_int_equal(keys_stored(), 2 * PERMANENT);
 }
