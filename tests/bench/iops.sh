@@ -231,6 +231,7 @@ step_throttled() {
     client --duration "$duration" read
     result 'gets per second beside the scrub' "$(got run rate)"
     throttle $((iops / 2)) $((iops / 2))
+    beside 'no job but the scrub'
     client --duration "$duration" write
     before=$(requests)
     client --duration $((3 * duration)) write
