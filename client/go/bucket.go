@@ -34,7 +34,7 @@ func (b *Bucket) Get(ctx context.Context, key string, options *ReadOptions) (*En
 // get also returns the node that answered.
 func (b *Bucket) get(ctx context.Context, key string, options *ReadOptions) (*Entry, *node, error) {
 	req := options.request(b.path(key))
-	req.mayHedge = options == nil || options.R != Local // The next endpoint may be in another region.
+	req.isKeyRead = true
 	res, err := b.client.do(ctx, req)
 	if err != nil {
 		return nil, nil, err

@@ -56,15 +56,14 @@ type Config struct {
 
 // Client is safe for concurrent use.
 type Client struct {
-	config     Config
-	nodes      []*node
-	slots      chan struct{} // one element for each request in flight
-	budget     retryBudget
-	dialer     dialer
-	transport  atomic.Pointer[transport]
-	reloading  sync.Mutex                // held until the secrets may be read again
-	degradedAt atomic.Pointer[time.Time] // when a node last lacked an owner
-	meanRead   atomic.Int64              // in nanoseconds
+	config    Config
+	nodes     []*node
+	slots     chan struct{} // one element for each request in flight
+	budget    retryBudget
+	dialer    dialer
+	transport atomic.Pointer[transport]
+	reloading sync.Mutex   // held until the secrets may be read again
+	meanRead  atomic.Int64 // in nanoseconds
 }
 
 // New checks the configuration. It does not connect yet.
@@ -127,19 +126,21 @@ func (c *Client) Close() {
 }
 
 type request struct {
-	method     string
-	path       string // percent-encoded
-	query      url.Values
-	header     http.Header
-	body       []byte
-	extraWaits int   // how many more times the node may wait for the whole timeout
-	first      *node // the node to ask first, if any
-	isSearch   bool  // another node has answered that it lacks the key's owners
-	mayDecline bool  // a node that reaches too few owners answers with a report
-	isCheck    bool  // the node does nothing, and answers with a report
-	mayHedge   bool
-	onReply    func()    // called when a reply from owners begins to arrive
-	answered   *Replicas // see WriteOptions.Answered
+	method      string
+	path        string // percent-encoded
+	query       url.Values
+	header      http.Header
+	body        []byte
+	extraWaits  int   // how many more times the node may wait for the whole timeout
+	first       *node // the node to ask first, if any
+	isSearch    bool  // another node has answered that it lacks the key's owners
+	mayDecline  bool  // a node that reaches too few owners answers with a report
+	isCheck     bool  // the node does nothing, and answers with a report
+	isKeyRead   bool
+	seeksOwners bool      // see allowDecline
+	isSpare     bool      // the client may cancel it, which says nothing about the node
+	onReply     func()    // called when a reply from owners begins to arrive
+	answered    *Replicas // see WriteOptions.Answered
 }
 
 type response struct {
@@ -159,6 +160,9 @@ func (r *response) isFallbackOnly() bool {
 func (c *Client) attempt(ctx context.Context, n *node, req request) (*response, *Error) {
 	c.reloadSecrets()
 	start, state, expiry := time.Now(), n.load(), c.transport.Load().expiry
+	if req.seeksOwners {
+		req.allowDecline(state)
+	}
 	// A write can miss the alert that rejects its certificate, so a read finds that out first.
 	if req.method != http.MethodGet && !expiry.IsZero() && start.After(expiry) {
 		_, failure := c.send(ctx, n, (&ReadOptions{}).request("/healthz"), false)
@@ -174,7 +178,12 @@ func (c *Client) attempt(ctx context.Context, n *node, req request) (*response, 
 		n.update(func(state *nodeState) { state.legacyAt = time.Now() })
 		res, failure = c.send(ctx, n, req, false)
 	}
+	if req.seeksOwners && req.isCheck && failure != nil && failure.Code == "INVALID" {
+		req.isCheck = false // Behind a proxy, a node of release 0.7 may have answered.
+		res, failure = c.send(ctx, n, req, asPost)
+	}
 	switch {
+	case failure != nil && req.isSpare && ctx.Err() == context.Canceled:
 	case failure != nil && failure.cause != nil:
 		n.observe(silent, start)
 		if failure.Code == "CLOSED" && state.answeredAt.IsZero() && c.isNativePort(ctx, n) {

@@ -11,6 +11,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -52,13 +53,14 @@ func failWith(status int, body string) http.HandlerFunc {
 
 // pair returns a client of a faulty and a healthy server, and the number of requests that arrive.
 // The client already has a connection, because net/http resends only on a reused one.
-func pair(t *testing.T, faulty http.HandlerFunc) (*Client, *atomic.Int32) {
+func pair(t *testing.T, faulty http.HandlerFunc, region ...string) (*Client, *atomic.Int32) {
 	var requests atomic.Int32
 	var endpoints []string
 	for _, handler := range []http.HandlerFunc{faulty, healthy} {
 		handler := handler
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			io.Copy(io.Discard, r.Body)
+			w.Header().Set("Quorate-Node-Region", strings.Join(region, ""))
 			if r.URL.Path == "/kv/b/warm" {
 				healthy(w, r)
 				return
@@ -74,7 +76,7 @@ func pair(t *testing.T, faulty http.HandlerFunc) (*Client, *atomic.Int32) {
 		endpoints = append(endpoints, server.URL)
 	}
 	client := open(t, Config{Endpoints: endpoints, Timeout: time.Minute})
-	_, err := client.Bucket("b").Get(ctx, "warm", &ReadOptions{R: Local}) // is never hedged
+	_, err := client.Bucket("b").Get(ctx, "warm", nil)
 	expect(t, err, nil)
 	return client, &requests
 }
@@ -169,7 +171,7 @@ func TestRetriesContinueWithoutHoldingASlot(t *testing.T) {
 }
 
 func TestReadPassesSilentNode(t *testing.T) {
-	client, _ := pair(t, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
+	client, _ := pair(t, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }, "*")
 	call, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
 	_, err := client.Bucket("b").Get(call, "k", nil)
@@ -182,11 +184,38 @@ func TestSlowNodeIsAvoided(t *testing.T) {
 		requests.Add(1)
 		w.Header().Set("Quorate-Avoid", "slow")
 		healthy(w, r)
-	})
+	}, "*")
 	for _, write := range writes {
 		expect(t, write(client), nil)
 	}
 	equal(t, requests.Load(), 1)
+}
+
+func TestSlowNodeYieldsOnlyToItsRegion(t *testing.T) {
+	var endpoints []string
+	var served [3]atomic.Int32
+	for i, region := range []string{"eu", "us", "eu"} {
+		i, region := i, region
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if w.Header().Set("Quorate-Node-Region", region); i == 0 {
+				w.Header().Set("Quorate-Avoid", "slow")
+				time.Sleep(3 * hedgeDelay)
+			}
+			if r.URL.Path != "/readyz" {
+				served[i].Add(1)
+			}
+			healthy(w, r)
+		}))
+		t.Cleanup(server.Close)
+		endpoints = append(endpoints, server.URL)
+	}
+	bucket := open(t, Config{Endpoints: endpoints, Timeout: time.Minute}).Bucket("b")
+	for i := 0; i < 50; i++ {
+		_, err := bucket.Get(ctx, "k", nil)
+		expect(t, err, nil)
+	}
+	equal(t, served[1].Load(), 0)
+	equal(t, served[2].Load() > 0, true)
 }
 
 func TestRelease06GetsPutAndDelete(t *testing.T) {

@@ -10,9 +10,11 @@ import (
 
 const hedgeDelay = 100 * time.Millisecond // beyond four times the mean time of a read
 
-// hedge reads from n and, if n is late, also from backup. The first reply from owners that begins
-// to arrive cancels the other request, so that a large value crosses the network once.
-func (c *Client) hedge(ctx context.Context, n, backup *node, req request) (*response, *Error) {
+// hedge reads from the first node and, if that is late, also from another. The first reply from
+// owners that begins to arrive cancels the other request, so a large value crosses the network once.
+func (c *Client) hedge(ctx context.Context, nodes []*node, req request) (*response, *Error) {
+	n := nodes[0]
+	req.isSpare = true
 	firstCtx, cancelFirst := context.WithCancel(ctx)
 	defer cancelFirst()
 	backupCtx, cancelBackup := context.WithCancel(ctx)
@@ -25,8 +27,8 @@ func (c *Client) hedge(ctx context.Context, n, backup *node, req request) (*resp
 	start, mean := time.Now(), time.Duration(c.meanRead.Load())
 	timer := time.AfterFunc(hedgeDelay+4*mean, func() {
 		var res *response
-		if backupCtx.Err() == nil && backup.load().health == serving && c.budget.add(-1) {
-			res, _ = c.attempt(backupCtx, backup, again)
+		if i := neighbour(nodes); i > 0 && backupCtx.Err() == nil && c.budget.add(-1) {
+			res, _ = c.attempt(backupCtx, nodes[i], again)
 		}
 		results <- res
 	})
@@ -35,8 +37,16 @@ func (c *Client) hedge(ctx context.Context, n, backup *node, req request) (*resp
 	req.onReply()
 	if !timer.Stop() {
 		if other := <-results; other != nil && res == nil {
+			n.update(func(state *nodeState) {
+				if state.health == serving {
+					state.health = slow
+				}
+			})
 			return other, nil
 		}
+	}
+	if res == nil && ctx.Err() != nil {
+		n.observe(silent, start)
 	}
 	return res, failure
 }

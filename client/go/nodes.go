@@ -22,7 +22,7 @@ type health int
 
 const (
 	serving  health = iota
-	slow            // It reports itself as slow.
+	slow            // It reports itself as slow, or has lost a hedged read.
 	refusing        // It answered, but could not serve a request.
 	silent          // It did not answer.
 	down            // It did not answer a probe either.
@@ -31,6 +31,8 @@ const (
 type nodeState struct {
 	health     health
 	declared   health    // by the header Quorate-Avoid of its latest response
+	isDegraded bool      // it does not reach every member
+	region     string    // "*" in a cluster without regions; empty if unknown, as with release 0.7
 	failedAt   time.Time // zero while it is serving
 	answeredAt time.Time
 	probeAt    time.Time // no probe starts before this
@@ -74,11 +76,13 @@ func (n *node) observe(seen health, start time.Time) {
 	})
 }
 
-// roundTrip records whether the node asks to be avoided.
+// roundTrip records what the node says about itself.
 func (c *Client) roundTrip(n *node, out *http.Request) (*http.Response, error) {
 	in, err := c.transport.Load().RoundTrip(out)
 	if err == nil {
 		n.update(func(state *nodeState) {
+			state.isDegraded = in.Header.Get("Quorate-Degraded") == "true"
+			state.region = in.Header.Get("Quorate-Node-Region")
 			switch in.Header.Get("Quorate-Avoid") {
 			case "":
 				state.declared = serving
@@ -93,14 +97,21 @@ func (c *Client) roundTrip(n *node, out *http.Request) (*http.Response, error) {
 }
 
 // ranked returns first, which may be nil, then the serving nodes in their configured order, and
-// then the others.
+// then the others. A slow node yields only to its own region.
 func (c *Client) ranked(first *node) []*node {
 	nodes := append([]*node(nil), c.nodes...)
 	states := make(map[*node]nodeState, len(nodes))
+	hasRegions := false
 	for _, n := range nodes {
 		n.update(func(state *nodeState) {
-			states[n] = *state
-			if state.health != serving && len(nodes) > 1 && time.Now().After(state.probeAt) {
+			rank := *state
+			if rank.health == slow {
+				rank.health = serving
+			}
+			states[n] = rank
+			hasRegions = hasRegions || state.region != "" && state.region != "*"
+			isUnknown := hasRegions && state.answeredAt.IsZero()
+			if (state.health != serving || isUnknown) && len(nodes) > 1 && time.Now().After(state.probeAt) {
 				state.probeAt = time.Now().Add(c.config.Timeout + probeInterval)
 				go c.probe(n)
 			}
@@ -113,7 +124,25 @@ func (c *Client) ranked(first *node) []*node {
 		}
 		return a.health < b.health || a.health == b.health && a.failedAt.Before(b.failedAt)
 	})
+	if nodes[0] != first && nodes[0].load().health == slow {
+		i := neighbour(nodes)
+		better := nodes[i]
+		copy(nodes[1:], nodes[:i])
+		nodes[0] = better
+	}
 	return nodes
+}
+
+// neighbour returns the index of a serving node in the region of the first, or 0 if none is known.
+// Any request may be at the level Local, because that can be its bucket's default.
+func neighbour(nodes []*node) int {
+	region := nodes[0].load().region
+	for i := 1; i < len(nodes) && region != ""; i++ {
+		if state := nodes[i].load(); state.health == serving && (region == "*" || state.region == region) {
+			return i
+		}
+	}
+	return 0
 }
 
 // probe finds out whether a node has recovered, so that no call has to.

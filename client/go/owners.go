@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	maxResend       = 64 << 10         // a larger value is never sent to a node that may decline it
-	degradedTimeout = 30 * time.Second // how long a sign of a missing owner counts
-	surveyDelay     = 50 * time.Millisecond
+	maxResend    = 64 << 10               // a larger value is never sent to a node that may decline it
+	wholeTimeout = 100 * time.Millisecond // how long a node's report that it reaches all members counts
+	surveyDelay  = 50 * time.Millisecond
 )
 
 // Replicas counts the replicas that answered a read or stored a write. Both counts are 0 if the
@@ -45,45 +45,25 @@ func parseReport(n *node, header http.Header) report {
 // client/README.md. It releases the caller's slot, so that other calls can run during a backoff.
 func (c *Client) ownersFirst(ctx context.Context, req request) (*response, *Error) {
 	defer func() { <-c.slots }()
-	offer, isRead := req, req.method == http.MethodGet
-	switch degradedAt := c.degradedAt.Load(); {
-	case len(c.nodes) == 1:
-		return c.round(ctx, req)
-	case isRead:
-	case len(req.body) <= maxResend:
-		offer.mayDecline = true
-	case degradedAt != nil && time.Since(*degradedAt) < degradedTimeout:
-		offer.isCheck = true
-	}
+	offer := req
+	offer.seeksOwners = len(c.nodes) > 1 && (req.isKeyRead || req.method != http.MethodGet)
 	res, failure := c.round(ctx, offer)
-	if res == nil && (offer.isCheck || failure.report.needed > 0) {
-		req.first = c.survey(ctx, req, failure.report)
-		return c.round(ctx, req)
+	if res != nil || failure.report.needed == 0 {
+		return res, failure
 	}
-	if res != nil && res.replicas().Fallbacks > 0 {
-		c.noteDegraded()
-		if isRead && !res.isFallbackOnly() { // The round has already searched for a first owner.
-			res = c.readFromOwners(ctx, req, res)
-		}
-	}
-	return res, failure
+	req.first = c.survey(ctx, req, failure.report)
+	return c.round(ctx, req)
 }
 
-func (c *Client) noteDegraded() {
-	now := time.Now()
-	c.degradedAt.Store(&now)
-}
-
-// readFromOwners repeats a read at a node that reaches more owners, if there is one.
-func (c *Client) readFromOwners(ctx context.Context, req request, res *response) *response {
-	owners := res.replicas().Owners
-	n := c.survey(ctx, req, report{res.node, owners, owners + 1, res.header.Get("Quorate-Region")})
-	if n != res.node {
-		if other, _ := c.attempt(ctx, n, req); other != nil && other.replicas().Owners >= owners {
-			return other
-		}
+// allowDecline lets a node answer with a report if it reaches too few owners. A read allows that
+// only in doubt, because a node serves plain reads in batches.
+func (req *request) allowDecline(state nodeState) {
+	if req.isKeyRead {
+		req.mayDecline = !req.isSearch &&
+			(state.isDegraded || time.Since(state.answeredAt) > wholeTimeout)
+	} else if req.mayDecline = len(req.body) <= maxResend; !req.mayDecline {
+		req.isCheck = state.isDegraded
 	}
-	return res
 }
 
 // survey returns the node that reaches the most owners. The node of the first report wins a tie.
@@ -92,10 +72,9 @@ func (c *Client) survey(ctx context.Context, req request, first report) *node {
 	if first.reached == first.needed {
 		return first.node
 	}
-	c.noteDegraded()
 	ctx, cancel := context.WithTimeout(ctx, c.timeLeft(ctx)/3)
 	defer cancel()
-	req.isCheck = true
+	req.isCheck, req.isSpare = true, true
 	stagger(c.ranked(nil), surveyDelay, func(n *node) report {
 		if n != first.node && n.load().health != down && ctx.Err() == nil {
 			if _, failure := c.attempt(ctx, n, req); failure != nil {

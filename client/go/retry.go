@@ -106,8 +106,8 @@ func (c *Client) round(ctx context.Context, req request) (fallback *response, re
 		}
 		var res *response
 		var failure *Error
-		if req.mayHedge && i == 0 && len(nodes) > 1 {
-			res, failure = c.hedge(ctx, n, nodes[1], req)
+		if req.isKeyRead && req.seeksOwners && i == 0 { // After a survey, a hedge could change sides.
+			res, failure = c.hedge(ctx, nodes, req)
 		} else {
 			res, failure = c.attempt(ctx, n, req)
 		}

@@ -120,6 +120,8 @@ class Operation {
         this.optionsAt = lastOptionsAt();
         this.seeksOwners = Boolean(this.route) && !only && !options.if &&
             (cluster.discovery.isOn || cluster.directory.endpoints.length > 1);
+        this.mayDecline = false; // the node that has the request now
+        this.hasSurveyed = false;
         this.isOnce = false; // a step of another operation, which is not retried
         this.hedges = 0; // slow nodes that were left for another one
         this.stalls = 0;
@@ -182,14 +184,17 @@ class Operation {
         return stamp(this.bytesFor(this.link), this.id, this.deadline - now, this.isTimed);
     }
 
-    // A node that reaches too few owners declines a write, and reports how many it reaches.
-    bytesFor({ hello }) {
-        if (this.isRead || !this.seeksOwners || this.firstReply || !hello.owners_option)
+    // A node that reaches too few owners declines, and reports how many it reaches. A read allows
+    // that only in doubt, because a node serves plain reads in batches.
+    bytesFor({ hello, isPinging }) {
+        const isDegraded = hello.degraded || this.cluster.directory.topology?.down.size;
+        const isSmall = this.bytes.length <= RESEND_MAX;
+        this.mayDecline = this.seeksOwners && !this.firstReply && hello.owners_option &&
+            (isDegraded || (this.isRead ? isPinging : isSmall));
+        if (!this.mayDecline)
             return this.bytes;
-        if (this.bytes.length <= RESEND_MAX)
+        if (isSmall)
             return withOwnersFirst(this.bytes, this.optionsAt);
-        if (!hello.degraded && !this.cluster.directory.topology?.down.size)
-            return this.bytes;
         const options = { ...this.request.options, owners: 'check' };
         return pack(this.method, this.keyParams, options, true);
     }
@@ -211,7 +216,7 @@ class Operation {
     }
 
     async declined(site, { owners_reachable: reached = 0, owners_needed: needed, region }) {
-        [this.seeksOwners, this.alarm, this.tried] = [false, Infinity, []];
+        [this.seeksOwners, this.hasSurveyed, this.alarm, this.tried] = [false, true, Infinity, []];
         const better = reached < needed && await survey(this, site, reached, region);
         if (!this.isOver)
             this.try(performance.now(), better || site);
@@ -249,7 +254,8 @@ class Operation {
     // Sets when to look again for an answer.
     wait(now) {
         const left = this.deadline - now;
-        const usual = Math.max(this.cluster.patience(), PATIENCE_MS);
+        // After a survey, an early hedge could end on the wrong side of a partition.
+        const usual = this.hasSurveyed ? left : Math.max(this.cluster.patience(), PATIENCE_MS);
         const patience = this.link.isUp ? Math.min(left / 2, usual * 2 ** this.hedges) : left / 8;
         this.alarm = this.deadline + GRACE_MS;
         if (this.mayLeaveInSearch())
@@ -357,6 +363,7 @@ class Operation {
         const lacksOwners = error ? error.startsWith('UNAVAILABLE ') && !result.acks
             : result.fallback_only;
         if (result.owners_needed && this.seeksOwners) {
+            link.hello.degraded = true;
             this.declined(link.site, result);
         } else if (lacksOwners && this.route && !this.hasSearched) {
             if (!this.firstReply) // Owners that were only slow get another chance.
@@ -381,7 +388,7 @@ class Operation {
         if (this.route && !result.fallbacks)
             result.fallbacks = 0;
         const owners = this.isRead && this.seeksOwners && result.fallbacks && ownersOf(result);
-        if (owners > 0 && owners < (result.r || Infinity)) {
+        if (!this.mayDecline && owners > 0 && owners < (result.r || Infinity)) {
             this.alarm = Infinity;
             readFromOwners(this, link.site, result).then((best) => this.succeed(best));
         } else {

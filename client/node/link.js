@@ -42,6 +42,7 @@ class Link {
         this.nodeId = undefined; // from that answer
         this.hello = {}; // the latest answer to a ping
         this.pingedAt = performance.now();
+        this.isPinging = false; // so `hello` may be outdated
         this.warmAt = 0;
         this.isEnded = false;
         this.questions = new Map(); // operations by id, oldest first
@@ -116,7 +117,7 @@ class Link {
     // 1 if the node reports itself as slow, and 2 if cut off. Renews an old report.
     avoidance(now) {
         if (now > this.pingedAt + PING_MS && this.hello.owners_option) { // since release 0.8
-            this.pingedAt = now;
+            [this.pingedAt, this.isPinging] = [now, true];
             this.socket.write(PING);
         }
         return Math.min(this.hello.avoid || 0, 2);
@@ -234,7 +235,7 @@ class Link {
         const result = answer || {};
         const operation = this.questions.get(id);
         if (id === 0 && !error && (this.isUp || !this.isKnown)) // not the login
-            this.hello = result;
+            [this.hello, this.isPinging] = [result, false];
         if (id === 0 && !this.isUp) {
             this.greeted(error, result);
         } else if (operation) { // else it was given up

@@ -7,7 +7,8 @@ const { performance } = require('perf_hooks');
 
 const STAGGER_MS = 50; // before the next node is asked as well
 
-const ownersOf = ({ replies, fallbacks = 0 }) => replies - fallbacks;
+// A page of a set or hash has no count of replies.
+const ownersOf = (reply) => (reply.items ? +!reply.fallback_only : reply.replies - reply.fallbacks);
 
 async function waitAtMost(ms, promise) {
     let timer;

@@ -179,7 +179,7 @@ function pack(method, params, options, isTimed, valueMax = VALUE_MAX) {
     return packer.take();
 }
 
-// A copy of a packed write that a node declines if it reaches too few owners.
+// A copy of a packed request that a node declines if it reaches too few owners.
 function withOwnersFirst(request, optionsAt) {
     const copy = Buffer.allocUnsafe(request.length + OWNERS_FIRST.length);
     copy.set(request);

@@ -628,6 +628,18 @@ enum avoid node_avoid(const struct node *node)
     return (enum avoid)node->counts.avoid;
 }
 
+bool node_is_degraded(const struct node *node)
+{
+    return members_any_unreachable(node);
+}
+
+const char *node_local_region(const struct node *node)
+{
+    if (!node->topology)
+        return NULL;
+    return cluster_has_regions(node) ? region_own(node) : "*";
+}
+
 bool node_is_starting(const struct node *node)
 {
     return greeted_listens(node);

@@ -213,6 +213,13 @@ void node_doubt_peer(struct node *node, uint64_t id);
 // Why clients should prefer another node, as of the last upkeep.
 enum avoid node_avoid(const struct node *node);
 
+// Whether some member is unreachable.
+bool node_is_degraded(const struct node *node);
+
+// The region that `local` means at this node: "*" in a cluster without regions, NULL without a
+// cluster.
+const char *node_local_region(const struct node *node);
+
 // Whether this node's disk is hung or very slow; whether those of most other members are.
 bool node_disk_is_stalled(const struct node *node);
 bool node_peers_are_stalled(const struct node *node);

@@ -401,6 +401,10 @@ void http_respond(const struct http_response *response, struct buffer *out)
         buffer_add_format(out, "Date: %s\r\n", response->date);
     if (response->avoid)
         buffer_add_format(out, "Quorate-Avoid: %s\r\n", response->avoid);
+    if (response->region)
+        buffer_add_format(out, "Quorate-Node-Region: %s\r\n", response->region);
+    if (response->is_degraded)
+        buffer_add_format(out, "Quorate-Degraded: true\r\n");
     buffer_add_slice(out, response->headers);
     buffer_add_format(out,
                       "Cache-Control: no-store\r\nX-Content-Type-Options: nosniff\r\n"

@@ -141,9 +141,11 @@ struct http_response {
     struct slice headers; // further lines, each with its end
     struct slice body;
     bool keep_alive;
-    bool head;         // the body's size is told, the body is not
-    bool is_stream;    // the body follows later and ends with the connection
-    const char *avoid; // the value of the Quorate-Avoid header; NULL: none
+    bool head;          // the body's size is told, the body is not
+    bool is_stream;     // the body follows later and ends with the connection
+    const char *avoid;  // the value of the Quorate-Avoid header; NULL: none
+    const char *region; // the same for Quorate-Node-Region
+    bool is_degraded;
 };
 
 void http_respond(const struct http_response *response, struct buffer *out);

@@ -287,8 +287,6 @@ class Cluster:
             outcome = await self._attempt_owners_first(ask, await self._choose(ask))
             if ask.method in KEYED and not ask.searched and lacks_owners(outcome):
                 outcome = await self._search(ask) or outcome
-            if ask.is_read and ask.method in KEYED and outcome[0] is None:
-                outcome = await self._read_from_owners(ask, outcome[1]) or outcome
             error, result, sent = outcome
             topology = self.directory.topology
             if topology and ask.method in KEYED and isinstance(result, dict):
@@ -304,19 +302,26 @@ class Cluster:
     # Owners first: see "Routing" in client/README.md.
 
     async def _attempt_owners_first(self, ask: Ask, node: Node) -> Outcome:
-        """A node that reaches too few owners declines a write, and reports how many it reaches."""
-        if (ask.is_read or ask.method not in KEYED or ask.has_surveyed or "if" in ask.params[-1]
+        """A node that reaches too few owners declines, and reports how many it reaches. A read
+        allows that only in doubt, because a node serves plain reads in batches."""
+        if (ask.method not in KEYED or ask.has_surveyed or "if" in ask.params[-1]
                 or not self.settings.discover and len(ask.nodes) == 1):
             return await self._attempt(ask, node)
+        assert node.link
         topology = self.directory.topology
+        is_degraded = topology and topology.down or node.link.hello.get("degraded")
+        if ask.is_read and not is_degraded and not node.link.is_pinging:
+            outcome = await self._attempt(ask, node)
+            return not outcome[0] and await self._read_from_owners(ask, outcome[1]) or outcome
         if ask.method != "put" or len(ask.params[2]) <= RESEND_MAX:
             ask.owners = "first"
-        elif topology and topology.down or node.link and node.link.hello.get("degraded"):
+        elif is_degraded:
             ask.owners = "check"
         outcome = _, report, _ = await self._attempt(ask, node)
         ask.owners = ""
         if not count_of(report, "owners_needed"):
             return outcome
+        ask.link.hello["degraded"] = True
         if (reached := count_of(report, "owners_reachable")) < report["owners_needed"]:
             node = await self._survey(ask, node, reached, report.get("region")) or node
         ask.has_surveyed, ask.tried = True, [node] if node.link else []
@@ -533,7 +538,7 @@ class Cluster:
                 link.forget(number)
         if outcome[2] is None and ask.method != "topology":  # Discovery bypasses the queue.
             self.answered_at = loop.time()
-        if ask.is_read and outcome[2] is None and not ask.owners:
+        if ask.is_read and outcome[2] is None and ask.owners != "check":
             self._learn(loop.time() - now)
         if ask.method == "get" and outcome[0] is None and isinstance(outcome[1], dict):
             outcome[1]["source"] = node
@@ -551,7 +556,8 @@ class Cluster:
         left = ask.deadline - now
         if not ask.is_read or ask.method == "changes" or len(ask.nodes) == 1 or left < 2 * PATIENCE:
             return ask.deadline + GRACE
-        patience = self.mean + 4 * self.deviation if self.mean else left
+        # After a survey, an early hedge could end on the wrong side of a partition.
+        patience = self.mean + 4 * self.deviation if self.mean and not ask.has_surveyed else left
         return now + min(max(patience, PATIENCE) * (1 << ask.hedges), left / 2)
 
     def _look(self, ask: Ask, is_late: bool = False) -> None:
@@ -592,6 +598,8 @@ def count_of(result: Any, name: str) -> int:
 
 
 def owners_of(reply: dict[str, Any]) -> int:
+    if "replies" not in reply:  # a page of a set or hash
+        return int(not reply.get("fallback_only"))
     return count_of(reply, "replies") - count_of(reply, "fallbacks")
 
 

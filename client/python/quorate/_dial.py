@@ -60,13 +60,17 @@ async def connect(addresses: Addresses, timeout: float) -> socket.socket:
     failures: list[OSError] = []
 
     async def attempt(address: Any) -> bool:
+        opened: list[socket.socket] = []
         try:
-            with socket.socket(*address[:3]) as sock:
-                sock.setblocking(False)
-                await asyncio.get_running_loop().sock_connect(sock, address[4])
-                connected.append(sock.dup())
+            opened.append(sock := socket.socket(*address[:3]))
+            sock.setblocking(False)
+            await asyncio.get_running_loop().sock_connect(sock, address[4])
+            connected.append(opened.pop())
         except OSError as failure:
             failures.append(failure)
+        finally:
+            for unused in opened:
+                unused.close()
         return bool(connected)
 
     try:

@@ -41,6 +41,7 @@ class Link(asyncio.Protocol):
         self.node_id = ""  # of the node that answered the ping
         self.hello: dict[str, Any] = {}  # the latest answer to a ping
         self.pinged_at = self.loop.time()
+        self.is_pinging = False  # so `hello` may be outdated
         self.warm_at = 0.0
         self.waiting: dict[int, asyncio.Future[Outcome]] = {}
         self.number = 0
@@ -119,7 +120,7 @@ class Link(asyncio.Protocol):
     def avoidance(self, now: float) -> int:
         """1 if the node reports itself as slow, and 2 if cut off. Renews an old report."""
         if now > self.pinged_at + PING_INTERVAL and "owners_option" in self.hello:  # since 0.8
-            self.pinged_at = now
+            self.pinged_at, self.is_pinging = now, True
             self._send(0, PING)
         return int(self.hello.get("avoid", 0))
 
@@ -166,7 +167,7 @@ class Link(asyncio.Protocol):
                 (_, number, error, result), at = unpack(data, at)
                 self.arriving = 0
                 if number == 0 and not error:
-                    self.hello = dict(result)
+                    self.hello, self.is_pinging = dict(result), False
                 future = self.waiting.pop(number, None)
                 if future and not future.done():
                     future.set_result((error and str(error), result, None))

@@ -142,8 +142,7 @@ void status_request(struct node *node, const struct origin *origin, const struct
         status->ended_runs = fold_ended_lives(node);
     } else {
         reply->owners_option = true;
-        for (uint32_t i = 0; node->topology && i < members_count(node); i++)
-            reply->degraded |= !node_reachable(node, member_at(node, i));
+        reply->degraded = members_any_unreachable(node);
     }
     reply_send(node, origin, reply);
 }

@@ -322,6 +322,14 @@ uint32_t owners_unheard(const struct node *node, uint32_t shard)
     return ranks;
 }
 
+bool members_any_unreachable(const struct node *node)
+{
+    for (uint32_t i = 0; node->topology && i < members_count(node); i++)
+        if (!node_reachable(node, member_at(node, i)))
+            return true;
+    return false;
+}
+
 uint32_t owners_reachable(const struct node *node, uint32_t shard)
 {
     return owners_reachable_among(node, shard, RANKS_ALL);

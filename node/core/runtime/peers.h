@@ -86,4 +86,6 @@ uint32_t owners_unheard(const struct node *node, uint32_t shard);
 uint32_t owners_reachable(const struct node *node, uint32_t shard);
 uint32_t owners_reachable_among(const struct node *node, uint32_t shard, uint32_t ranks);
 
+bool members_any_unreachable(const struct node *node);
+
 #endif

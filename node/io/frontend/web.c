@@ -54,6 +54,8 @@ void web_respond(struct web_conn *conn, struct http_response *response)
         response = &scarce;
     response->date = date;
     response->avoid = node ? avoid[node_avoid(node)] : NULL;
+    response->region = node ? node_local_region(node) : NULL;
+    response->is_degraded = node && node_is_degraded(node);
     response->head = conn->is_head;
     response->keep_alive = conn->keep_alive && !conn->web->port.is_stopping;
     http_respond(response, stream_output(&conn->base.stream));

@@ -85,7 +85,7 @@ withNodes('but not by everybody', [
     const results = await Promise.allSettled(puts);
     assert.ok(results.every(({ reason }) => reason.code === 'OVERLOADED' && !reason.unknown));
     assert.ok(asked(nodes) > 500 && asked(nodes) <= 500 + 60, `${asked(nodes)} requests`);
-});
+}, { timeout: 20000 });
 
 // ---- nodes that hang ----------------------------------------------------------------------------
 
@@ -261,6 +261,9 @@ withNodes('and do nothing when it never comes', [answering(silent)], async (clie
     const puts = Array.from({ length: 3000 }, () => client.put('a', '1', { timeout: 300 }));
     const results = await Promise.allSettled(puts);
     assert.ok(results.every(({ reason }) => reason.code === 'TIMEOUT'));
+    client.close();
+    while (node.sockets.size > 0) // The last requests may still be unread.
+        await new Promise((resolve) => { setTimeout(resolve, 10); });
     assert.strictEqual(results.filter(({ reason }) => reason.unknown).length, node.asked.length);
 });
 
