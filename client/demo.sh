@@ -117,8 +117,9 @@ part_partition() {
     wait_for 'the partition to be detected' members_say 'partitioned: n1, n2 | n3, n4, n5' --all
     show "quorate-members --all $gossip" 3
     note 'Both sides accept a write to the same key. Fallback nodes replace the unreachable replicas.'
-    show "quorate put cart book -e $(address n1 client)"
-    show "quorate put cart lamp -e $(address n3 client)"
+    note 'A client that reaches both sides prefers the owners, so these two are each kept to one node.'
+    show "QUORATE_DISCOVER=no quorate put cart book -e $(address n1 client)"
+    show "QUORATE_DISCOVER=no quorate put cart lamp -e $(address n3 client)"
 }
 
 part_siblings() {

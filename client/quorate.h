@@ -360,6 +360,9 @@ struct quorate_result {
        were unreachable. The key may exist even if it was not found. With pr = 1, a get fails with
        QUORATE_UNAVAILABLE instead. */
     bool fallback_only;
+    /* How many of `replies` or `acks` are fallback nodes; the others are owners. Nodes before
+       release 0.8 do not report it, which gives 0. */
+    uint32_t fallbacks;
 };
 
 /* Frees the result of a blocking call. Accepts NULL. */
@@ -384,7 +387,7 @@ enum {
 
 struct quorate_client_options {
     uint32_t timeout_ms;    /* default request timeout; 0: 2000; at most 60000 */
-    uint32_t connect_ms;    /* for one attempt to connect; 0: 1000 */
+    uint32_t connect_ms;    /* for one attempt to connect; 0: up to the request's timeout */
     uint32_t connections;   /* per node; 0: 2; at most 16 */
     uint32_t in_flight_max; /* further requests fail with QUORATE_OVERLOADED; 0: 4096 */
     bool no_retry;          /* one attempt per request */

@@ -27,7 +27,8 @@ extern "C" {
    PEM format and are read immediately. `ca` holds the trusted certificates (NULL: the system's
    trust store), `certificate` the client's certificate (NULL: none), and `key` its private key
    (NULL: the key is in the certificate file). On QUORATE_INVALID the client is unchanged, and *why
-   is set to a message that is valid for the client's lifetime. `why` may be NULL. */
+   is set to a message that is valid for the client's lifetime. `why` may be NULL.
+   New connections use the files' current contents, or the previous ones if those are invalid. */
 int quorate_use_tls(struct quorate_client *client, const char *ca, const char *certificate,
                     const char *key, const char **why);
 

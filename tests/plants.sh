@@ -145,6 +145,7 @@ fault-ms=500,fault-length-ms=500,isolate=50,halves=50,detect-ms=200,break-ms=200
 memtable-keys=1000,local=50,each=50,sloppy=50
         ;;
     feed-*) feed_knobs "$1" ;;
+    client-*) echo library=4,nodes=5,replicas=3,moves-ms=0,fold-ms=0,clients=1,fighters=0,counting=0,seconds=4 ;;
     pipeline-*) echo "retriers=1,moves-ms=0,fold-ms=0,uncached=0,seconds=1" ;;
     removal-*) # lost messages keep deletes from the coordinators of blind writes
         echo moves-ms=0,fold-ms=0,nodes=3,replicas=3,w=2,sloppy=0,blind=50,deletes=50,loss=200000,\

@@ -11,14 +11,13 @@
 int quorate_use_login(struct quorate_client *client, const char *user,
                       struct quorate_bytes password)
 {
-    struct turn *turn = &client->turn;
     size_t size = user ? strlen(user) : 0;
 
     if (size == 0 || size > ACCESS_USER_MAX || client->requests)
         return ERR_INVALID;
-    turn->user.size = turn->password.size = 0;
-    buffer_add(&turn->user, user, size);
-    buffer_add_slice(&turn->password, slice_of_bytes(password));
+    client->user.size = client->password.size = 0;
+    buffer_add(&client->user, user, size);
+    buffer_add_slice(&client->password, slice_of_bytes(password));
     return 0;
 }
 

@@ -3,57 +3,17 @@
 #include "client/lib/api.h"
 #include "base/check.h"
 #include "base/err.h"
-#include "client/lib/levels.h"
-#include "client/lib/operation.h"
-#include "client/lib/region.h"
-#include "client/lib/types.h"
+#include "client/lib/calls.h"
+#include "client/lib/loop.h"
 #include "client/quorate_plan.h"
-#include "client/quorate_tls.h"
 #include "node/data/planner/step.h"
-#include "node/data/security/secrets.h"
-
-#include <stdlib.h>
-#include <unistd.h>
 
 // ---- starting -----------------------------------------------------------------------------------
 
-// A client that asks once does not need to know the cluster; one that asks again does.
-static bool refresh_is_due(const struct quorate_client *client)
-{
-    uint64_t age_ms = turn_now_ms() - client->refreshed_ms;
-
-    if (client->options.no_routing || client->refresh ||
-        (client->requests < 2 && !region_is_set(client)))
-        return false;
-    if (client->refreshed_ms == 0 || (region_is_set(client) && !client->topology))
-        return true;
-    if (client->outdated)
-        return age_ms >= CLIENT_REFRESH_MS_MIN;
-    return age_ms >= (client->has_member_down ? CLIENT_REFRESH_MS_DOWN : CLIENT_REFRESH_MS);
-}
-
 struct operation *ask_start(struct quorate_client *client, struct ask ask, struct quorate_done done)
 {
-    struct operation *operation;
-    struct buffer record = {0};
-
-    if (client->closing)
-        return NULL;
-    client->requests++;
-    if (!ask.ignores_levels)
-        levels_apply(client, &ask.request);
-    if (ask_has_type(&ask))
-        types_encode(&ask, &record);
-    if (region_is_set(client) && refresh_is_due(client)) // the request may have to wait for it
-        operation_refresh(client);
-    operation = operation_start(client, &ask.request, ask.address, done);
-    operation->is_record = ask.is_record;
-    buffer_done(&record);
-    if (ask.refused)
-        operation_refuse(operation, ask.refused, ask.why);
-    if (refresh_is_due(client))
-        operation_refresh(client);
-    return operation;
+    loop_stamp(client);
+    return calls_start(client, &ask, done);
 }
 
 void quorate_get_start(struct quorate_client *client, struct quorate_key key,
@@ -136,103 +96,6 @@ void quorate_status_start(struct quorate_client *client, const char *address, ui
     (void)ask_start(client, ask_node(METHOD_STATUS, address, timeout_ms), done);
 }
 
-size_t quorate_in_flight(const struct quorate_client *client)
-{
-    return client->in_flight - client->probes - (client->refresh ? 1 : 0);
-}
-
-// ---- opening and closing ------------------------------------------------------------------------
-
-// Without a loop it gets its own, for blocking calls.
-static int client_open(struct uv_loop_s *loop, const char *endpoints,
-                       const struct quorate_client_options *options, struct quorate_client **out)
-{
-    struct quorate_client *client = memory_new(sizeof *client);
-    int err = client_init(client, endpoints, options);
-
-    if (!err && !loop && uv_loop_init(&client->own_loop))
-        err = ERR_IO;
-    if (err) {
-        client_done(client);
-        free(client);
-        return err;
-    }
-    client->blocking = !loop;
-    turn_init(&client->turn, loop ? loop : &client->own_loop, client_ended);
-    *out = client;
-    return 0;
-}
-
-int quorate_attach(struct uv_loop_s *loop, const char *endpoints,
-                   const struct quorate_client_options *options, struct quorate_client **out)
-{
-    return client_open(loop, endpoints, options, out);
-}
-
-int quorate_open(const char *endpoints, const struct quorate_client_options *options,
-                 struct quorate_client **out)
-{
-    return client_open(NULL, endpoints, options, out);
-}
-
-void quorate_close(struct quorate_client *client)
-{
-    struct operation *operation;
-    struct site *site;
-
-    if (!client || client->closing)
-        return;
-    client->closing = true;
-    while ((operation = TAILQ_FIRST(&client->operations)))
-        operation_abort(operation);
-    TAILQ_FOREACH(site, &client->sites, entry)
-        site_close(site);
-    turn_close(&client->turn);
-    if (!client->blocking)
-        return;
-    (void)uv_run(&client->own_loop, UV_RUN_DEFAULT);
-    check(uv_loop_close(&client->own_loop) == 0);
-    free(client);
-}
-
-uint64_t client_certificate_end_ms(const struct quorate_client *client)
-{
-    return client->turn.hub.tls ? client->turn.hub.tls->end_ms : 0;
-}
-
-int quorate_use_tls(struct quorate_client *client, const char *ca, const char *certificate,
-                    const char *key, const char **why)
-{
-    const struct tls_files files = {.ca = ca, .certificate = certificate, .key = key};
-    struct tls_context *context = NULL;
-    int err = ERR_INVALID;
-
-    client->complaint.size = 0;
-    if (client->requests)
-        buffer_add_format(&client->complaint, "this must be set before the first request");
-    else
-        err = tls_context_new(&files, &context, &client->complaint);
-    if (!err)
-        hub_set_tls(&client->turn.hub, context);
-    tls_context_release(context);
-    buffer_add_u8(&client->complaint, 0);
-    if (why)
-        *why = (const char *)client->complaint.data;
-    return err;
-}
-
-int quorate_use_secrets(struct quorate_client *client, const char *directory, const char **why)
-{
-    struct arena arena = {0};
-    const char *ca = arena_text(&arena, "%s/" SECRETS_CA, directory);
-    const char *certificate = arena_text(&arena, "%s/" SECRETS_ADMIN_CERT, directory);
-    int err =
-        quorate_use_tls(client, ca, access(certificate, F_OK) ? NULL : certificate, NULL, why);
-
-    arena_done(&arena);
-    return err;
-}
-
 // ---- calls that wait ----------------------------------------------------------------------------
 
 // The same operations on a loop of the client's own, which runs only during a call. What happened
@@ -268,13 +131,13 @@ static struct quorate_result *call_start(struct quorate_client *client, struct a
 static void calls_look(struct quorate_client *client)
 {
     if (client->blocking)
-        (void)uv_run(&client->own_loop, UV_RUN_NOWAIT);
+        (void)uv_run(&loop_of(client)->own_loop, UV_RUN_NOWAIT);
 }
 
 static void calls_wait(struct quorate_client *client, const size_t *done, size_t count)
 {
     while (*done < count)
-        (void)uv_run(&client->own_loop, UV_RUN_ONCE);
+        (void)uv_run(&loop_of(client)->own_loop, UV_RUN_ONCE);
 }
 
 void client_pin(struct quorate_client *client, uint64_t *cluster)

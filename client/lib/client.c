@@ -6,16 +6,11 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "base/text.h"
-#include "client/lib/operation.h"
-#include "client/lib/region.h"
 #include "client/quorate_location.h"
-#include "net/secret.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-
-enum { CHOICES_MAX = 64 };
 
 // ---- sites --------------------------------------------------------------------------------------
 
@@ -45,34 +40,48 @@ static struct site *site_find(struct quorate_client *client, const char *address
     return NULL;
 }
 
-// The site of a normal address, made when there is none.
-static struct site *client_site(struct quorate_client *client, const char *address)
+struct site *client_site(struct quorate_client *client, const char *address)
 {
     struct site *site = site_find(client, address);
 
     if (site)
         return site;
     site = memory_new(sizeof *site);
-    site->turn = &client->turn;
+    site->client = client;
     site->id = ++client->last_site_id;
     (void)snprintf(site->address, sizeof site->address, "%s", address);
     site->links_max = client->options.connections;
-    site->connect_ms = client->options.connect_ms;
     TAILQ_INSERT_TAIL(&client->sites, site, entry);
     client->site_count++;
     return site;
 }
 
-// Also through links that it has left.
-static bool site_is_asked(const struct quorate_client *client, const struct site *site)
+struct site *client_site_by_id(const struct quorate_client *client, uint32_t id)
 {
-    const struct operation *operation;
+    struct site *site = id ? TAILQ_FIRST(&client->sites) : NULL;
 
-    TAILQ_FOREACH(operation, &client->operations, entry) {
-        if (operation->state == OPERATION_ASKING && operation->site == site)
-            return true;
+    while (site && site->id != id)
+        site = TAILQ_NEXT(site, entry);
+    return site;
+}
+
+struct site *client_next_probe(struct quorate_client *client)
+{
+    struct site *site = client->wants_pings ? TAILQ_FIRST(&client->sites) : NULL;
+
+    for (; site; site = TAILQ_NEXT(site, entry)) {
+        for (uint32_t i = 0; site->wants_ping && i < site->link_count; i++)
+            link_ping(site->links[i]);
+        site->wants_ping = false;
+        if (site->wants_probe) {
+            site->wants_probe = false;
+            site->probing = true;
+            site->pinged_us = client->now_us;
+            return site;
+        }
     }
-    return false;
+    client->wants_pings = false;
+    return NULL;
 }
 
 // Sites that are neither named by the application nor advertised go once nothing is under way.
@@ -83,7 +92,7 @@ static void sites_sweep(struct quorate_client *client)
     while (site) {
         struct site *next = TAILQ_NEXT(site, entry);
 
-        if (!site->endpoint && !site->advertised && !site_is_asked(client, site)) {
+        if (!site->endpoint && !site->advertised && !site->questions) {
             site_close(site);
             TAILQ_REMOVE(&client->sites, site, entry);
             client->site_count--;
@@ -157,242 +166,47 @@ bool client_is_torn(struct quorate_client *client, struct buffer *why)
     return false;
 }
 
-// ---- choosing -----------------------------------------------------------------------------------
+// ---- what replies reveal ------------------------------------------------------------------------
 
-static uint32_t times_tried(const struct wish *wish, uint64_t id)
+void client_observe(struct quorate_client *client, const struct question *question,
+                    const struct reply *reply, bool is_timed)
 {
-    uint32_t times = 0;
+    uint64_t took_us = client->now_us - question->started_us;
+    struct site *site = question->site;
+    int err = reply->owners.needed ? 0 : reply->err;
 
-    for (uint32_t i = 0; i < wish->tried_count; i++)
-        times += wish->tried[i] == id;
-    return times;
+    site_answered(site);
+    site->was_slow |= took_us > SITE_SLOW_US || err == ERR_UNAVAILABLE;
+    site->suspect = err == ERR_TIMEOUT;
+    if (err == ERR_SHUTDOWN)
+        site_failed(site); // what is sent to it now may meet a closed connection
+    if (reply->method == METHOD_GET)
+        patience_learn(&client->patience, took_us);
+    if (!err && reply->method == METHOD_CHANGES)
+        client->feed_site = site->id;
+    if (!err && is_timed)
+        speed_measure(&site->speed, client->now_us, took_us);
+    if (!err && reply->method == METHOD_PING && !question->request->about)
+        site_pinged(site, reply);
+    client->is_degraded |= reply->fallbacks || reply->owners.reachable < reply->owners.needed;
+    client->outdated |= reply->fallback_only || err == ERR_NOT_SERVING || err == ERR_UNAVAILABLE ||
+                        err == ERR_SHUTDOWN || err == ERR_STALE || err == ERR_NO_CLUSTER ||
+                        (client->topology && reply->epoch > client->topology->epoch);
 }
 
-// The owners of what is wished for: member indices, or NULL when they are not known.
-static const uint16_t *owners_of(const struct quorate_client *client, const struct wish *wish)
+bool client_lost_login(struct quorate_client *client, const struct reply *reply, bool is_old_link)
 {
-    const struct topology *topology = client->topology;
-    struct key key;
-
-    if (!topology || client->options.no_routing)
-        return NULL;
-    if (wish->has_shard)
-        return wish->shard < topology->shards ? topology_owners(topology, wish->shard) : NULL;
-    if (!wish->has_key)
-        return NULL;
-    if (key_make(topology->seed, topology->shards, wish->bucket, wish->key, &key))
-        return NULL;
-    return topology_owners(topology, key.shard);
-}
-
-static void probe_done(void *data, const struct quorate_result *result)
-{
-    struct quorate_client *client = data;
-
-    (void)result;
-    client->probes -= 1;
-}
-
-// Whether a site can serve again is found out by pings, not at the expense of requests.
-static void site_probe(struct quorate_client *client, struct site *site)
-{
-    struct request ping;
-
-    if (site->probing || client->closing)
-        return;
-    site->probing = true;
-    site->pinged_us = turn_now_us();
-    client->probes += 1;
-    request_init(&ping, METHOD_PING);
-    (void)operation_start(client, &ping, site->address, (struct quorate_done){probe_done, client});
-}
-
-static struct choice choice_of(struct quorate_client *client, struct site *site,
-                               const struct wish *wish)
-{
-    if (site_is_due_back(site))
-        site_probe(client, site);
-    return (struct choice){.alive = !(site->member && site->away),
-                           .linked = true,
-                           .failed = site->failures > 0 || (site->starting && !wish->member),
-                           .silent = site_silent(site),
-                           .tried = times_tried(wish, site->id)};
-}
-
-// A slow owner gets one request now and then, and with it a ping that measures it. Only the chosen
-// site is pinged: a blocking client would not read another site's answer until its next call.
-static struct site *choose_fast(struct quorate_client *client, struct site *const *sites,
-                                struct choice *choices, uint32_t count)
-{
-    uint64_t expected_us[REPLICAS_MAX];
-    uint64_t best_us = UINT64_MAX;
-    uint64_t now_us = turn_now_us();
+    const struct slice ending = slice_of_text("log in again"), text = reply->text;
     struct site *site;
 
-    for (uint32_t i = 0; i < count; i++) {
-        expected_us[i] = speed_expected_us(&sites[i]->speed, now_us);
-        best_us = expected_us[i] < best_us ? expected_us[i] : best_us;
-    }
-    for (uint32_t i = 0; i < count; i++)
-        choices[i].slow =
-            !speed_is_near(expected_us[i], best_us) && !site_is_unmeasured(sites[i], now_us);
-    site = sites[route_choose(choices, count, &client->rng)];
-    if (count > 1 && site_is_unmeasured(site, now_us) && site_is_connected(site))
-        site_probe(client, site);
-    return site;
-}
-
-static struct site *choose_owner(struct quorate_client *client, const struct wish *wish,
-                                 const uint16_t *owners)
-{
-    struct choice choices[REPLICAS_MAX];
-    struct site *sites[REPLICAS_MAX];
-    uint32_t count = 0;
-
-    for (uint32_t rank = 0; rank < client->topology->replicas; rank++) {
-        const struct member_view *view = &client->views[owners[rank]];
-        struct site *site = client->view_sites[owners[rank]];
-        struct choice choice;
-
-        if (!site || region_excludes(client, wish, site))
-            continue;
-        choice = choice_of(client, site, wish);
-        choice.alive = view->state == MEMBER_ALIVE;
-        choice.linked = view->linked;
-        choice.foreign = client->zone[0] && strcmp(view->member.zone, client->zone) != 0;
-        // An owner that is reported as down may only be on the other side of a partition.
-        if (site->unconfirmed && !choice.failed)
-            site_probe(client, site);
-        if (choice.tried || choice.failed || choice.silent ||
-            (!choice.alive && (site->unconfirmed || !site_is_connected(site))))
-            continue;
-        sites[count] = site;
-        choices[count++] = choice;
-        if (wish->first && choice.alive)
-            break;
-    }
-    return count > 0 ? choose_fast(client, sites, choices, count) : NULL;
-}
-
-// Any site, in rotation when there are more than could be weighed at once.
-static struct site *choose_any(struct quorate_client *client, const struct wish *wish)
-{
-    bool all = client->topology && !client->options.no_routing;
-    bool is_missing = region_is_missing(client, wish); // the request is about to be refused
-    struct choice choices[CHOICES_MAX];
-    struct site *sites[CHOICES_MAX];
-    uint32_t count = 0;
-    struct site *site;
-
+    if (reply->err != ERR_DENIED || !client->user.size || text.size < ending.size ||
+        !slice_equal(slice_of(text.data + text.size - ending.size, ending.size), ending))
+        return false;
     TAILQ_FOREACH(site, &client->sites, entry) {
-        if ((!site->endpoint && !(all && site->member)) ||
-            (!is_missing && region_excludes(client, wish, site)))
-            continue;
-        sites[count] = site;
-        choices[count] = choice_of(client, site, wish);
-        // Behind a tunnel, every address that has not been tried yet costs another wait.
-        choices[count].linked = !wish->tried_count || site->endpoint || site_is_connected(site);
-        // A feed that moved between the sides of a partition could continue on neither.
-        choices[count].owner =
-            wish->is_feed && (client->feed_site ? site->id == client->feed_site : site->endpoint);
-        // An update writes on the side of a partition that it has read.
-        if (wish->has_key && client->update_source &&
-            strcmp(site->address, client->update_source) == 0) {
-            choices[count].owner = choices[count].alive = true;
-            choices[count].failed = site->failures > 0; // even if it is still starting
-        }
-        if (++count == CHOICES_MAX)
-            break;
+        for (uint32_t i = site->link_count; i > 0 && !is_old_link; i--)
+            link_leave(site->links[i - 1]);
     }
-    check(count > 0); // an endpoint is always there
-    site = sites[route_choose(choices, count, &client->rng)];
-    TAILQ_REMOVE(&client->sites, site, entry);
-    TAILQ_INSERT_TAIL(&client->sites, site, entry);
-    return site;
-}
-
-static bool is_way_to(const struct site *site, uint64_t member)
-{
-    return site->endpoint || site->node == member;
-}
-
-// A site that leads to the member itself; failing that, an endpoint that relays to it.
-static struct site *choose_way(struct quorate_client *client, const struct wish *wish)
-{
-    struct choice choices[2];
-    struct site *best = NULL;
-    struct site *site;
-
-    TAILQ_FOREACH(site, &client->sites, entry) {
-        if (!is_way_to(site, wish->member))
-            continue;
-        choices[1] = choice_of(client, site, wish);
-        choices[1].alive = true; // gossip may be wrong about exactly the member in question
-        choices[1].owner = site_leads_to(site, wish->member);
-        choices[1].linked = site_is_connected(site);
-        if (best && route_choose(choices, 2, &client->rng) == 0)
-            continue;
-        choices[0] = choices[1];
-        best = site;
-    }
-    return best;
-}
-
-struct site *client_choose(struct quorate_client *client, const struct wish *wish)
-{
-    const uint16_t *owners;
-    struct site *site = NULL;
-
-    if (wish->address)
-        return client_site(client, wish->address);
-    if (wish->member)
-        return choose_way(client, wish);
-    owners = owners_of(client, wish);
-    if (owners)
-        site = choose_owner(client, wish, owners);
-    return site ? site : choose_any(client, wish);
-}
-
-struct site *client_choose_untried(struct quorate_client *client, const struct wish *wish)
-{
-    const uint16_t *owners = owners_of(client, wish);
-    struct choice choices[2];
-    struct site *best = NULL;
-    struct site *site;
-
-    TAILQ_FOREACH(site, &client->sites, entry) {
-        bool is_owner = false;
-
-        for (uint32_t rank = 0; owners && rank < client->topology->replicas; rank++)
-            is_owner |= client->view_sites[owners[rank]] == site;
-        if ((!is_owner && (!site->endpoint || wish->tried_count >= RETRY_ATTEMPTS_MAX)) ||
-            site->failures > 1 || times_tried(wish, site->id) ||
-            region_excludes(client, wish, site))
-            continue;
-        choices[1] = (struct choice){.owner = is_owner,
-                                     .failed = site->failures > 0,
-                                     .silent = site_silent(site),
-                                     .linked = site_is_connected(site)};
-        if (best && route_choose(choices, 2, &client->rng) == 0)
-            continue;
-        choices[0] = choices[1];
-        best = site;
-    }
-    return best;
-}
-
-uint32_t client_choices(const struct quorate_client *client, const struct wish *wish)
-{
-    const struct site *site;
-    uint32_t count = 0;
-
-    if (wish->address)
-        return 1;
-    TAILQ_FOREACH(site, &client->sites, entry)
-        count += wish->member
-                     ? is_way_to(site, wish->member)
-                     : (site->endpoint || site->member) && !region_excludes(client, wish, site);
-    return count;
+    return true;
 }
 
 // ---- the topology -------------------------------------------------------------------------------
@@ -453,6 +267,7 @@ void client_learn(struct quorate_client *client, const struct reply *reply)
         client->view_sites = memory_new(heard->member_count * sizeof *client->view_sites);
     }
     views_take(client, reply);
+    client->is_degraded |= client->has_member_down;
     sites_sweep(client);
 }
 
@@ -491,8 +306,6 @@ static void options_take(struct quorate_client *client,
         mine->timeout_ms = TIMEOUT_MS_DEFAULT;
     if (mine->timeout_ms > TIMEOUT_MS_MAX)
         mine->timeout_ms = TIMEOUT_MS_MAX;
-    if (mine->connect_ms == 0)
-        mine->connect_ms = CLIENT_CONNECT_MS;
     if (mine->connections == 0)
         mine->connections = CLIENT_CONNECTIONS;
     if (mine->connections > SITE_LINKS_MAX)
@@ -522,40 +335,18 @@ void client_done(struct quorate_client *client)
     result_box_done(&client->box);
     buffer_done(&client->feed_cursor);
     buffer_done(&client->feed_handle);
-    buffer_done(&client->complaint);
-    secret_forget(&client->turn.user);
-    secret_forget(&client->turn.password);
-}
-
-void client_ended(struct turn *turn)
-{
-    struct quorate_client *client;
-
-    client = (struct quorate_client *)((char *)turn - offsetof(struct quorate_client, turn));
-    client_done(client);
-    if (!client->blocking)
-        free(client); // else by quorate_close, after its loop
-}
-
-static uint64_t random_seed(void)
-{
-    uint64_t seed = 0;
-
-    if (uv_random(NULL, NULL, &seed, sizeof seed, 0, NULL) != 0)
-        seed = uv_hrtime();
-    return seed;
+    heap_done(&client->timers);
 }
 
 int client_init(struct quorate_client *client, const char *endpoints,
-                const struct quorate_client_options *options)
+                const struct quorate_client_options *options, const struct client_driver *driver,
+                uint64_t seed)
 {
+    client->driver = driver;
     TAILQ_INIT(&client->sites);
     TAILQ_INIT(&client->operations);
     options_take(client, options);
-    rng_init(&client->rng, random_seed());
+    rng_init(&client->rng, seed);
     retry_budget_init(&client->budget);
-    (void)quorate_use_zone(client, getenv("QUORATE_ZONE")); // too long a name is no member's zone
-    if (getenv("QUORATE_REGION"))
-        (void)snprintf(client->region, sizeof client->region, "%s", getenv("QUORATE_REGION"));
     return endpoints_read(client, endpoints);
 }

@@ -27,21 +27,25 @@ struct operation;
 TAILQ_HEAD(operation_list, operation);
 
 struct quorate_client {
-    struct turn turn;
-    uv_loop_t own_loop;
-    bool blocking; // the loop is its own
+    const struct client_driver *driver;
+    uint64_t now_us; // monotonic
+    struct heap timers;
+    struct buffer user, password; // by which connections log in; an empty user: they do not
+    bool compare_clusters;        // a link has come up, or links led to several clusters
+    bool wants_pings;             // some site does
+    bool blocking;                // the loop is its own
     bool closing;
-    struct quorate_client_options options;       // defaults filled in
+    struct quorate_client_options options;       // defaults filled in, but for connect_ms
     char zone[sizeof((struct member *)0)->zone]; // whose owners are preferred; "": none
     struct rng rng;
     struct retry_budget budget;
     struct patience patience; // of reads
     struct site_list sites;
     uint32_t site_count;
-    uint64_t last_site_id;
+    uint32_t last_site_id;
     struct operation_list operations;
     size_t in_flight;
-    size_t probes;                    // of them our own, see client.c
+    size_t probes;                    // of them, the client's own pings
     struct result_box box;            // the result being shown to a callback
     char region[REGION_SIZE_MAX + 2]; // see region.h; "": none. Too long a name matches no member
     struct bucket_levels *levels;     // see levels.h
@@ -54,6 +58,8 @@ struct quorate_client {
     uint64_t refreshed_ms;     // when the topology was asked for last; 0: never
     bool outdated;             // something suggests that it has changed
     bool has_member_down;
+    bool is_degraded;           // some member was unreachable, and no ping has said otherwise since
+    uint64_t ordering_until_ms; // until then, a write may be waiting for a check or a survey
     // Not NULL: the one cluster that may be served, set by the first endpoint that has one. The
     // clients of a command share it, so that a dump cannot continue in another cluster.
     uint64_t *pinned;
@@ -62,36 +68,31 @@ struct quorate_client {
     struct buffer feed_cursor; // of that page
     struct buffer feed_handle; // for that cursor; empty: there is none, or it was used
     struct operation *refresh; // asking for it now
-    struct buffer complaint;   // of the last quorate_use_tls
 };
+
+static inline uint64_t client_now_ms(const struct quorate_client *client)
+{
+    return client->now_us / 1000;
+}
 
 // An address as it is shown and compared: "host:port". ERR_INVALID.
 int address_normal(const char *text, char out[SITE_ADDRESS_MAX]);
 
-// What a request asks to be sent to.
-struct wish {
-    const char *address; // this one only, or NULL
-    uint64_t member;     // this member must answer, directly or through an endpoint; 0: any
-    bool has_key;        // owners of this key are preferred
-    struct slice bucket;
-    struct slice key;
-    bool first;     // the first of them that is well, which leads
-    bool has_shard; // owners of this shard are preferred
-    uint32_t shard;
-    bool is_feed; // the site that served the last page is preferred, and at first an endpoint
-    const uint64_t *tried; // ids of sites asked already
-    uint32_t tried_count;
-};
+// The site of a normal address, which is created if there is none.
+struct site *client_site(struct quorate_client *client, const char *address);
+struct site *client_site_by_id(const struct quorate_client *client, uint32_t id); // or NULL
 
-// Never NULL.
-struct site *client_choose(struct quorate_client *client, const struct wish *wish);
+// Pings the marked sites that are connected and healthy. Returns another marked site, for which the
+// caller must start a ping as an operation, or NULL.
+struct site *client_next_probe(struct quorate_client *client);
 
-// The next node that may reach the key's owners: an owner, even one that is reported as down, or
-// else one of a few endpoints. NULL if all of them were tried or have failed repeatedly.
-struct site *client_choose_untried(struct quorate_client *client, const struct wish *wish);
+// Notes what a reply says about its node and about the cluster.
+void client_observe(struct quorate_client *client, const struct question *question,
+                    const struct reply *reply, bool is_timed);
 
-// How many different sites the wish allows.
-uint32_t client_choices(const struct quorate_client *client, const struct wish *wish);
+// Whether the node did nothing because the user's password was set again. That ends the logins of
+// all connections, so they are replaced, unless the reply came on one that has been replaced.
+bool client_lost_login(struct quorate_client *client, const struct reply *reply, bool is_old_link);
 
 // A client serves one cluster. True when the connections to its endpoints lead to several, or to
 // another than the pinned one; appends a sentence that names two. When they all lead to another
@@ -103,16 +104,13 @@ void client_learn(struct quorate_client *client, const struct reply *reply);
 
 // Fills a zeroed client; nothing is sent. ERR_INVALID: no endpoint, or a malformed one.
 // client_done in any case; it frees what an unopened or ended client holds.
+int client_init(struct quorate_client *client, const char *endpoints,
+                const struct quorate_client_options *options, const struct client_driver *driver,
+                uint64_t seed);
 void client_done(struct quorate_client *client);
 
 // A blocking call of any request but those for keys.
 int client_call(struct quorate_client *client, const struct request *request,
                 struct quorate_result **out);
-
-// For turn.ended: no handle is open any more.
-void client_ended(struct turn *turn);
-
-int client_init(struct quorate_client *client, const char *endpoints,
-                const struct quorate_client_options *options);
 
 #endif

@@ -3,7 +3,7 @@
 
 #include "node/data/feed/patch.h"
 
-void handle_choose(struct operation *operation)
+void handle_choose(struct operation *operation, const struct site *site)
 {
     struct quorate_client *client = operation->client;
     struct slice *sent = &operation->request.feed.cursor;
@@ -11,8 +11,8 @@ void handle_choose(struct operation *operation)
     if (operation->handle.size) {
         *sent = operation->cursor;
         buffer_done(&operation->handle);
-    } else if (operation->attempts == 1 && client->feed_handle.size &&
-               operation->site->id == client->feed_site &&
+    } else if (operation->attempts.count == 1 && client->feed_handle.size &&
+               site->id == client->feed_site &&
                slice_equal(*sent, buffer_slice(&client->feed_cursor))) {
         operation->cursor = *sent;
         buffer_add_slice(&operation->handle, buffer_slice(&client->feed_handle));

@@ -7,7 +7,7 @@
 #include "client/lib/operation.h"
 
 // Before each attempt of a `changes` request: chooses between the cursor and the handle.
-void handle_choose(struct operation *operation);
+void handle_choose(struct operation *operation, const struct site *site);
 
 // Gives a successful reply its full cursor, in the arena, and keeps the new handle. ERR_PROTOCOL.
 int handle_take(struct operation *operation, struct arena *arena, struct reply *reply);

@@ -13,6 +13,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "client/lib/api.h"
+#include "client/lib/loop.h"
 #include "client/lib/operation.h"
 #include "node/data/listed.h"
 
@@ -77,15 +78,17 @@ static void source_ask(struct source *source, struct slice after)
         request.list.items_max = PAGE;
     source->asked = true;
     source->keys->waiting += 1;
+    loop_stamp(source->keys->client);
     source->operation =
-        operation_start(source->keys->client, &request, NULL, quorate_done(source_told, source));
+        operation_create(source->keys->client, &request, quorate_done(source_told, source));
     source->operation->box = &source->box;
+    operation_start(source->operation, NULL);
 }
 
 static void keys_wait(struct keys *keys, size_t waiting_max)
 {
     while (keys->waiting > waiting_max)
-        (void)uv_run(&keys->client->own_loop, UV_RUN_ONCE);
+        (void)uv_run(&loop_of(keys->client)->own_loop, UV_RUN_ONCE);
 }
 
 static void grace_ended(struct alarm *alarm)
@@ -111,9 +114,9 @@ static void sources_ask(struct keys *keys, bool well)
     while (keys->waiting && tellers_short(keys->topology, keys->tellers, keys->wanted))
         keys_wait(keys, keys->waiting - 1);
     keys->grace.ring = grace_ended;
-    alarm_set(&keys->client->turn, &keys->grace, turn_now_ms() + LISTED_GRACE_MS);
+    alarm_set(&loop_of(keys->client)->turn, &keys->grace, turn_now_ms() + LISTED_GRACE_MS);
     keys_wait(keys, 0);
-    alarm_clear(&keys->client->turn, &keys->grace);
+    alarm_clear(&loop_of(keys->client)->turn, &keys->grace);
 }
 
 // ---- all of them --------------------------------------------------------------------------------

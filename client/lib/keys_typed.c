@@ -7,8 +7,8 @@
 // that begin alike stand together only where they have the same size: so for a prefix each size
 // that there is is looked for, and listed by itself.
 #include "base/check.h"
-#include "client/lib/client.h"
 #include "client/lib/keys.h"
+#include "client/lib/loop.h"
 #include "node/data/group.h"
 
 #include <stdlib.h>

@@ -6,7 +6,7 @@
 // values, so until then a random expiry time, the claim, identifies a contender's write.
 #include "base/check.h"
 #include "base/err.h"
-#include "client/lib/client.h"
+#include "client/lib/loop.h"
 #include "client/lib/update.h"
 #include "client/quorate_lock.h"
 

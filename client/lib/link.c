@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A link goes up, serves and goes down, once:
 //
-//      look up the name ─▶ connect to its first address ─▶ greeting ─▶ up ─▶ closing ─▶ freed
-//                            ▲  failed: the next address                        ▲
-//                            └──────────────────┘  none left, or too late ──────┘
+//      RESOLVING ─▶ CONNECTING ─▶ GREETING ─▶ UP ─▶ CLOSING, which any state can enter
 //
 // The greeting is a ping with id 0, and a login with the same id where the client has a user. Under
 // this id a node also says that it takes no more connections, whatever it was asked.
@@ -15,27 +13,29 @@
 // A link that says nothing to a question until it is too late is left: it is asked nothing more and
 // closes with its last question. Its site opens another for what comes next.
 //
-// A stream counts what it has handed to the system, what libuv keeps for it included: so "sent" may
-// be said of a question that never left, but never the other way round. A question that was only
-// partly handed over has had no effect: its node sees a frame without an end.
+// The driver counts the bytes that it has handed to the system, queued ones included. So a question
+// that never left may count as sent, but never the other way round. A question that was only partly
+// handed over has had no effect: its node sees a frame without an end.
 #include "client/lib/link.h"
 
 #include "base/check.h"
 #include "base/err.h"
-#include "base/text.h"
+#include "client/lib/client.h"
 #include "node/data/status.h"
 #include "node/wire/client.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
-enum { BUFFER_KEEP = 1 << 20, GREETING_ID = 0, LOGIN_MS = 1500 };
-
-static struct link *link_of(struct stream *stream)
-{
-    return (struct link *)((char *)stream - offsetof(struct link, stream));
-}
+enum {
+    GREETING_ID = 0,
+    LOGIN_MS = 1500,
+    IDLE_MS = 500,
+    LARGE_REPLY = 32 << 10,
+    LARGE_VALUE = 64 << 10
+};
 
 // ---- going down ---------------------------------------------------------------------------------
 
@@ -51,18 +51,10 @@ static void site_leave(struct link *link)
     }
 }
 
-// The memory goes when nothing of libuv points to it any more.
-static void link_try_free(struct link *link)
+void link_free(struct link *link)
 {
-    struct turn *turn = link->turn;
-
-    if (link->is_open || link->looking_up)
-        return;
-    if (link->found)
-        uv_freeaddrinfo(link->found);
     table_done(&link->by_id);
     free(link);
-    turn_release(turn);
 }
 
 static void questions_fail(struct link *link, int err, const char *why)
@@ -78,7 +70,7 @@ static void questions_fail(struct link *link, int err, const char *why)
     }
 }
 
-static void link_fail(struct link *link, int err, const char *why)
+void link_fail(struct link *link, int err, const char *why)
 {
     if (link->state == LINK_CLOSING)
         return;
@@ -87,14 +79,10 @@ static void link_fail(struct link *link, int err, const char *why)
         link->site->denied = err == ERR_DENIED;
     }
     link->state = LINK_CLOSING;
-    alarm_clear(link->turn, &link->patience);
+    client_timer_clear(link->client, &link->timer);
     site_leave(link);
     questions_fail(link, err, why);
-    if (link->looking_up)
-        (void)uv_cancel((uv_req_t *)&link->lookup); // its callback comes in any case
-    if (link->is_open)
-        stream_close(&link->stream, 0);
-    link_try_free(link);
+    link->client->driver->close(link);
 }
 
 void link_close(struct link *link)
@@ -104,19 +92,49 @@ void link_close(struct link *link)
 
 // ---- greeting -----------------------------------------------------------------------------------
 
+// A declined write is sent again, and must still meet its deadline. So a large value is not offered
+// but preceded by a check, and only when the cluster shows signs of a fault. Frequent reads also
+// wait for those signs, because the option keeps them off the node's fastest path.
+static enum owners_rule owners_rule_of(const struct link *link, const struct question *question,
+                                       uint32_t left_ms)
+{
+    const struct quorate_client *client = link->client;
+    const struct speed *speed = &question->site->speed;
+    bool was_idle = client_now_ms(client) > link->alive_ms + IDLE_MS;
+
+    if (!link->has_owners_option || left_ms < question->request->timeout_ms / 2 ||
+        (speed_is_known(speed) && speed_round_trip_us(speed) / 1000 > left_ms / 3))
+        return OWNERS_ANY;
+    if (client->topology && client->topology->member_count <= client->topology->replicas)
+        return OWNERS_ANY; // there are no fallback nodes
+    if (request_write(question->request)->value.size > LARGE_VALUE)
+        return client->is_degraded ? OWNERS_CHECK : OWNERS_ANY;
+    return client->is_degraded || was_idle || method_writes(question->request->method)
+               ? OWNERS_FIRST
+               : OWNERS_ANY;
+}
+
 static void question_send(struct link *link, struct question *question)
 {
-    struct buffer *out = stream_output(&link->stream);
+    struct buffer *out = link->client->driver->output(link);
     struct request request = *question->request;
-    uint64_t waited_ms = turn_now_ms() - question->asked_ms;
+    uint64_t waited_ms = client_now_ms(link->client) - question->asked_ms;
     size_t before = out->size;
 
     request.timeout_ms =
         waited_ms < request.timeout_ms ? request.timeout_ms - (uint32_t)waited_ms : 1;
     if (request.about == link->node)
         request.about = 0;
+    if (request.owners == OWNERS_FIRST)
+        request.owners = owners_rule_of(link, question, request.timeout_ms);
+    if (request.owners == OWNERS_CHECK && request.method == METHOD_PUT)
+        request.write.value.size = 0;
     request_encode(question->id, &request, out);
     link->queued += out->size - before;
+    question->owners = request.owners;
+    if (request.owners == OWNERS_CHECK)
+        link->client->ordering_until_ms =
+            MAX(link->client->ordering_until_ms, client_now_ms(link->client) + request.timeout_ms);
     question->end = link->queued;
     question->asked_ms += waited_ms;
     question->heard = link->heard;
@@ -124,13 +142,13 @@ static void question_send(struct link *link, struct question *question)
 
 static void greeting_send(struct link *link, enum method method)
 {
-    struct buffer *out = stream_output(&link->stream);
+    struct buffer *out = link->client->driver->output(link);
     size_t before = out->size;
     struct request request;
 
     request_init(&request, method);
-    request.login.user = buffer_slice(&link->turn->user);
-    request.login.password = buffer_slice(&link->turn->password);
+    request.login.user = buffer_slice(&link->client->user);
+    request.login.password = buffer_slice(&link->client->password);
     request_encode(GREETING_ID, &request, out);
     link->queued += out->size - before;
 }
@@ -140,14 +158,15 @@ static void greeted(struct link *link)
     struct question *question = TAILQ_FIRST(&link->questions);
 
     link->state = LINK_UP;
-    alarm_clear(link->turn, &link->patience);
-    link->turn->compare_clusters = true;
+    client_timer_clear(link->client, &link->timer);
+    link->client->compare_clusters = true;
     if (link->site)
         site_answered(link->site);
     while (question) {
         struct question *next = TAILQ_NEXT(question, entry);
 
-        question->greeted(question);
+        if (question->greeted)
+            question->greeted(question);
         if (question->link == link)
             question_send(link, question);
         question = next;
@@ -203,11 +222,13 @@ void link_leave_stranger(struct link *link)
 
 static void stranger_refuse(struct link *link)
 {
-    (void)snprintf(link->why, sizeof link->why,
+    char why[128];
+
+    (void)snprintf(why, sizeof why,
                    "a different node answers at this address (node %016" PRIx64
                    " of cluster %016" PRIx64 ")",
                    link->node, link->cluster);
-    link_fail(link, ERR_CONNECT, link->why);
+    link_fail(link, ERR_CONNECT, why);
 }
 
 static int greeting_answered(struct link *link, struct slice frame)
@@ -220,14 +241,17 @@ static int greeting_answered(struct link *link, struct slice frame)
     if (!err && method == METHOD_PING && !reply.err) {
         link->cluster = reply.status->cluster;
         link->node = reply.status->id;
-        if (link->site)
-            site_pinged(link->site, reply.status);
+        link->has_owners_option = reply.owners_option;
+        if (link->site) {
+            link->site->greeter = link->node;
+            site_pinged(link->site, &reply);
+        }
     }
     if (!err && reply.err && !is_of_old(link, &reply)) {
         refused(link, &reply);
     } else if (!err && is_stranger(link)) {
         stranger_refuse(link);
-    } else if (!err && method == METHOD_PING && link->turn->user.size) {
+    } else if (!err && method == METHOD_PING && link->client->user.size) {
         link->is_known = true;
         greeting_send(link, METHOD_LOGIN);
     } else if (!err) {
@@ -238,6 +262,28 @@ static int greeting_answered(struct link *link, struct slice frame)
 }
 
 // ---- reading ------------------------------------------------------------------------------------
+
+static int ping_answered(struct link *link, struct slice frame)
+{
+    struct wire_decoder decoder = {0};
+    struct reply reply;
+    int err = reply_decode(frame, METHOD_PING, &decoder, &reply);
+
+    link->ping_ms = 0;
+    client_timer_clear(link->client, &link->timer);
+    if (!err && link->site && reply.err)
+        site_failed(link->site);
+    else if (!err && link->site)
+        site_pinged(link->site, &reply);
+    wire_decoder_done(&decoder);
+    return err;
+}
+
+static void heard(struct link *link)
+{
+    link->heard++;
+    link->heard_ms = link->alive_ms;
+}
 
 // An answer to a question that was given up is dropped.
 static int frame_arrived(struct link *link, struct slice frame)
@@ -252,6 +298,10 @@ static int frame_arrived(struct link *link, struct slice frame)
         return err;
     if (type != RPC_RESPONSE)
         return ERR_PROTOCOL;
+    link->large.size = 0;
+    if (id == GREETING_ID && link->ping_ms)
+        return ping_answered(link, frame);
+    heard(link);
     if (link->state == LINK_GREETING)
         return id == GREETING_ID ? greeting_answered(link, frame) : ERR_PROTOCOL;
     question = table_find(&link->by_id, id);
@@ -262,15 +312,33 @@ static int frame_arrived(struct link *link, struct slice frame)
     return 0;
 }
 
-// Takes the frames that are complete. A callback may close the link, whose memory stays for now.
-static size_t take(struct stream *stream, struct slice bytes)
+// Only closing the connection stops a large reply that is no longer wanted.
+static void part_arrived(struct link *link, struct slice part)
 {
-    struct link *link = link_of(stream);
+    bool is_new = !link->large.size;
+    struct question *question;
+    enum rpc_type type;
+
+    heard(link);
+    if (link->scan.at < LARGE_REPLY || rpc_peek(part, &type, &link->large.id))
+        return;
+    link->large.size = part.size;
+    if (is_new)
+        link->large.since_ms = link->heard_ms;
+    question = table_find(&link->by_id, link->large.id);
+    if (!question && !link->count)
+        link_leave(link);
+    else if (question && is_new && question->arriving)
+        question->arriving(question);
+}
+
+// Takes the frames that are complete. A callback may close the link, whose memory stays for now.
+size_t link_received(struct link *link, struct slice bytes)
+{
     struct slice rest = bytes;
     int err = 0;
 
-    link->heard++;
-    link->heard_ms = turn_now_ms();
+    link->alive_ms = client_now_ms(link->client);
     while (!err && link->state != LINK_CLOSING && rest.size > 0) {
         size_t size = 0;
 
@@ -279,133 +347,102 @@ static size_t take(struct stream *stream, struct slice bytes)
             err = frame_arrived(link, slice_of(rest.data, size));
         rest = slice_of(rest.data + size, rest.size - size);
     }
-    if (err && err != ERR_AGAIN)
+    if (err == ERR_AGAIN)
+        part_arrived(link, rest);
+    else if (err)
         link_fail(link, ERR_PROTOCOL, "the server does not speak the quorate protocol");
     return bytes.size - rest.size;
 }
 
 // ---- going up -----------------------------------------------------------------------------------
 
-static void connected(struct stream *stream)
+static void timer_restart(struct link *link)
 {
-    struct link *link = link_of(stream);
+    uint32_t ms = link->state == LINK_UP ? 0 : link->client->options.connect_ms;
 
+    client_timer_set(link->client, &link->timer,
+                     client_now_ms(link->client) + (ms ? ms : CLIENT_CONNECT_MS));
+}
+
+void link_resolved(struct link *link)
+{
+    link->state = LINK_CONNECTING;
+    link->resolved_ms = client_now_ms(link->client);
+    timer_restart(link);
+}
+
+void link_connected(struct link *link)
+{
     link->state = LINK_GREETING;
     greeting_send(link, METHOD_PING);
-    alarm_set(link->turn, &link->patience, turn_now_ms() + link->connect_ms);
+    timer_restart(link);
 }
 
-static void connect_next(struct link *link);
-
-// One that was not up goes on to the next address.
-static void closed(struct stream *stream)
+void link_ping(struct link *link)
 {
-    struct link *link = link_of(stream);
-
-    link->is_open = false;
-    if (link->state == LINK_CONNECTING) {
-        link->last_err = stream->why;
-        if (stream->tls)
-            (void)snprintf(link->why, sizeof link->why, "%s", stream_why(stream));
-        connect_next(link);
-    } else if (link->state != LINK_CLOSING) {
-        link_fail(link, ERR_CLOSED,
-                  stream->why == UV_EOF ? "closed by the node" : stream_why(stream));
-    } else {
-        link_try_free(link);
-    }
+    if (link->state != LINK_UP || link->ping_ms)
+        return;
+    link->ping_ms = client_now_ms(link->client);
+    greeting_send(link, METHOD_PING);
+    timer_restart(link);
 }
 
-static const struct stream_calls link_calls = {
-    .take = take, .connected = connected, .closed = closed};
-
-static void connect_next(struct link *link)
+static const char *why_slow(const struct link *link)
 {
-    const struct addrinfo *at = link->next;
+    if (link->state == LINK_RESOLVING)
+        return "the lookup of its name has not finished: check the name servers";
+    if (link->resolved_ms >= link->opened_ms + CLIENT_CONNECT_MS)
+        return "no answer in time, after a slow lookup of its name";
+    return "no answer in time";
+}
 
-    if (!at) {
-        link_fail(link, ERR_CONNECT, link->why[0] ? link->why : uv_strerror(link->last_err));
+const char *link_why_unconnected(const struct link *link)
+{
+    return link->state < LINK_GREETING && link_silent_ms(link) >= CLIENT_CONNECT_MS ? why_slow(link)
+                                                                                    : NULL;
+}
+
+// By default, the waiting calls decide how long connecting may take. A lookup continues even
+// without them, so that later calls can use it. An address from the topology and a request for one
+// member give up sooner, because an endpoint can relay their requests.
+static bool may_keep_trying(const struct link *link)
+{
+    const struct site *site = link->site;
+
+    if (link->state >= LINK_GREETING) // a ping is unanswered
+        return link->count > 0;
+    if (link->client->options.connect_ms)
+        return false;
+    return link->state == LINK_RESOLVING ||
+           (link->count > 0 && site && (site->endpoint || !site->advertised) &&
+            !TAILQ_FIRST(&link->questions)->request->about);
+}
+
+static void timer_rings(struct client_timer *timer)
+{
+    struct link *link = (struct link *)timer;
+
+    if (may_keep_trying(link)) {
+        timer_restart(link);
         return;
     }
-    link->next = at->ai_next;
-    link->is_open = true;
-    link->stream = (struct stream){.keep = BUFFER_KEEP};
-    stream_init(&link->stream, &link->turn->hub, &link_calls);
-    if (link->turn->hub.tls)
-        stream_connect_tls(&link->stream, at->ai_addr, link->host);
-    else
-        stream_connect(&link->stream, at->ai_addr);
-}
-
-static void looked_up(uv_getaddrinfo_t *request, int status, struct addrinfo *found)
-{
-    struct link *link = request->data;
-
-    link->looking_up = false;
-    link->found = found;
-    link->next = found;
-    link->last_err = status < 0 ? status : UV_EAI_NODATA;
-    if (link->state == LINK_CLOSING)
-        link_try_free(link);
-    else
-        connect_next(link);
-}
-
-// Who waits for a node's first word decides how long; a link that nobody waits for is given up.
-static void patience_ends(struct alarm *alarm)
-{
-    struct link *link = (struct link *)((char *)alarm - offsetof(struct link, patience));
-
-    if (link->state == LINK_GREETING && link->count > 0) {
-        alarm_set(link->turn, alarm, turn_now_ms() + link->connect_ms);
-        return;
-    }
-    link_fail(link, ERR_CONNECT,
-              link->last_err ? uv_strerror(link->last_err) : "no answer in time");
-}
-
-// An address in numbers is read at once, for a name a thread of libuv asks.
-static int look_up(struct link *link, const char *address)
-{
-    struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICHOST};
-    char port[8];
-    uint16_t number;
-
-    if (text_read_address(address, 0, link->host, &number))
-        return UV_EINVAL;
-    (void)snprintf(port, sizeof port, "%u", (unsigned)number);
-    if (uv_getaddrinfo(link->turn->loop, &link->lookup, NULL, link->host, port, &hints) == 0) {
-        link->found = link->lookup.addrinfo;
-        link->next = link->found;
-        connect_next(link);
-        return 0;
-    }
-    hints.ai_flags = 0;
-    link->lookup.data = link;
-    link->looking_up = true;
-    return uv_getaddrinfo(link->turn->loop, &link->lookup, looked_up, link->host, port, &hints);
+    if (link->state == LINK_UP && link->site)
+        site_failed(link->site);
+    link_fail(link, ERR_CONNECT, why_slow(link));
 }
 
 struct link *link_open(struct site *site)
 {
     struct link *link = memory_new(sizeof *link);
-    struct turn *turn = site->turn;
 
-    link->turn = turn;
+    link->client = site->client;
     link->site = site;
-    link->connect_ms = site->connect_ms;
-    link->opened_ms = turn_now_ms();
-    link->patience.ring = patience_ends;
+    link->opened_ms = client_now_ms(link->client);
+    link->timer.ring = timer_rings;
     TAILQ_INIT(&link->questions);
     rpc_scan_init(&link->scan, REPLY_FRAME_MAX, REPLY_VALUES_MAX);
-    turn_hold(turn);
-    alarm_set(turn, &link->patience, link->opened_ms + link->connect_ms);
-    link->last_err = look_up(link, site->address);
-    if (link->last_err) {
-        // Told by the alarm, so that nobody is called back before this returns.
-        link->looking_up = false;
-        alarm_set(turn, &link->patience, 0);
-    }
+    timer_restart(link);
+    link->client->driver->connect(link, site->address);
     return link;
 }
 
@@ -418,11 +455,15 @@ void link_ask(struct link *link, struct question *question, const struct request
         link->last_id++;
     } while (link->last_id == GREETING_ID || table_find(&link->by_id, link->last_id));
     question->link = link;
+    question->site = link->site;
+    question->site->questions++;
+    question->started_us = link->client->now_us;
     question->id = link->last_id;
     question->request = request;
-    question->asked_ms = turn_now_ms();
+    question->asked_ms = client_now_ms(link->client);
     question->heard = link->heard;
     question->end = 0;
+    question->owners = OWNERS_ANY;
     table_set(&link->by_id, question->id, question);
     TAILQ_INSERT_TAIL(&link->questions, question, entry);
     link->count++;
@@ -439,20 +480,39 @@ void link_forget(struct question *question)
     (void)table_remove(&link->by_id, question->id);
     TAILQ_REMOVE(&link->questions, question, entry);
     link->count--;
+    question->site->questions--;
     question->link = NULL;
     if (link->left && link->count == 0)
         link_fail(link, ERR_CLOSED, "the node stopped responding");
 }
 
-void link_doubt(struct question *question)
+void link_doubt(const struct question *question)
 {
     struct link *link = question->link;
+    bool is_after_lookup = link->state != LINK_UP && link->resolved_ms > question->asked_ms &&
+                           client_now_ms(link->client) < link->resolved_ms + CLIENT_CONNECT_MS;
 
-    if (link && !link->left && link_deaf(question)) {
+    if (link_deaf(question) && link->state != LINK_RESOLVING && !is_after_lookup) {
         link->left = true;
         site_leave(link);
     }
-    link_forget(question);
+}
+
+// TCP starts slowly and pauses after a loss, so the rate counts only after a part of the time.
+bool link_delivers(const struct question *question, uint64_t deadline_ms)
+{
+    const struct link *link = question->link;
+    uint64_t grace_ms = (deadline_ms - question->started_us / 1000) / 4;
+    uint64_t took_ms = client_now_ms(link->client) - link->large.since_ms;
+
+    if (!link->large.size ||
+        link_silent_ms(link) > (grace_ms < CLIENT_DOUBT_MS ? grace_ms : CLIENT_DOUBT_MS))
+        return false;
+    if (link->large.id != question->id && client_now_ms(link->client) + 2 * grace_ms >= deadline_ms)
+        return false; // it has waited behind other replies for half of its time
+    return took_ms < grace_ms ||
+           link->large.since_ms + took_ms * link->scan.at / link->large.size <=
+               deadline_ms + CLIENT_GRACE_MS;
 }
 
 bool link_deaf(const struct question *question)
@@ -463,24 +523,30 @@ bool link_deaf(const struct question *question)
 uint64_t link_silent_ms(const struct link *link)
 {
     const struct question *oldest = TAILQ_FIRST(&link->questions);
-    uint64_t since_ms;
+    uint64_t since_ms = link->ping_ms ? link->ping_ms : client_now_ms(link->client);
 
     if (link->state != LINK_UP)
-        return turn_now_ms() - link->opened_ms;
-    if (!oldest)
-        return 0;
-    since_ms = oldest->asked_ms > link->heard_ms ? oldest->asked_ms : link->heard_ms;
-    return turn_now_ms() - since_ms;
+        return client_now_ms(link->client) - link->opened_ms;
+    if (oldest && oldest->asked_ms < since_ms)
+        since_ms = oldest->asked_ms;
+    return client_now_ms(link->client) - (since_ms > link->alive_ms ? since_ms : link->alive_ms);
 }
 
 bool link_quiet(const struct question *question)
 {
-    return question->link && link_silent_ms(question->link) > SITE_SILENCE_MS;
+    const struct link *link = question->link;
+    uint64_t asked_ms = TAILQ_FIRST(&link->questions)->asked_ms;
+
+    return client_now_ms(link->client) >
+           (asked_ms > link->heard_ms ? asked_ms : link->heard_ms) + SITE_SILENCE_MS;
 }
 
 bool link_sent(const struct question *question)
 {
-    return question->link && question->end > 0 && question->link->stream.handed >= question->end;
+    const struct link *link = question->link;
+
+    return link && question->end > 0 && question->owners != OWNERS_CHECK &&
+           link->client->driver->handed(link) >= question->end;
 }
 
 bool link_holds(const struct question *question)
@@ -493,5 +559,5 @@ bool link_logs_in(const struct question *question)
     const struct link *link = question->link;
 
     return link && link->state == LINK_GREETING && link->is_known &&
-           turn_now_ms() < link->heard_ms + LOGIN_MS;
+           client_now_ms(link->client) < link->heard_ms + LOGIN_MS;
 }

@@ -9,10 +9,12 @@
 
 #include "base/buffer.h"
 #include "base/table.h"
-#include "client/lib/turn.h"
+#include "client/lib/driver.h"
 #include "node/data/message.h"
 #include "node/data/speed.h"
 #include "node/wire/rpc.h"
+
+#include <sys/queue.h>
 
 // How a question ended.
 struct outcome {
@@ -27,48 +29,53 @@ struct outcome {
 struct question {
     TAILQ_ENTRY(question) entry;
     struct link *link; // NULL: not asked
+    struct site *site; // valid while it is asked, and during `answered`
+    void *data;
     uint32_t id;
     const struct request *request;
-    uint64_t asked_ms;
-    uint64_t heard; // the link's, when it was asked
-    uint64_t end;   // where it ends in the link's stream of bytes; 0: held
+    enum owners_rule owners; // as sent
+    uint64_t started_us;
+    uint64_t asked_ms; // when it was sent, unless it is held
+    uint64_t heard;    // the link's, when it was asked
+    uint64_t end;      // where it ends in the link's stream of bytes; 0: held
     // The node has said its first word, and which cluster it belongs to: what is held leaves next,
-    // unless it is forgotten now.
+    // unless it is forgotten now. This and `arriving` may be NULL.
     void (*greeted)(struct question *question);
+    void (*arriving)(struct question *question); // the start of a large reply
     void (*answered)(struct question *question, const struct outcome *outcome);
 };
 
 TAILQ_HEAD(question_list, question);
 
-enum link_state { LINK_CONNECTING, LINK_GREETING, LINK_UP, LINK_CLOSING };
+enum link_state { LINK_RESOLVING, LINK_CONNECTING, LINK_GREETING, LINK_UP, LINK_CLOSING };
 
 struct link {
-    struct turn *turn;
+    struct client_timer timer; // limits connecting, and the wait for a ping
+    struct quorate_client *client;
+    void *io;          // the driver's
     struct site *site; // NULL: it was left or closes
     enum link_state state;
     bool left;    // asked nothing more: closes with its last question
     bool refused; // by the node
     // on the way up
-    struct alarm patience;
-    uv_getaddrinfo_t lookup;
-    bool looking_up;
-    char host[256];         // that it must be, with TLS
-    char why[TLS_WHY_SIZE]; // TLS did not come about; else empty
-    struct addrinfo *found; // what the name stands for
-    struct addrinfo *next;  // of them, the one to try
-    int last_err;           // of libuv
+    bool has_owners_option;
     bool is_known;    // the node has said which cluster it belongs to: what follows is a login
     uint64_t cluster; // that
     uint64_t node;    // its id
     uint64_t opened_ms;
-    uint32_t connect_ms;
+    uint64_t resolved_ms;
     // the connection
-    struct stream stream;
-    bool is_open;      // the stream is libuv's
+    uint64_t ping_ms;  // when the unanswered ping was sent; 0: there is none
     uint64_t queued;   // bytes ever asked
-    uint64_t heard;    // how often bytes came
+    uint64_t heard;    // how often bytes came, except for answers to link_ping
     uint64_t heard_ms; // when they came last
+    uint64_t alive_ms; // when any bytes came last
     struct rpc_scan scan;
+    struct {
+        size_t size; // so far; 0: no large reply is arriving
+        uint64_t since_ms;
+        uint32_t id;
+    } large;
     // what is under way
     struct question_list questions; // oldest first
     struct table by_id;
@@ -76,10 +83,15 @@ struct link {
     uint32_t last_id;
 };
 
-// Begins to connect to the site and gives up after its connect_ms. Lives until it closes by itself
-// or by link_close; then its memory goes by itself.
+// Begins to connect to the site. The driver frees the link after it has failed or was closed.
 struct link *link_open(struct site *site);
 void link_close(struct link *link);
+
+// Pings the node, if the link is up. If the node then stays silent, its site has failed.
+void link_ping(struct link *link);
+
+// NULL, unless the link has been trying to connect for a long time.
+const char *link_why_unconnected(const struct link *link);
 
 // If the link is up, it is asked nothing more and closes after its last answer.
 void link_leave(struct link *link);
@@ -87,8 +99,8 @@ void link_leave(struct link *link);
 // If the link leads to another node than its site now expects, it is asked nothing more.
 void link_leave_stranger(struct link *link);
 
-// How long the oldest question, or the link itself, has waited without a byte from the other end;
-// 0: nothing waits.
+// How long the oldest question, a ping or the link itself has waited without a byte from the other
+// end; 0: nothing waits.
 uint64_t link_silent_ms(const struct link *link);
 
 // Asks; only while not left and not closing. The request stays where it is until the answer, or
@@ -98,18 +110,20 @@ void link_ask(struct link *link, struct question *question, const struct request
 // The answer is no longer wanted; harmless when not asked.
 void link_forget(struct question *question);
 
-// The answer did not come in time. Forgets the question; a link that has been silent since it was
-// asked is left: the other end may have gone without a word, and what waits in our buffers would
-// wait for ever. The link may be gone afterwards.
-void link_doubt(struct question *question);
+// The answer is late. A link that has been silent since the question was asked is left, because
+// the other end may have vanished.
+void link_doubt(const struct question *question);
+
+// Whether a large reply is arriving on the question's link, fast enough to meet the deadline.
+bool link_delivers(const struct question *question, uint64_t deadline_ms);
 
 // True when nothing was heard since the question was asked.
 bool link_deaf(const struct question *question);
 
-// True when the link owes answers and has said nothing to anybody for SITE_SILENCE_MS.
+// True when the link owes answers and has answered no question for SITE_SILENCE_MS.
 bool link_quiet(const struct question *question);
 
-// True when all of the question has been handed to the system.
+// True when all of the question has been handed to the system, and it is not merely a check.
 bool link_sent(const struct question *question);
 
 // True while the question waits for the node's first word: once forgotten, it is never sent.
@@ -126,30 +140,37 @@ bool link_logs_in(const struct question *question);
 enum {
     SITE_ADDRESS_MAX = 272, // "[" 255 bytes "]:" 5 digits, terminated
     SITE_LINKS_MAX = 16,
-    SITE_QUESTIONS_EACH = 8, // a further connection is opened when all have so many under way
-    SITE_SILENCE_MS = 100,   // one that is asked and says nothing for so long is not preferred
-    SITE_STARTING_MS = 50,   // one that is starting is pinged this often
-    SITE_AVOID_MS_MIN = 250, // after a failure it is asked whether it is back, doubled each
-    SITE_AVOID_MS_MAX = 8000 // time up to this
+    SITE_QUESTIONS_EACH = 8,  // a further connection is opened when all have so many under way
+    SITE_SILENCE_MS = 100,    // one that is asked and says nothing for so long is not preferred
+    SITE_SLOW_US = 30000,     // after so slow a reply, a ping asks whether to avoid the node,
+    SITE_RECHECK_US = 500000, // but at most this often
+    SITE_STARTING_MS = 50,    // one that is starting is pinged this often
+    SITE_AVOID_MS_MIN = 250,  // after a failure it is asked whether it is back, doubled each
+    SITE_AVOID_MS_MAX = 8000  // time up to this
 };
 
 struct site {
     TAILQ_ENTRY(site) entry;
-    struct turn *turn;
-    uint64_t id; // never used twice by a client
+    struct quorate_client *client;
+    uint32_t id; // never used twice by a client
     char address[SITE_ADDRESS_MAX];
     uint32_t links_max;
-    uint32_t connect_ms;
+    uint32_t questions; // in flight, also on links that it has left
     struct link *links[SITE_LINKS_MAX];
     uint32_t link_count;
     uint64_t node;           // the member that advertises this address; 0: none
     uint64_t cluster;        // of that member; 0: not known
-    uint64_t greeter;        // the node that last answered here, if the client has a region
+    uint64_t greeter;        // the node that last answered here
     uint32_t failures;       // since it last answered
     uint64_t avoid_until_ms; // prefer others until then
     struct speed speed;      // of its answers to gets and pings
     uint64_t pinged_us;      // when it was last sent a ping, or answered one
     bool starting;           // by its last answer to a ping
+    bool avoid;              // by that answer too: it is slow or cut off
+    bool was_slow;           // since that answer
+    bool suspect;            // it counts as silent until it answers again
+    bool wants_ping;         // on its links; see client_next_probe
+    bool wants_probe;        // a ping that connects if necessary, and measures its speed
     bool denied;             // its last failure was a rejected login
     bool probing;            // a ping is under way
     bool endpoint;           // named by the application: stays
@@ -180,7 +201,10 @@ void site_failed(struct site *site);
 void site_answered(struct site *site);
 
 // It has answered a ping.
-void site_pinged(struct site *site, const struct status *status);
+void site_pinged(struct site *site, const struct reply *reply);
+
+// Whether a ping should find out if it is silent, or wants to be avoided.
+bool site_is_in_doubt(const struct site *site);
 
 // Whether it has failed or is starting, and should be pinged again.
 bool site_is_due_back(const struct site *site);
@@ -194,7 +218,7 @@ bool site_avoided(const struct site *site);
 // True while it is too early to repeat a login that the node rejected.
 bool site_denies(const struct site *site);
 
-// True when it owes answers, or its first word, and has said nothing for SITE_SILENCE_MS.
+// True when it is suspect, or owes answers and has not even answered a ping for SITE_SILENCE_MS.
 bool site_silent(const struct site *site);
 
 // Closes all links.

@@ -1,30 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
-// An operation asks one site at a time:
+// The state machine of one request, which keeps the contract of client/failures.md.
 //
-//      asking ──answer──▶ done
-//        │  ▲
-//        │  └── pausing    the way failed, or the node refused: another site, when the request
-//        └──────▲          may be asked again without harm (retry.c), time is left and the
-//                          budget allows it; a read is also asked of another site when half of
-//                          its time has passed in silence
+//                ┌───────── a failure without effect (retry.c), or a step of a search
+//                ▼             │
+//   start ─▶ WAITING ─────▶ ASKING ─────▶ a reply, any other failure, or the deadline: finish
+//                ▲           │ │ ▲
+//                │   too few │ └─┘ no reply yet (overdue.c): hedge a read, or pass a
+//                │    owners ▼     request that was not sent to another node
+//                └────── SURVEYING
 //
-// A new connection holds the request until the node has said its first word (link.h). Until then
-// whatever is asked may go to another site, and comes back when no other is better.
+// A write is in flight at one node at most, and is sent again only if it certainly had no effect.
 //
-// A request for one particular member (request.about) tries the member's own address and each
-// endpoint once. A node that cannot relay it counts as one more way that failed.
-//
-// A node that answers from fallback nodes alone, or with UNAVAILABLE, may be cut off from the key's
-// owners. The operation then searches: it asks the owners and a few endpoints, each once. If none
-// of them does better, it continues with the first reply.
-//
-// The node is told how much time is left and answers by then, if only with TIMEOUT and its counts;
-// we wait a little longer before we speak for it.
+// A node may be cut off from the key's owners, and there are two remedies:
+// - If it declines the request for that reason, or a read unexpectedly counts fallback nodes, a
+//   survey finds the node that reaches the most owners (owner_survey.h). The request goes there.
+// - If it answers UNAVAILABLE, or from fallback nodes alone, a search sends the request itself to
+//   the owners and a few endpoints, each once. This also works with nodes before release 0.8.
+// If no node does better, the operation continues with the reply that it has kept.
 #include "client/lib/operation.h"
 
 #include "base/check.h"
 #include "base/err.h"
 #include "client/lib/handle.h"
+#include "client/lib/overdue.h"
+#include "client/lib/owner_survey.h"
 #include "client/lib/region.h"
 #include "client/lib/types.h"
 #include "client/lib/why.h"
@@ -32,64 +31,263 @@
 
 #include <stdlib.h>
 
-static void operation_try(struct operation *operation);
+enum { SURVEYS_MAX = 3 };
 
-static bool is_searching(const struct operation *operation)
+static void kept_reply_take(struct operation *operation);
+
+static void enter(struct operation *operation, enum operation_state state, uint64_t due_ms)
 {
-    return operation->first_reply.size > 0;
+    check((state == OPERATION_ASKING) == (operation->question->link != NULL));
+    check((state == OPERATION_SURVEYING) == (operation->survey != NULL));
+    operation->state = state;
+    operation->was_held = link_holds(operation->question);
+    client_timer_set(operation->client, &operation->timer, due_ms);
 }
 
-static void search_continue_at(struct operation *operation, uint64_t due_ms)
+static struct attempt *attempt_last(struct operation *operation)
 {
-    operation->state = OPERATION_SEARCHING;
-    alarm_set(&operation->client->turn, &operation->alarm, due_ms);
+    check(operation->attempts.count > 0);
+    return &operation->attempts.list[operation->attempts.count - 1];
 }
 
-// ---- the end ------------------------------------------------------------------------------------
+static void failure_set(struct operation *operation, struct failure failure)
+{
+    operation->failure = failure;
+    operation->failure.method = retry_method(&operation->request);
+}
+
+static void withdraw(struct operation *operation)
+{
+    link_forget(operation->question);
+    link_forget(operation->hedged);
+    owner_survey_free(operation->survey, false);
+    operation->survey = NULL;
+}
+
+// ---- 1. choose a node and send ------------------------------------------------------------------
+
+void operation_refuse(struct operation *operation, int err, const char *why)
+{
+    withdraw(operation);
+    if (why) {
+        why_begin(operation);
+        buffer_add_format(&operation->why, "%s", why);
+    }
+    failure_set(operation, (struct failure){.err = err});
+    enter(operation, OPERATION_REFUSED, 0);
+}
+
+// Refuses the operation if the client's endpoints belong to several clusters.
+static bool cluster_refuses(struct operation *operation)
+{
+    struct quorate_client *client = operation->client;
+    struct buffer why = {0};
+
+    if (!client->compare_clusters || operation->wish.address)
+        return false;
+    client->compare_clusters = client_is_torn(client, &why);
+    buffer_add_u8(&why, 0);
+    if (client->compare_clusters)
+        operation_refuse(operation, ERR_WRONG_CLUSTER, (const char *)why.data);
+    buffer_done(&why);
+    return client->compare_clusters;
+}
+
+// True: the operation waits to learn the nodes of the client's region, or has been refused.
+static bool region_holds(struct operation *operation)
+{
+    const struct quorate_client *client = operation->client;
+    bool waits = region_applies(client, &operation->wish) && !client->topology && client->refresh &&
+                 !operation->attempts.count;
+
+    if (waits && client_now_ms(client) < operation->deadline_ms)
+        enter(operation, OPERATION_WAITING, operation->deadline_ms);
+    else if (waits)
+        operation_refuse(
+            operation, ERR_CONNECT,
+            "timed out waiting for the list of nodes in the client's region: nothing was sent");
+    else if (region_is_missing(client, &operation->wish))
+        operation_refuse(operation, ERR_INVALID,
+                         "no member of the cluster is in the client's region (QUORATE_REGION or "
+                         "--region): nothing was sent");
+    else
+        return false;
+    return true;
+}
+
+// A request waits behind an earlier write of its key that is still looking for the owners, for up
+// to half of its time.
+static bool order_holds(struct operation *operation)
+{
+    enum { LOOK_MS = 2 };
+    uint64_t now_ms = client_now_ms(operation->client);
+    const struct operation *other = operation;
+
+    if (now_ms >= operation->client->ordering_until_ms || !operation->wish.has_key ||
+        operation->attempts.count || operation_is_late(operation))
+        return false;
+    while ((other = TAILQ_PREV(other, operation_list, entry))) {
+        if (method_writes(other->request.method) &&
+            (!other->attempts.count || other->question->owners == OWNERS_CHECK) &&
+            slice_equal(other->wish.key, operation->wish.key) &&
+            slice_equal(other->wish.bucket, operation->wish.bucket)) {
+            enter(operation, OPERATION_WAITING, now_ms + LOOK_MS);
+            return true;
+        }
+    }
+    return false;
+}
+
+static void probe_done(void *data, const struct quorate_result *result)
+{
+    (void)result;
+    ((struct quorate_client *)data)->probes -= 1;
+}
+
+// Pings, not requests, find out whether a site can serve again.
+static void probes_start(struct quorate_client *client)
+{
+    struct request ping;
+    struct site *site;
+
+    while ((site = client_next_probe(client))) {
+        client->probes += 1;
+        request_init(&ping, METHOD_PING);
+        operation_start(operation_create(client, &ping, quorate_done(probe_done, client)),
+                        site->address);
+    }
+}
+
+// NULL: no node is left that could improve on the kept reply.
+static struct site *site_next(struct operation *operation)
+{
+    struct quorate_client *client = operation->client;
+    struct site *found = client_site_by_id(client, operation->next_site);
+
+    if (operation->goal == GOAL_ANSWER)
+        return found ? found : client_choose(client, &operation->wish);
+    if (operation->attempts.count == ATTEMPTS_LISTED_MAX ||
+        client_now_ms(client) + CLIENT_SILENCE_MS_MIN >= operation->deadline_ms)
+        return NULL;
+    if (found || operation->goal == GOAL_MORE_OWNERS)
+        return found;
+    return client_choose_untried(client, &operation->wish);
+}
+
+// Only requests that cost every node about the same are timed.
+static bool is_timed(const struct operation *operation)
+{
+    const struct request *request = &operation->request;
+
+    return !operation->was_held && !request->about && !operation->wish.first &&
+           (request->method == METHOD_GET || request->method == METHOD_PING);
+}
+
+static void attempt_start(struct operation *operation)
+{
+    struct quorate_client *client = operation->client;
+    struct request *request = &operation->request;
+    uint64_t now_ms = client_now_ms(client);
+    struct site *site;
+
+    check(!failure_is_unknown(&operation->failure));
+    if (cluster_refuses(operation) || region_holds(operation) || order_holds(operation))
+        return;
+    site = site_next(operation);
+    if (!site) {
+        kept_reply_take(operation);
+        return;
+    }
+    check(operation->attempts.count < ATTEMPTS_LISTED_MAX);
+    operation->attempts.list[operation->attempts.count++] = (struct attempt){
+        site->id, operation->goal == GOAL_ANSWER ? ATTEMPT_ASKED : ATTEMPT_SEARCHED};
+    if (!operation->wish.address) {
+        (void)memcpy(operation->address, site->address, SITE_ADDRESS_MAX);
+        probes_start(client);
+    }
+    if (site_denies(site)) {
+        operation_refuse(operation, ERR_DENIED, "login: the name or the password is wrong");
+        return;
+    }
+    request->timeout_ms =
+        operation->deadline_ms > now_ms ? (uint32_t)(operation->deadline_ms - now_ms) : 1;
+    request->owners = OWNERS_ANY;
+    if (operation->may_survey && !operation_is_late(operation))
+        request->owners = OWNERS_FIRST;
+    operation->next_site = 0;
+    if (operation->wish.is_feed)
+        handle_choose(operation, site);
+    link_ask(site_link(site), operation->question, request);
+    enter(operation, OPERATION_ASKING, overdue_at_ms(operation));
+    if (is_timed(operation))
+        speed_asked(&site->speed, client->now_us);
+}
+
+// Starts again as if the last attempt, which had no effect, had not been made.
+static void attempt_undo(struct operation *operation)
+{
+    check(operation->attempts.count > 0);
+    link_forget(operation->question);
+    operation->attempts.count -= 1;
+    enter(operation, OPERATION_WAITING, 0);
+}
+
+// A new connection has shown which node it leads to, and is about to carry the request.
+static void question_greeted(struct question *question)
+{
+    struct operation *operation = question->data;
+    bool is_avoided = question->site->avoid && operation->may_search && !operation->surveys &&
+                      operation->goal == GOAL_ANSWER && operation->client->site_count > 1;
+
+    if (!cluster_refuses(operation) &&
+        (is_avoided || region_excludes(operation->client, &operation->wish, question->site)))
+        attempt_undo(operation);
+}
+
+// ---- 2. finish ----------------------------------------------------------------------------------
 
 static void refresh_ended(struct quorate_client *client)
 {
     struct operation *operation;
 
     client->refresh = NULL;
-    region_resume(client);
     TAILQ_FOREACH(operation, &client->operations, entry) {
-        if (operation->state == OPERATION_SEARCHING)
-            search_continue_at(operation, 0);
+        if (operation->state == OPERATION_SURVEYING && !client->closing)
+            owner_survey_ask(operation->survey);
+        if (operation->state == OPERATION_WAITING &&
+            (operation->goal == GOAL_ANY_OWNER || !operation->attempts.count))
+            enter(operation, OPERATION_WAITING, 0);
     }
 }
 
-static void operation_free(struct operation *operation)
+// Shows the result in `box`. The callback may start other operations, and may close the client.
+static void finish(struct operation *operation, struct result_box *box)
 {
     struct quorate_client *client = operation->client;
+    struct quorate_done done = operation->done;
 
-    link_forget(&operation->question);
-    alarm_clear(&client->turn, &operation->alarm);
+    if (box->result.err) {
+        box->result.unknown = failure_is_unknown(&operation->failure);
+        box->result.message = result_text(box, buffer_slice(&operation->why));
+    }
+    box->result.attempts = operation->attempts.count;
+    box->result.elapsed_us = client->now_us - operation->started_us;
+    box->result.address = result_text(box, slice_of_text(operation->address));
+    withdraw(operation);
+    client_timer_clear(client, &operation->timer);
     TAILQ_REMOVE(&client->operations, operation, entry);
     if (client->refresh == operation)
         refresh_ended(client);
     client->in_flight--;
     buffer_done(&operation->why);
     buffer_done(&operation->handle);
-    buffer_done(&operation->first_reply);
+    buffer_done(&operation->kept_reply);
     free(operation);
-}
-
-// Shows the result in `box` and ends. The callback may start others and may close the client.
-static void operation_end(struct operation *operation, struct result_box *box)
-{
-    struct quorate_done done = operation->done;
-
-    box->result.attempts = operation->attempts;
-    box->result.elapsed_us = turn_now_us() - operation->started_us;
-    if (operation->attempts > 0 || operation->at_address)
-        box->result.address = result_text(box, slice_of_text(operation->address));
-    operation_free(operation);
     if (done.call)
-        done.call(done.data, &box->result);
+        client->driver->finish(client, done, &box->result);
 }
 
-static struct result_box *operation_box(struct operation *operation)
+static struct result_box *box_reset(struct operation *operation)
 {
     struct result_box *box = operation->box ? operation->box : &operation->client->box;
 
@@ -97,49 +295,41 @@ static struct result_box *operation_box(struct operation *operation)
     return box;
 }
 
-static void operation_fail_in(struct operation *operation, struct result_box *box)
+static void fail(struct operation *operation)
 {
+    struct result_box *box = box_reset(operation);
+
     box->result.err = operation->failure.err;
-    box->result.unknown = failure_is_unknown(&operation->failure);
-    box->result.message = result_text(box, buffer_slice(&operation->why));
-    operation_end(operation, box);
+    finish(operation, box);
 }
 
-static void operation_fail(struct operation *operation)
+// It needs its own box, because a callback that closes the client still uses the client's.
+void operation_abort(struct operation *operation)
 {
-    operation_fail_in(operation, operation_box(operation));
+    struct outcome outcome = {.err = ERR_CLOSED, .why = "the client was closed"};
+    struct result_box box = {0};
+
+    failure_set(operation,
+                (struct failure){.err = ERR_CLOSED, .sent = link_sent(operation->question)});
+    if (operation->attempts.count > 0) {
+        why_way_failed(operation, &outcome);
+    } else {
+        why_begin(operation);
+        buffer_add_format(&operation->why, "%s", outcome.why);
+    }
+    result_box_reset(&box);
+    box.result.err = ERR_CLOSED;
+    finish(operation, &box);
+    result_box_done(&box);
 }
 
-// ---- trying again -------------------------------------------------------------------------------
-
-static struct wish wish_of(const struct operation *operation)
-{
-    const struct request *request = &operation->request;
-
-    return (struct wish){.address = operation->at_address ? operation->address : NULL,
-                         .member = request->about,
-                         .has_key = method_has_key(request->method),
-                         .bucket = request->bucket,
-                         .key = request->key,
-                         .first = retry_is_for_first(request),
-                         .has_shard = request->method == METHOD_SCAN,
-                         .shard = request->method == METHOD_SCAN ? request->list.shard : 0,
-                         .is_feed = request->method == METHOD_CHANGES,
-                         .tried = operation->tried,
-                         .tried_count = operation->attempts};
-}
-
-static bool tries_are_used_up(const struct operation *operation)
-{
-    return operation->attempts == OPERATION_TRIES_MAX ||
-           operation->attempts - operation->unreached >= RETRY_ATTEMPTS_MAX;
-}
+// ---- 3. retry after a failure -------------------------------------------------------------------
 
 // The time that a feed has waited for events does not count against its timeout.
-static void operation_waited(struct operation *operation)
+static void feed_waited(struct operation *operation)
 {
     uint32_t wait_ms = request_wait_ms(&operation->request);
-    uint64_t waited_ms = (turn_now_us() - operation->asked_us) / 1000;
+    uint64_t waited_ms = (operation->client->now_us - operation->question->started_us) / 1000;
 
     if (!wait_ms)
         return;
@@ -148,90 +338,52 @@ static void operation_waited(struct operation *operation)
     operation->deadline_ms += waited_ms;
 }
 
-// Prepares the next attempt; false when there shall be none. `way`: how the way failed, NULL: the
-// node has answered. Where the way failed, or the node refuses for a reason of its own, the next
-// one is tried at once, and for free: that multiplies nothing, since each is tried once. What may
-// pass is tried again after a pause.
-static bool operation_again(struct operation *operation, const struct outcome *way)
+// Schedules the next attempt, or returns false. `lost` says how the connection failed, and is NULL
+// if the node has answered. After a fault of one node, the next is tried at once and for free,
+// which multiplies no load because each is tried once. Other retries back off and cost budget.
+static bool retry(struct operation *operation, const struct outcome *lost)
 {
-    bool is_of_site = way || failure_is_of_node(&operation->failure);
+    const struct attempts *attempts = &operation->attempts;
+    const struct failure *failure = &operation->failure;
     struct quorate_client *client = operation->client;
-    struct wish wish = wish_of(operation);
-    bool elsewhere =
-        is_of_site && operation->attempts - operation->passed < client_choices(client, &wish);
-    uint64_t due_ms = turn_now_ms();
+    bool elsewhere = (lost || failure_is_of_node(failure)) &&
+                     attempts->count - attempts_with(attempts, ATTEMPT_PASSED) <
+                         client_choices(client, &operation->wish);
+    uint64_t due_ms = client_now_ms(client);
 
-    if (is_searching(operation) && failure_continues_search(&operation->failure)) {
-        search_continue_at(operation, 0);
+    if (operation->goal == GOAL_MORE_OWNERS ||
+        (operation->goal == GOAL_ANY_OWNER && failure_continues_search(failure))) {
+        enter(operation, OPERATION_WAITING, 0);
         return true;
     }
-    operation_waited(operation);
-    operation->unreached += way && !way->sent && elsewhere;
-    if (!failure_is_retryable(&operation->failure) || client->options.no_retry)
+    feed_waited(operation);
+    if (lost && !lost->sent && elsewhere)
+        attempt_last(operation)->outcome = ATTEMPT_UNREACHED;
+    if (!failure_is_retryable(failure) || client->options.no_retry)
         return false;
     if (!elsewhere)
-        due_ms += retry_pause_ms(operation->attempts - operation->unreached, &client->rng);
-    if (due_ms >= operation->deadline_ms || tries_are_used_up(operation))
+        due_ms += retry_pause_ms(attempts_charged(attempts), &client->rng);
+    if (due_ms >= operation->deadline_ms || operation_is_exhausted(operation))
         return false;
-    if (!elsewhere && failure_is_lasting(&operation->failure) && !operation->slow)
+    if (!elsewhere && failure_is_lasting(failure) && !attempts_with(attempts, ATTEMPT_HEDGED))
         return false;
     if (!elsewhere && !retry_budget_spend(&client->budget))
         return false;
-    operation->state = OPERATION_PAUSING;
-    alarm_set(&client->turn, &operation->alarm, due_ms);
+    // One refusal on the owners' side of a partition is no reason to change sides.
+    operation->may_survey |= operation->has_found_owners && operation->surveys < SURVEYS_MAX;
+    enter(operation, OPERATION_WAITING, due_ms);
     return true;
 }
 
-static bool suggests_change(const struct failure *failure)
+// If another node has refused before, that says more than a failure to connect, and is reported.
+static void connection_failed(struct operation *operation, const struct outcome *outcome)
 {
-    return !failure->answered || failure->err == ERR_NOT_SERVING ||
-           failure->err == ERR_UNAVAILABLE || failure->err == ERR_SHUTDOWN ||
-           failure->err == ERR_STALE || failure->err == ERR_NO_CLUSTER;
-}
-
-// Each step of a search may take a third of the time that is left.
-static uint64_t search_step_ends_ms(const struct operation *operation)
-{
-    return (2 * turn_now_ms() + operation->deadline_ms) / 3 + 1;
-}
-
-// Starts or continues a search if the reply calls for one. False: the caller handles the reply.
-static bool search_takes(struct operation *operation, const struct reply *reply, struct slice frame)
-{
-    struct quorate_client *client = operation->client;
-    bool lacks_owners =
-        reply->fallback_only || (reply->err == ERR_UNAVAILABLE && reply_kv(reply)->acks == 0);
-
-    if (!lacks_owners || operation->has_searched || operation->at_address ||
-        client->options.no_retry || !method_has_key(operation->request.method))
-        return false;
-    search_continue_at(operation, 0);
-    if (is_searching(operation))
-        return true;
-    buffer_add_slice(&operation->first_reply, frame);
-    (void)memcpy(operation->first_address, operation->address, SITE_ADDRESS_MAX);
-    for (uint32_t i = 0; i + 1 < operation->attempts; i++)
-        operation->tried[i] = 0; // owners that were only slow get another chance
-    client->outdated = true;
-    if (!client->refreshed_ms && !client->options.no_routing)
-        operation_refresh(client);
-    if (!client->topology && client->refresh)
-        search_continue_at(operation, search_step_ends_ms(operation));
-    return true;
-}
-
-// ---- answers ------------------------------------------------------------------------------------
-
-// What a node said earlier tells more than that another could not be reached: it stays the reason.
-static void way_failed(struct operation *operation, const struct outcome *outcome)
-{
-    site_failed(operation->site);
+    site_failed(operation->question->site);
     operation->client->outdated = true;
     if (outcome->refused || outcome->sent || !operation->failure.answered) {
-        operation->failure = (struct failure){.method = retry_method(&operation->request),
-                                              .err = outcome->err,
-                                              .answered = outcome->refused,
-                                              .sent = outcome->sent};
+        failure_set(operation, (struct failure){.err = outcome->err,
+                                                .answered = outcome->refused,
+                                                .sent = outcome->sent});
         if (outcome->refused)
             why_said(operation, slice_of_text(outcome->why));
         else
@@ -242,114 +394,113 @@ static void way_failed(struct operation *operation, const struct outcome *outcom
         operation->failure.err = ERR_DENIED;
         why_add_tls_advice(operation);
     }
-    if (!operation_again(operation, outcome))
-        operation_fail(operation);
+    if (!retry(operation, outcome))
+        fail(operation);
 }
 
-static void node_refused(struct operation *operation, const struct reply *reply)
+static void refusal_note(struct operation *operation, const struct reply *reply)
 {
-    struct quorate_client *client = operation->client;
-
-    operation->failure = (struct failure){.method = retry_method(&operation->request),
-                                          .err = reply->err,
-                                          .answered = true,
-                                          .acks = reply_kv(reply)->acks};
+    failure_set(operation, (struct failure){
+                               .err = reply->err, .answered = true, .acks = reply_kv(reply)->acks});
     if (operation_meets_old(operation, reply))
         why_old(operation);
     else
         why_said(operation, reply->text);
-    if (suggests_change(&operation->failure))
-        client->outdated = true;
-    if (reply->err == ERR_SHUTDOWN)
-        site_failed(operation->site); // what is sent to it now may meet a closed connection
 }
 
-// The node has no link to the member, or is too old to relay. The node itself is healthy.
+// A request for one member tries the member's own address and each endpoint once. An endpoint that
+// has no link to the member, or is too old to relay, counts as a failed connection but is healthy.
 static bool relay_failed(struct operation *operation, const struct reply *reply)
 {
-    static const struct outcome no_way = {.err = ERR_CONNECT};
     bool is_old = reply->err == ERR_INVALID && operation_meets_old(operation, reply);
 
     if (!operation->request.about || (reply->err != ERR_CLOSED && !is_old))
         return false;
-    node_refused(operation, reply);
-    operation->failure = (struct failure){.method = reply->method, .err = ERR_CONNECT};
-    if (!operation_again(operation, &no_way))
-        operation_fail(operation);
+    refusal_note(operation, reply);
+    failure_set(operation, (struct failure){.err = ERR_CONNECT});
+    if (!retry(operation, &(struct outcome){.err = ERR_CONNECT}))
+        fail(operation);
     return true;
 }
 
-// The user's password was set again, which ends the logins of all connections. The node did nothing
-// with the request, so it is repeated on a new connection. False: the caller reports the reply.
-static bool login_lost(struct operation *operation, const struct reply *reply, bool is_old_link)
+// ---- 4. look for the key's owners ---------------------------------------------------------------
+
+static void reply_keep(struct operation *operation, enum operation_goal goal, struct slice frame)
 {
-    const struct slice ending = slice_of_text("log in again"), text = reply->text;
+    operation->goal = goal;
+    operation->kept_reply.size = 0;
+    buffer_add_slice(&operation->kept_reply, frame);
+    (void)memcpy(operation->kept_address, operation->address, SITE_ADDRESS_MAX);
+    link_forget(operation->hedged);
+}
+
+// A client that makes only one call has not asked for the topology.
+static void owners_discover(struct quorate_client *client)
+{
+    if (!client->refreshed_ms && !client->options.no_routing)
+        operation_refresh(client);
+}
+
+static void search_continue(struct operation *operation, struct slice frame)
+{
     struct quorate_client *client = operation->client;
-    struct site *site;
+    uint64_t due_ms = 0;
 
-    if (reply->err != ERR_DENIED || !client->turn.user.size || text.size < ending.size ||
-        !slice_equal(slice_of(text.data + text.size - ending.size, ending.size), ending))
-        return false;
-    TAILQ_FOREACH(site, &client->sites, entry) {
-        for (uint32_t i = site->link_count; i > 0 && !is_old_link; i--)
-            link_leave(site->links[i - 1]);
+    if (operation->goal == GOAL_ANSWER) {
+        reply_keep(operation, GOAL_ANY_OWNER, frame);
+        for (uint32_t i = 0; i + 1 < operation->attempts.count; i++)
+            operation->attempts.list[i].site = 0; // owners that were only slow get another chance
+        owners_discover(client);
+        if (!client->topology && client->refresh)
+            due_ms = operation_step_ends_ms(operation);
     }
-    if (client->options.no_retry || tries_are_used_up(operation))
-        return false;
-    operation->state = OPERATION_PAUSING;
-    alarm_set(&client->turn, &operation->alarm, 0);
-    return true;
+    enter(operation, OPERATION_WAITING, due_ms);
 }
 
-// The node has dropped the handle. That is no failed attempt, so the same node gets the cursor.
-static bool handle_missed(struct operation *operation, const struct reply *reply)
+static void survey_start(struct operation *operation, const struct reply *reply, struct slice frame)
 {
-    if (reply->err != ERR_NOT_FOUND || !operation->handle.size)
-        return false;
-    operation->attempts--;
-    operation->state = OPERATION_PAUSING;
-    alarm_set(&operation->client->turn, &operation->alarm, 0);
-    return true;
+    if (reply->err)
+        operation->attempts.count = 0; // a declined request may try every node again
+    else
+        reply_keep(operation, GOAL_MORE_OWNERS, frame);
+    link_forget(operation->hedged);
+    operation->may_survey = false;
+    operation->surveys += 1;
+    owners_discover(operation->client);
+    operation->survey =
+        owner_survey_new(operation->question, reply, &operation->wish, &operation->timer);
+    enter(operation, OPERATION_SURVEYING, operation_step_ends_ms(operation));
+    owner_survey_ask(operation->survey);
 }
+
+static void survey_end(struct operation *operation)
+{
+    struct owner_survey *survey = operation->survey;
+
+    if (operation->goal != GOAL_MORE_OWNERS || survey->best_site != survey->asked.list[0].site)
+        operation->next_site = survey->best_site;
+    operation->has_found_owners = survey->has_enough;
+    operation->survey = NULL;
+    owner_survey_free(survey, !survey->has_enough);
+    attempt_start(operation);
+}
+
+// ---- 5. take a reply ----------------------------------------------------------------------------
 
 // Decodes into the box that the result will be shown from. A blocking call keeps the frame too.
-static int answer_decode(struct operation *operation, struct result_box *box, struct slice frame,
-                         struct reply *out)
+static int frame_decode(struct operation *operation, struct result_box *box, struct slice frame,
+                        struct reply *out)
 {
     int err;
 
     if (operation->box)
         frame = arena_copy(&box->arena, frame);
     err = reply_decode(frame, operation->request.method, &box->decoder, out);
-    if (!err && bucket_is_redis(operation->request.bucket) && !operation->is_record &&
-        out->method != METHOD_CHANGES)
+    if (!err && operation->wish.is_feed)
+        return out->err ? 0 : handle_take(operation, &box->arena, out);
+    if (!err && bucket_is_redis(operation->request.bucket) && !operation->is_record)
         types_show_reply(&operation->request, &box->arena, out);
     return err;
-}
-
-// Only requests that cost every node about the same are timed.
-static bool is_timed(const struct operation *operation)
-{
-    const struct request *request = &operation->request;
-
-    return !operation->was_held &&
-           (request->method == METHOD_GET || request->method == METHOD_PING) && !request->about &&
-           !retry_is_for_first(request);
-}
-
-static void site_learn(struct operation *operation, const struct reply *reply)
-{
-    uint64_t now_us = turn_now_us();
-
-    site_answered(operation->site);
-    if (operation->request.method == METHOD_GET)
-        patience_learn(&operation->client->patience, now_us - operation->asked_us);
-    if (!reply->err && reply->method == METHOD_CHANGES)
-        operation->client->feed_site = operation->site->id;
-    if (!reply->err && is_timed(operation))
-        speed_measure(&operation->site->speed, now_us, now_us - operation->asked_us);
-    if (!reply->err && reply->method == METHOD_PING && !operation->request.about)
-        site_pinged(operation->site, reply->status);
 }
 
 // Ends the operation with this reply, unless it is a refusal that is worth a retry.
@@ -357,332 +508,239 @@ static void reply_take(struct operation *operation, struct result_box *box,
                        const struct reply *reply)
 {
     if (reply->err) {
-        node_refused(operation, reply);
-        if (operation_again(operation, NULL))
+        refusal_note(operation, reply);
+        if (retry(operation, NULL))
             return;
     }
     result_fill(box, reply);
     if (operation->is_record)
         box->keys = *reply;
-    if (reply->err)
-        box->result.message = result_text(box, buffer_slice(&operation->why));
-    box->result.unknown = reply->err && failure_is_unknown(&operation->failure);
-    if (!reply->err && reply->method == METHOD_TOPOLOGY && !operation->at_address)
+    if (!reply->err && reply->method == METHOD_TOPOLOGY && !operation->wish.address)
         client_learn(operation->client, reply);
-    operation_end(operation, box);
+    finish(operation, box);
 }
 
-static void node_answered(struct operation *operation, const struct outcome *outcome)
+static void kept_reply_take(struct operation *operation)
 {
-    static const struct outcome nonsense = {
-        .err = ERR_PROTOCOL, .sent = true, .why = "the server does not speak the quorate protocol"};
-    struct result_box *box = operation_box(operation);
+    struct result_box *box = box_reset(operation);
+    struct slice frame = arena_copy(&box->arena, buffer_slice(&operation->kept_reply));
     struct reply reply;
 
-    if (answer_decode(operation, box, outcome->frame, &reply) ||
-        (reply.method == METHOD_CHANGES && !reply.err &&
-         handle_take(operation, &box->arena, &reply))) {
-        way_failed(operation, &nonsense);
-        return;
-    }
-    site_learn(operation, &reply);
-    if (operation->client->topology && reply.epoch > operation->client->topology->epoch)
-        operation->client->outdated = true;
-    if (relay_failed(operation, &reply) || login_lost(operation, &reply, outcome->left) ||
-        handle_missed(operation, &reply) || search_takes(operation, &reply, outcome->frame))
-        return;
+    check(operation->goal != GOAL_ANSWER && frame_decode(operation, box, frame, &reply) == 0);
+    (void)memcpy(operation->address, operation->kept_address, SITE_ADDRESS_MAX);
+    operation->goal = GOAL_ANSWER;
+    operation->may_search = false;
     reply_take(operation, box, &reply);
+}
+
+static void node_answered(struct operation *operation, struct result_box *box,
+                          const struct reply *reply, const struct outcome *outcome)
+{
+    struct quorate_client *client = operation->client;
+    bool is_declined = reply->owners.needed && operation->question->owners;
+    bool is_sloppy_read = !reply->err && reply->fallbacks && !method_writes(reply->method) &&
+                          !operation->question->owners;
+    bool has_no_owner = reply->fallback_only ||
+                        (reply->err == ERR_UNAVAILABLE && !reply_kv(reply)->acks && !is_declined);
+
+    client_observe(client, operation->question, reply, is_timed(operation));
+    if (relay_failed(operation, reply))
+        return;
+    if (client_lost_login(client, reply, outcome->left) && !client->options.no_retry &&
+        !operation_is_exhausted(operation))
+        enter(operation, OPERATION_WAITING, 0);
+    else if (reply->err == ERR_NOT_FOUND && operation->handle.size)
+        attempt_undo(operation); // the node has dropped the handle, so it gets the cursor
+    else if (has_no_owner && (operation->may_search || operation->goal != GOAL_ANSWER))
+        search_continue(operation, outcome->frame);
+    else if (is_declined || (is_sloppy_read && operation->may_survey))
+        survey_start(operation, reply, outcome->frame);
+    else
+        reply_take(operation, box, reply);
+}
+
+static void questions_swap(struct operation *operation)
+{
+    struct question *hedged = operation->hedged;
+
+    operation->hedged = operation->question;
+    operation->question = hedged;
+}
+
+// Of the two attempts of a hedged read, this one continues and the other is withdrawn.
+static void race_won(struct operation *operation, const struct question *question)
+{
+    if (question == operation->hedged)
+        questions_swap(operation);
+    link_forget(operation->hedged);
+    (void)memcpy(operation->address, question->site->address, SITE_ADDRESS_MAX);
+}
+
+// A large reply wins with its first bytes, so that no second copy competes for the bandwidth.
+static void question_arriving(struct question *question)
+{
+    struct operation *operation = question->data;
+
+    if (!operation->hedged->link)
+        return;
+    if (question == operation->hedged && operation->question->link)
+        operation->attempts.count -= 1; // that node may be needed again if this reply stalls
+    race_won(operation, question);
+    enter(operation, OPERATION_ASKING, overdue_at_ms(operation));
 }
 
 static void question_answered(struct question *question, const struct outcome *outcome)
 {
-    struct operation *operation;
-
-    operation = (struct operation *)((char *)question - offsetof(struct operation, question));
-    if (outcome->err)
-        way_failed(operation, outcome);
-    else
-        node_answered(operation, outcome);
-}
-
-// Ends with the sentence, when the client's endpoints belong to several clusters.
-static bool operation_is_torn(struct operation *operation)
-{
-    struct quorate_client *client = operation->client;
-    struct buffer why = {0};
-
-    if (!client->turn.compare_clusters || operation->at_address)
-        return false;
-    client->turn.compare_clusters = client_is_torn(client, &why);
-    buffer_add_u8(&why, 0);
-    if (client->turn.compare_clusters)
-        operation_refuse(operation, ERR_WRONG_CLUSTER, (const char *)why.data);
-    buffer_done(&why);
-    return client->turn.compare_clusters;
-}
-
-static void question_greeted(struct question *question)
-{
-    struct operation *operation;
-
-    operation = (struct operation *)((char *)question - offsetof(struct operation, question));
-    if (!operation_is_torn(operation) && region_is_set(operation->client))
-        region_greeted(operation, wish_of(operation));
-}
-
-// ---- attempts -----------------------------------------------------------------------------------
-
-static void operation_late(struct operation *operation)
-{
-    site_failed(operation->site);
-    operation->client->outdated = true;
-    // Sent or in a buffer that will be: either way it may arrive.
-    operation->failure = (struct failure){.method = retry_method(&operation->request),
-                                          .err = ERR_TIMEOUT,
-                                          .sent = !link_holds(&operation->question)};
-    link_doubt(&operation->question);
-    why_too_late(operation);
-    operation_fail(operation);
-}
-
-// Whether another site may be asked while this one has not answered: for what is held, or a read.
-static bool may_ask_another(const struct operation *operation)
-{
-    const struct quorate_client *client = operation->client;
-    struct wish wish = wish_of(operation);
-
-    if (client->options.no_retry || operation->at_address || tries_are_used_up(operation) ||
-        operation->deadline_ms < turn_now_ms() + CLIENT_SILENCE_MS_MIN * 2)
-        return false;
-    return link_holds(&operation->question) ||
-           (!method_writes(retry_method(&operation->request)) && !wish.member &&
-            operation->request.method != METHOD_CHANGES &&
-            operation->attempts < client_choices(client, &wish));
-}
-
-// A search can give up on any request but a write that may have been sent.
-static bool search_may_leave(const struct operation *operation)
-{
-    return is_searching(operation) &&
-           (link_holds(&operation->question) || !method_writes(operation->request.method));
-}
-
-// When to look again for an answer.
-static uint64_t patience_ends_ms(const struct operation *operation)
-{
-    uint64_t now_ms = turn_now_ms();
-    uint64_t left_ms = operation->deadline_ms - now_ms;
-
-    if (search_may_leave(operation))
-        return search_step_ends_ms(operation);
-    if (!may_ask_another(operation))
-        return operation->deadline_ms + request_wait_ms(&operation->request) + CLIENT_GRACE_MS;
-    if (!link_holds(&operation->question))
-        return now_ms +
-               patience_ms(&operation->client->patience, CLIENT_SILENCE_MS_MIN, left_ms / 2);
-    left_ms /= CLIENT_GREETING_SHARE;
-    return now_ms + (left_ms > CLIENT_SILENCE_MS_MIN ? left_ms : CLIENT_SILENCE_MS_MIN);
-}
-
-static void operation_wait(struct operation *operation)
-{
-    operation->was_held = link_holds(&operation->question);
-    alarm_set(&operation->client->turn, &operation->alarm, patience_ends_ms(operation));
-}
-
-// Another node that is likely to answer sooner.
-static bool another_is_well(const struct operation *operation)
-{
-    struct wish wish = wish_of(operation);
-    const struct site *site = client_choose(operation->client, &wish);
-
-    for (uint32_t i = 0; i < operation->attempts; i++) {
-        if (operation->tried[i] == site->id)
-            return false;
-    }
-    return site->failures == 0 && !site_silent(site);
-}
-
-// Goes to another site with what this one never had; false when none is better.
-static bool operation_pass(struct operation *operation)
-{
-    struct wish wish = wish_of(operation);
-    const struct site *site = client_choose(operation->client, &wish);
-    uint32_t left = operation->attempts - 1;
-
-    if (site == operation->site || site->failures > 0 || site_silent(site))
-        return false;
-    if (wish.member && !another_is_well(operation))
-        return false;
-    operation->unreached++;
-    operation->passed++;
-    link_forget(&operation->question);
-    operation_try(operation);
-    if (wish.member) // a slow way is still a way when the relay has none
-        operation->tried[left] = 0;
-    return true;
-}
-
-// Half of its time is over and the node says nothing to anybody: that is no slowness, and a further
-// attempt needs no budget.
-static bool operation_is_lost(const struct operation *operation)
-{
-    return link_quiet(&operation->question) &&
-           turn_now_ms() * 2 >= operation->started_us / 1000 + operation->deadline_ms;
-}
-
-static void search_silent(struct operation *operation)
-{
-    if (link_logs_in(&operation->question) && turn_now_ms() < operation->deadline_ms) {
-        operation_wait(operation);
-        return;
-    }
-    if (link_deaf(&operation->question))
-        site_failed(operation->site);
-    link_forget(&operation->question);
-    search_continue_at(operation, 0);
-}
-
-static void operation_silent(struct operation *operation)
-{
-    struct quorate_client *client = operation->client;
-
-    if (search_may_leave(operation)) {
-        search_silent(operation);
-    } else if (turn_now_ms() >= operation->deadline_ms) {
-        operation_late(operation);
-    } else if (!may_ask_another(operation) ||
-               operation->was_held != link_holds(&operation->question)) {
-        operation_wait(operation);
-    } else if (link_holds(&operation->question)) {
-        if (link_logs_in(&operation->question) || !operation_pass(operation))
-            operation_wait(operation);
-    } else if (another_is_well(operation) &&
-               (operation_is_lost(operation) || retry_budget_spend(&client->budget))) {
-        operation->slow++;
-        if (link_deaf(&operation->question)) {
-            site_failed(operation->site);
-            client->outdated = true;
-        }
-        // A connection is not given up for a pause.
-        if (turn_now_us() >= operation->asked_us + CLIENT_DOUBT_MS * 1000)
-            link_doubt(&operation->question);
-        else
-            link_forget(&operation->question);
-        operation_try(operation);
-    } else {
-        operation_wait(operation);
-    }
-}
-
-static void alarm_rings(struct alarm *alarm)
-{
-    struct operation *operation;
-
-    operation = (struct operation *)((char *)alarm - offsetof(struct operation, alarm));
-    if (operation->state == OPERATION_REFUSED)
-        operation_fail(operation);
-    else if (operation->state != OPERATION_ASKING)
-        operation_try(operation);
-    else
-        operation_silent(operation);
-}
-
-// Returns the next node of a search. If there is none, it ends the search and returns NULL, and
-// the operation may have been freed.
-static struct site *search_next(struct operation *operation, const struct wish *wish)
-{
-    struct site *site = client_choose_untried(operation->client, wish);
-    struct result_box *box;
+    static const struct outcome nonsense = {
+        .err = ERR_PROTOCOL, .sent = true, .why = "the server does not speak the quorate protocol"};
+    struct operation *operation = question->data;
+    struct result_box *box = outcome->err ? NULL : box_reset(operation);
     struct reply reply;
-    struct slice frame;
+    bool has_reply = box && frame_decode(operation, box, outcome->frame, &reply) == 0;
 
-    if (site && operation->attempts < OPERATION_TRIES_MAX &&
-        turn_now_ms() + CLIENT_SILENCE_MS_MIN < operation->deadline_ms) {
-        operation->unreached++; // a search uses up no retries
-        return site;
+    if (question == operation->hedged) {
+        if (!has_reply || reply.err || reply.fallbacks || reply.fallback_only)
+            return; // the later attempt may do better
+        race_won(operation, question);
     }
-    box = operation_box(operation);
-    frame = arena_copy(&box->arena, buffer_slice(&operation->first_reply));
-    check(answer_decode(operation, box, frame, &reply) == 0);
-    (void)memcpy(operation->address, operation->first_address, SITE_ADDRESS_MAX);
-    operation->first_reply.size = 0;
-    operation->has_searched = true;
-    reply_take(operation, box, &reply);
-    return NULL;
+    if (has_reply)
+        node_answered(operation, box, &reply, outcome);
+    else
+        connection_failed(operation, outcome->err ? outcome : &nonsense);
 }
 
-static void operation_try(struct operation *operation)
+// ---- 6. the timer -------------------------------------------------------------------------------
+
+static void time_out(struct operation *operation)
+{
+    struct question *question = operation->question;
+    struct outcome outcome = {.err = ERR_CONNECT, .why = link_why_unconnected(question->link)};
+    bool may_arrive = !link_holds(question) && question->owners != OWNERS_CHECK;
+
+    link_doubt(question);
+    if (outcome.why) {
+        link_forget(question);
+        connection_failed(operation, &outcome);
+        return;
+    }
+    site_failed(question->site);
+    operation->client->outdated = true;
+    // A request that still waits in a buffer may yet arrive, so it counts as sent.
+    failure_set(operation, (struct failure){.err = ERR_TIMEOUT, .sent = may_arrive});
+    why_too_late(operation);
+    fail(operation);
+}
+
+static void pass(struct operation *operation)
+{
+    struct attempt *left = attempt_last(operation);
+
+    check(link_holds(operation->question) && operation->goal == GOAL_ANSWER);
+    left->outcome = ATTEMPT_PASSED;
+    link_forget(operation->question);
+    attempt_start(operation);
+    if (operation->wish.member) // the slow connection is still of use if no endpoint can relay
+        left->site = 0;
+}
+
+static void hedge(struct operation *operation)
 {
     struct quorate_client *client = operation->client;
-    struct wish wish = wish_of(operation);
-    uint64_t now_ms = turn_now_ms();
-    struct site *site;
+    struct question *question = operation->question;
 
-    if (operation_is_torn(operation) || (region_is_set(client) && region_holds(operation, wish)))
-        return;
-    site = is_searching(operation) ? search_next(operation, &wish) : client_choose(client, &wish);
-    if (!site)
-        return;
-    operation->site = site;
-    operation->tried[operation->attempts++] = operation->site->id;
-    if (!operation->at_address)
-        (void)memcpy(operation->address, operation->site->address, SITE_ADDRESS_MAX);
-    if (site_denies(operation->site)) {
-        operation_refuse(operation, ERR_DENIED, "login: the name or the password is wrong");
-        return;
+    check(!method_writes(retry_method(&operation->request)));
+    attempt_last(operation)->outcome = ATTEMPT_HEDGED;
+    if (link_deaf(question) && operation->wish.first) {
+        question->site->suspect = true; // it may only be waiting for the leader
+    } else if (link_deaf(question)) {
+        site_failed(question->site);
+        client->outdated = true;
     }
-    operation->request.timeout_ms =
-        operation->deadline_ms > now_ms ? (uint32_t)(operation->deadline_ms - now_ms) : 1;
-    operation->state = OPERATION_ASKING;
-    operation->asked_us = turn_now_us();
-    if (wish.is_feed)
-        handle_choose(operation);
-    link_ask(site_link(operation->site), &operation->question, &operation->request);
-    operation_wait(operation);
-    if (is_timed(operation))
-        speed_asked(&operation->site->speed, operation->asked_us);
+    if (client_now_ms(client) >= question->started_us / 1000 + CLIENT_DOUBT_MS)
+        link_doubt(question); // but a connection is not given up for a short pause
+    link_forget(operation->hedged);
+    questions_swap(operation);
+    attempt_start(operation);
 }
 
-static struct operation *operation_new(struct quorate_client *client, const struct request *request)
+static void reply_overdue(struct operation *operation)
+{
+    switch (overdue_verdict(operation)) {
+    case OVERDUE_WAIT:
+        probes_start(operation->client);
+        enter(operation, OPERATION_ASKING, overdue_at_ms(operation));
+        break;
+    case OVERDUE_PASS:
+        pass(operation);
+        break;
+    case OVERDUE_HEDGE:
+        hedge(operation);
+        break;
+    case OVERDUE_SKIP:
+        if (link_deaf(operation->question))
+            site_failed(operation->question->site);
+        link_forget(operation->question);
+        attempt_start(operation);
+        break;
+    case OVERDUE_FAIL:
+        time_out(operation);
+        break;
+    }
+}
+
+static void timer_rings(struct client_timer *timer)
+{
+    static void (*const steps[])(struct operation *) = {[OPERATION_WAITING] = attempt_start,
+                                                        [OPERATION_ASKING] = reply_overdue,
+                                                        [OPERATION_SURVEYING] = survey_end,
+                                                        [OPERATION_REFUSED] = fail};
+    struct operation *operation = (struct operation *)timer;
+
+    steps[operation->state](operation);
+}
+
+// ---- starting -----------------------------------------------------------------------------------
+
+struct operation *operation_create(struct quorate_client *client, const struct request *request,
+                                   struct quorate_done done)
 {
     struct operation *operation = memory_grow(NULL, sizeof *operation + request_bytes(request));
+    uint32_t timeout_ms = request->timeout_ms ? request->timeout_ms : client->options.timeout_ms;
 
     (void)memset(operation, 0, sizeof *operation);
     operation->client = client;
+    operation->done = done;
     operation->request = request_copy(request, operation->bytes);
-    operation->question.greeted = question_greeted;
-    operation->question.answered = question_answered;
-    operation->alarm.ring = alarm_rings;
-    operation->started_us = turn_now_us();
+    operation->wish = wish_of(&operation->request, &operation->attempts);
+    operation->question = &operation->questions[0];
+    operation->hedged = &operation->questions[1];
+    *operation->question = *operation->hedged = (struct question){.data = operation,
+                                                                  .greeted = question_greeted,
+                                                                  .arriving = question_arriving,
+                                                                  .answered = question_answered};
+    operation->timer.ring = timer_rings;
+    operation->started_us = client->now_us;
+    operation->deadline_ms = client_now_ms(client) + timeout_ms;
     TAILQ_INSERT_TAIL(&client->operations, operation, entry);
+    client->in_flight++;
     return operation;
 }
 
-struct operation *operation_start(struct quorate_client *client, const struct request *request,
-                                  const char *address, struct quorate_done done)
+void operation_start(struct operation *operation, const char *address)
 {
-    struct operation *operation = operation_new(client, request);
-    uint32_t timeout_ms = request->timeout_ms ? request->timeout_ms : client->options.timeout_ms;
+    const struct request *request = &operation->request;
+    struct quorate_client *client = operation->client;
 
-    operation->done = done;
-    operation->at_address = address != NULL;
-    operation->deadline_ms = turn_now_ms() + timeout_ms;
-    client->in_flight++;
-    if (quorate_in_flight(client) > client->options.in_flight_max) {
-        why_begin(operation);
-        buffer_add_format(&operation->why, "%zu requests are in flight: wait for some to complete",
-                          quorate_in_flight(client) - 1);
-        operation_refuse(operation, ERR_OVERLOADED, NULL);
-        return operation;
-    }
     if (address && address_normal(address, operation->address)) {
         operation_refuse(operation, ERR_INVALID, "the address is not host:port");
-        return operation;
+        return;
     }
+    operation->wish.address = address ? operation->address : NULL;
+    operation->may_search = operation->wish.has_key && !address && !client->options.no_retry;
+    operation->may_survey = operation->may_search && !request->strict && !request_is_led(request) &&
+                            !(client->options.no_routing && client->site_count == 1);
     retry_budget_earn(&client->budget);
-    operation_try(operation);
-    return operation;
+    attempt_start(operation);
 }
 
 void operation_refresh(struct quorate_client *client)
@@ -690,39 +748,7 @@ void operation_refresh(struct quorate_client *client)
     struct request request;
 
     request_init(&request, METHOD_TOPOLOGY);
-    client->refreshed_ms = turn_now_ms();
-    client->refresh = operation_start(client, &request, NULL, (struct quorate_done){0});
-}
-
-void operation_refuse(struct operation *operation, int err, const char *why)
-{
-    link_forget(&operation->question);
-    if (why) {
-        why_begin(operation);
-        buffer_add_format(&operation->why, "%s", why);
-    }
-    operation->failure = (struct failure){.method = retry_method(&operation->request), .err = err};
-    operation->state = OPERATION_REFUSED;
-    alarm_set(&operation->client->turn, &operation->alarm, 0);
-}
-
-// A callback that closes the client is still looking at the client's box: this needs one of its
-// own.
-void operation_abort(struct operation *operation)
-{
-    struct outcome outcome = {
-        .err = ERR_CLOSED, .sent = link_sent(&operation->question), .why = "the client was closed"};
-    struct result_box box = {0};
-
-    result_box_reset(&box);
-    operation->failure = (struct failure){
-        .method = retry_method(&operation->request), .err = ERR_CLOSED, .sent = outcome.sent};
-    if (operation->attempts > 0) {
-        why_way_failed(operation, &outcome);
-    } else {
-        why_begin(operation);
-        buffer_add_format(&operation->why, "%s", outcome.why);
-    }
-    operation_fail_in(operation, &box);
-    result_box_done(&box);
+    client->refreshed_ms = client_now_ms(client);
+    client->refresh = operation_create(client, &request, (struct quorate_done){0});
+    operation_start(client->refresh, NULL);
 }

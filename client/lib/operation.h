@@ -1,67 +1,94 @@
 // SPDX-License-Identifier: Apache-2.0
-// One request of the application, from its start to its one result: the attempts, the pauses
-// between them, the deadline over all.
+// One request of the application, from its start to its one result.
 #ifndef CLIENT_LIB_OPERATION_H
 #define CLIENT_LIB_OPERATION_H
 
-#include "client/lib/client.h"
-
-enum { OPERATION_TRIES_MAX = 64 }; // also of nodes that cannot be reached
+#include "client/lib/choose.h"
 
 enum operation_state {
-    OPERATION_ASKING,    // waits for an answer
-    OPERATION_PAUSING,   // waits to try again
-    OPERATION_SEARCHING, // waits to ask the next node of a search
-    OPERATION_REFUSED    // wrong from the start: waits to say so
+    OPERATION_WAITING,   // for its timer or the topology, before an attempt
+    OPERATION_ASKING,    // for a reply
+    OPERATION_SURVEYING, // for other nodes to report how many owners they reach
+    OPERATION_REFUSED    // for its timer, to report a failure of the client itself
+};
+
+// What the attempts are for. Except for ANSWER, an earlier reply is kept in case they fail.
+enum operation_goal {
+    GOAL_ANSWER,
+    GOAL_ANY_OWNER,  // a search: owners and endpoints are asked in turn
+    GOAL_MORE_OWNERS // a read is repeated at the node that a survey has found
 };
 
 struct operation {
+    struct client_timer timer;
     TAILQ_ENTRY(operation) entry;
     struct quorate_client *client;
     enum operation_state state;
+    enum operation_goal goal;
     struct quorate_done done;
     struct result_box *box; // takes the result; NULL: it is shown from the client's
     struct request request; // its slices lie in `bytes`
     bool is_record;         // what a bucket of types holds is shown as it is
-    bool at_address;        // only there
-    char address[SITE_ADDRESS_MAX];
-    struct question question;
-    struct site *site;  // asked, while asking
-    struct alarm alarm; // the deadline, or the end of the pause
-    bool was_held;      // by a new connection when the alarm was set
+    struct wish wish;
     uint64_t started_us;
-    uint64_t asked_us; // this attempt
     uint64_t deadline_ms;
-    uint64_t tried[OPERATION_TRIES_MAX];
-    uint32_t attempts;
-    uint32_t unreached; // attempts that no node heard of
-    uint32_t passed;    // of them, those that left a connection on its way
-    uint32_t slow;      // and those that left a node which was only slow
+    struct attempts attempts;
+    // the current attempt
+    char address[SITE_ADDRESS_MAX];
+    struct question *question;
+    struct question *hedged; // an earlier attempt of a read, whose reply is still welcome
+    struct question questions[2];
+    bool was_held; // by a new connection when the timer was set
     // while the request has a handle in place of its cursor (handle.h)
     struct slice cursor;
     struct buffer handle;
-    // the search for a node that reaches the key's owners
-    struct buffer first_reply; // the frame that started it; empty: no search is in progress
-    char first_address[SITE_ADDRESS_MAX];
-    bool has_searched;
+    // looking for the key's owners
+    bool may_search, may_survey, has_found_owners;
+    uint32_t surveys;
+    struct owner_survey *survey;
+    uint32_t next_site; // the id of the survey's choice; 0: none
+    struct buffer kept_reply;
+    char kept_address[SITE_ADDRESS_MAX];
     // the last failure
     struct failure failure;
     struct buffer why; // the sentence
     uint8_t bytes[];   // copies of all that the request's slices point to
 };
 
-// Starts a request; what it points to is copied. `address` (NULL: any node fit for it) is kept too.
-// The result goes to `done` later, never before this returns.
-struct operation *operation_start(struct quorate_client *client, const struct request *request,
-                                  const char *address, struct quorate_done done);
+// Copies the request. operation_start or operation_refuse must follow. The result goes to `done`
+// later, never before those return.
+struct operation *operation_create(struct quorate_client *client, const struct request *request,
+                                   struct quorate_done done);
 
-// Fetches the topology in the background.
-void operation_refresh(struct quorate_client *client);
+// `address` is the only one to ask; NULL: any node that suits the request.
+void operation_start(struct operation *operation, const char *address);
 
-// Makes it end with this error, shortly.
+// Makes it end with this error, shortly. It must not be a write that has been sent.
 void operation_refuse(struct operation *operation, int err, const char *why);
 
 // Ends it now with ERR_CLOSED.
 void operation_abort(struct operation *operation);
+
+// Fetches the topology in the background.
+void operation_refresh(struct quorate_client *client);
+
+static inline bool operation_is_exhausted(const struct operation *operation)
+{
+    return operation->attempts.count == ATTEMPTS_LISTED_MAX ||
+           attempts_charged(&operation->attempts) >= RETRY_ATTEMPTS_MAX;
+}
+
+// Whether half of its time is over.
+static inline bool operation_is_late(const struct operation *operation)
+{
+    return client_now_ms(operation->client) * 2 >=
+           operation->started_us / 1000 + operation->deadline_ms;
+}
+
+// A survey, and each step of a search, may take a third of the time that is left.
+static inline uint64_t operation_step_ends_ms(const struct operation *operation)
+{
+    return (2 * client_now_ms(operation->client) + operation->deadline_ms) / 3 + 1;
+}
 
 #endif

@@ -3,7 +3,7 @@
 #ifndef CLIENT_LIB_REGION_H
 #define CLIENT_LIB_REGION_H
 
-#include "client/lib/client.h"
+#include "client/lib/choose.h"
 
 // Whether the client has a region and routes its requests.
 static inline bool region_is_set(const struct quorate_client *client)
@@ -11,21 +11,14 @@ static inline bool region_is_set(const struct quorate_client *client)
     return client->region[0] && !client->options.no_routing;
 }
 
+// Whether the wish must stay in the client's region.
+bool region_applies(const struct quorate_client *client, const struct wish *wish);
+
 // Whether the site is known to lead to a member of another region, and the wish must avoid it.
 bool region_excludes(const struct quorate_client *client, const struct wish *wish,
                      const struct site *site);
 
 // Whether the wish cannot be met because the cluster has regions, and no member in the client's.
 bool region_is_missing(const struct quorate_client *client, const struct wish *wish);
-
-// Before an attempt. True: the operation waits for the topology, or has been refused.
-bool region_holds(struct operation *operation, struct wish wish);
-
-// The request for the topology has ended: the operations that waited for it go on.
-void region_resume(struct quorate_client *client);
-
-// A new connection has answered its ping, and is about to carry the request. If it leads to another
-// region, the operation chooses again.
-void region_greeted(struct operation *operation, struct wish wish);
 
 #endif

@@ -430,6 +430,7 @@ static void fill_kv(struct result_box *box, const struct kv_result *kv)
 void result_fill(struct result_box *box, const struct reply *reply)
 {
     box->result.err = reply->err;
+    box->result.fallbacks = (uint32_t)reply->fallbacks;
     box->result.fallback_only = reply->fallback_only;
     fill_kv(box, reply_kv(reply));
     if (reply->err)

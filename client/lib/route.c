@@ -10,6 +10,7 @@ static uint64_t choice_cost(const struct choice *choice)
 
     cost = cost << 1 | choice->failed;
     cost = cost << 1 | choice->silent;
+    cost = cost << 1 | choice->avoided;
     cost = cost << 1 | !choice->alive;
     cost = cost << 1 | !choice->owner;
     cost = cost << 1 | !choice->linked;

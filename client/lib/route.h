@@ -13,15 +13,15 @@ struct choice {
     bool linked;    // the node that told us has a connection to it
     bool failed;    // it failed us and has not answered since
     bool silent;    // it owes us answers and says nothing
+    bool avoided;   // it reports that it is slow or cut off
     bool slow;      // clearly slower than another candidate (node/data/speed.h)
     bool foreign;   // not in the client's zone
     uint32_t tried; // times already, for this request
 };
 
 // The index of the best, at random among equals; count >= 1. In this order: not tried, not failed,
-// not silent, alive, an owner, linked, not slow, in the zone. So an owner is asked when one is
-// well; else any node that is, which forwards or, where it can reach no owner either, stands in for
-// them.
+// not silent, not avoided, alive, an owner, linked, not slow, in the zone. So a healthy owner comes
+// first, and then any healthy node, which forwards or acts as a fallback node.
 uint32_t route_choose(const struct choice *choices, uint32_t count, struct rng *rng);
 
 #endif

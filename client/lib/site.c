@@ -2,7 +2,7 @@
 // The links to one address: which of them takes a request, and what is known about the address.
 #include "base/backoff.h"
 #include "base/check.h"
-#include "client/lib/link.h"
+#include "client/lib/client.h"
 #include "node/data/status.h"
 
 // Of those that are up, else of those on their way.
@@ -80,8 +80,8 @@ void site_failed(struct site *site)
     site->probing = false;
     if (site_avoided(site))
         return; // all that were under way tell of one failure
-    site->avoid_until_ms =
-        turn_now_ms() + backoff_delay(site->failures++, SITE_AVOID_MS_MIN, SITE_AVOID_MS_MAX);
+    site->avoid_until_ms = client_now_ms(site->client) +
+                           backoff_delay(site->failures++, SITE_AVOID_MS_MIN, SITE_AVOID_MS_MAX);
 }
 
 void site_answered(struct site *site)
@@ -94,17 +94,38 @@ void site_answered(struct site *site)
     speed_heard(&site->speed);
 }
 
-void site_pinged(struct site *site, const struct status *status)
+void site_pinged(struct site *site, const struct reply *reply)
 {
-    site->pinged_us = turn_now_us();
-    site->starting = status->starting;
+    site->pinged_us = site->client->now_us;
+    site->starting = reply->status->starting;
+    site->avoid = reply->status->avoid;
+    site->suspect = site->was_slow = false;
+    if (reply->owners_option)
+        site->client->is_degraded = reply->degraded;
+}
+
+// A node that owes a reply may only be waiting for another node. Its answer to a ping shows that.
+bool site_is_in_doubt(const struct site *site)
+{
+    if (site->suspect ||
+        ((site->avoid || site->was_slow || (site->client->is_degraded && site->link_count)) &&
+         site->client->now_us >= site->pinged_us + SITE_RECHECK_US))
+        return true;
+    for (uint32_t i = 0; i < site->link_count; i++) {
+        if (site->links[i]->state == LINK_UP &&
+            link_silent_ms(site->links[i]) > SITE_SILENCE_MS / 2)
+            return true;
+    }
+    return false;
 }
 
 bool site_is_due_back(const struct site *site)
 {
     if (site->failures > 0)
         return !site_avoided(site);
-    return site->starting && turn_now_us() >= site->pinged_us + SITE_STARTING_MS * 1000;
+    if (!site->link_count && site_is_in_doubt(site))
+        return true;
+    return site->starting && site->client->now_us >= site->pinged_us + SITE_STARTING_MS * 1000;
 }
 
 // The farther a site is, the more a request costs that only measures it.
@@ -131,12 +152,12 @@ bool site_silent(const struct site *site)
         if (link_silent_ms(link) > SITE_SILENCE_MS)
             return true;
     }
-    return false;
+    return site->suspect;
 }
 
 bool site_avoided(const struct site *site)
 {
-    return site->avoid_until_ms > turn_now_ms();
+    return site->avoid_until_ms > client_now_ms(site->client);
 }
 
 bool site_denies(const struct site *site)

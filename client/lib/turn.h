@@ -22,8 +22,6 @@ struct turn {
     uv_check_t check;
     uv_prepare_t prepare;
     struct heap alarms;
-    struct buffer user, password; // by which connections log in; an empty user: they do not
-    bool compare_clusters;        // a link has come up, or links led to several clusters
     unsigned handles;             // of libuv, open: these four, and whatever holds the turn
     void (*ended)(struct turn *); // after the last has closed
 };

@@ -4,7 +4,7 @@
 
 #include "base/err.h"
 #include "client/lib/api.h"
-#include "client/lib/operation.h"
+#include "client/lib/loop.h"
 
 enum { ATTEMPTS_MAX = 100 }; // of one update that other writers keep overtaking
 

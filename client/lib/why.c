@@ -88,7 +88,7 @@ void why_way_failed(struct operation *operation, const struct outcome *outcome)
 
 void why_too_late(struct operation *operation)
 {
-    uint64_t ms = (turn_now_us() - operation->started_us) / 1000;
+    uint64_t ms = (operation->client->now_us - operation->started_us) / 1000;
 
     why_begin(operation);
     buffer_add_format(&operation->why, "no answer from %s in %" PRIu64 " ms", operation->address,

@@ -952,7 +952,7 @@ A command with several keys or members may have written some of them. It exits w
 	Endpoints, separated by commas, used if there is no *-e*. The default is 127.0.0.1:7400.
 
 *QUORATE_DISCOVER*
-	If the endpoints cannot reach a key's owners, a command asks the owners directly. With _no_, and for
+	If the endpoints cannot reach enough owners of a key, a command asks the owners directly. With _no_, and for
 	*get --latest*, it sends requests for keys only to the endpoints, unless a region is set.
 
 *QUORATE_SECRETS*, *QUORATE_TLS_CA*, *QUORATE_TLS_CERT*, *QUORATE_TLS_KEY*, *QUORATE_TLS*=yes

@@ -4,6 +4,7 @@
 //      WAITING -> CONNECTING -> SENDING -> RECEIVING -> DONE
 //         ^____________|  the host's next address, when one refuses
 //
+// If an address does not answer in 250 ms, the next one is tried beside it (RFC 8305, section 5).
 // At most ASK_AT_ONCE are between the first and the last.
 #include "gossip/query/ask.h"
 
@@ -25,12 +26,22 @@
 
 enum stage { WAITING, CONNECTING, SENDING, RECEIVING, DONE };
 
+enum { NEXT_ADDRESS_US = 250000, RACERS_MAX = 3, POLLS_MAX = ASK_AT_ONCE * (1 + RACERS_MAX) };
+
+// A connection to an earlier address that may still succeed.
+struct racer {
+    int socket;
+    struct swim_address address;
+};
+
 struct call {
     struct question *question;
     enum stage stage;
     struct addrinfo *found; // all addresses of the host
     struct addrinfo *next;  // to try
     int socket;
+    struct racer racers[RACERS_MAX];
+    size_t racer_count;
     uint64_t started_us;
     struct buffer request;
     size_t sent;
@@ -137,6 +148,21 @@ static void hang_up(struct asking *asking, struct call *call)
     asking->under_way--;
 }
 
+static void racers_close(struct call *call)
+{
+    while (call->racer_count)
+        close(call->racers[--call->racer_count].socket);
+}
+
+static void racer_swap(struct call *call, struct racer *racer)
+{
+    struct racer current = {call->socket, call->question->address};
+
+    call->socket = racer->socket;
+    call->question->address = racer->address;
+    *racer = current;
+}
+
 static uint64_t rtt_of(int connection)
 {
     struct tcp_info info = {0};
@@ -154,6 +180,7 @@ static void finish(struct asking *asking, struct call *call, int err)
     if (!err)
         call->question->rtt_us = rtt_of(call->socket);
     hang_up(asking, call);
+    racers_close(call);
     call->stage = DONE;
     call->question->err = err;
     call->question->took_us = ask_now_us() - call->started_us;
@@ -187,8 +214,35 @@ static void dial(struct asking *asking, struct call *call)
         if (connect(call->socket, info->ai_addr, info->ai_addrlen) && errno != EINPROGRESS)
             hang_up(asking, call);
     }
+    if (call->socket < 0 && call->racer_count) {
+        racer_swap(call, &call->racers[--call->racer_count]);
+        asking->under_way++;
+    }
     if (call->socket < 0)
         finish(asking, call, ERR_CONNECT);
+}
+
+// Starts the next address where the current one is late. Returns when to look again.
+static uint64_t dial_late(struct asking *asking)
+{
+    uint64_t due_us = asking->deadline_us;
+
+    for (struct call *call = asking->calls; call < asking->calls + asking->count; call++) {
+        if (call->stage != CONNECTING || !call->next)
+            continue;
+        if (ask_now_us() >= call->started_us + NEXT_ADDRESS_US) {
+            if (call->racer_count == RACERS_MAX)
+                close(call->racers[--call->racer_count].socket);
+            call->racers[call->racer_count++] =
+                (struct racer){call->socket, call->question->address};
+            call->socket = -1;
+            asking->under_way--;
+            dial(asking, call);
+        }
+        if (call->started_us + NEXT_ADDRESS_US < due_us)
+            due_us = call->started_us + NEXT_ADDRESS_US;
+    }
+    return due_us;
 }
 
 static void connected(struct asking *asking, struct call *call)
@@ -202,6 +256,7 @@ static void connected(struct asking *asking, struct call *call)
         dial(asking, call);
         return;
     }
+    racers_close(call);
     call->stage = SENDING;
 }
 
@@ -242,8 +297,14 @@ static void receive_more(struct asking *asking, struct call *call)
 
 // --- All of them ---------------------------------------------------------------------------------
 
-static void go_on(struct asking *asking, struct call *call)
+static void go_on(struct asking *asking, struct call *call, int ready)
 {
+    for (size_t i = 0; i < call->racer_count; i++) {
+        if (call->racers[i].socket == ready)
+            racer_swap(call, &call->racers[i]);
+    }
+    if (call->socket != ready) // it has lost the race
+        return;
     if (call->stage == CONNECTING)
         connected(asking, call);
     if (call->stage == SENDING)
@@ -279,6 +340,10 @@ static size_t list_sockets(const struct asking *asking, struct pollfd *polls, st
         calls[count] = call;
         polls[count++] = (struct pollfd){.fd = call->socket,
                                          .events = call->stage == RECEIVING ? POLLIN : POLLOUT};
+        for (size_t j = 0; j < call->racer_count; j++) {
+            calls[count] = call;
+            polls[count++] = (struct pollfd){.fd = call->racers[j].socket, .events = POLLOUT};
+        }
     }
     return count;
 }
@@ -291,6 +356,7 @@ static bool aside_says_on(const struct asking *asking, const struct pollfd *poll
 // One wait; false when it is over: no more calls, no more time, or nobody wants to know.
 static bool wait_once(struct asking *asking, struct pollfd *polls, struct call **calls)
 {
+    uint64_t due_us = dial_late(asking);
     size_t count = list_sockets(asking, polls, calls);
     size_t all = count;
     uint64_t now = ask_now_us();
@@ -299,19 +365,19 @@ static bool wait_once(struct asking *asking, struct pollfd *polls, struct call *
         return false;
     if (asking->how->aside)
         polls[all++] = (struct pollfd){.fd = asking->how->aside->descriptor, .events = POLLIN};
-    if (poll(polls, all, (int)((asking->deadline_us - now) / 1000 + 1)) <= 0)
+    if (poll(polls, all, due_us > now ? (int)((due_us - now) / 1000 + 1) : 0) <= 0)
         return true;
     for (size_t i = 0; i < count; i++) {
         if (polls[i].revents)
-            go_on(asking, calls[i]);
+            go_on(asking, calls[i], polls[i].fd);
     }
     return !asking->how->aside || aside_says_on(asking, &polls[count]);
 }
 
 static void carry_out(struct asking *asking)
 {
-    struct pollfd *polls = memory_new((ASK_AT_ONCE + 1) * sizeof *polls);
-    struct call **calls = memory_new(ASK_AT_ONCE * sizeof *calls);
+    struct pollfd *polls = memory_new((POLLS_MAX + 1) * sizeof *polls);
+    struct call **calls = memory_new(POLLS_MAX * sizeof *calls);
 
     do
         start_some(asking);

@@ -67,7 +67,7 @@ enum condition {
 };
 extern const char *const condition_names[]; // "none", "absent", ... as above, then NULL
 
-// What a node does if it reaches fewer owners than a request's level needs.
+// What a node does if it reaches too few owners for a request.
 enum owners_rule {
     OWNERS_ANY,   // it uses fallback nodes
     OWNERS_FIRST, // it only reports how many it reaches

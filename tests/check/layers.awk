@@ -32,7 +32,7 @@ BEGIN {
     rule("sim/scenario", "base gossip node/data node/wire node/core node/store node/http " \
          "node/resp sim/common sim/study sim/cluster")
     rule("sim/faults", "base node/data node/core node/store node/resp node/dynamo sim/cluster " \
-         "sim/faults/checker")
+         "sim/faults/checker node/wire client")
     rule("sim/faults/checker", "base node/data") # independent of the code that it checks
     folders["tests"] = 1
 
@@ -97,7 +97,7 @@ BEGIN {
     public("node/dynamo/expressions", "expression judge legacy lexer read")
     public("node/dynamo/operations", "alter capacity catalog deadline engine fence item lease marks operations params sweep write")
     public("node/dynamo/transactions", "api")
-    public("client/lib", "api keys result retry turn types")
+    public("client/lib", "api calls keys result retry turn types")
     public("client/cli/data", "")
     public("client/cli/security", "cli_cert cli_exposure cli_secrets cli_user")
     public("client/cli/cluster", "cli_key_merge cli_verify")

@@ -89,6 +89,8 @@ static void json_get(struct buffer *out, const struct shown *shown,
     json_bool(out, "unanimous", result->unanimous);
     if (result->fallback_only)
         json_bool(out, "fallback_only", true);
+    if (result->fallbacks)
+        json_number(out, "fallbacks", result->fallbacks);
     if (result->explain)
         json_explain(out, result->explain);
 }
@@ -99,6 +101,8 @@ static void json_acks(struct buffer *out, const struct quorate_result *result)
     json_token(out, "context", result->context);
     json_number(out, "acks", result->acks);
     json_number(out, "w", result->w);
+    if (result->fallbacks)
+        json_number(out, "fallbacks", result->fallbacks);
 }
 
 static void json_write(struct buffer *out, const struct shown *shown,
@@ -129,6 +133,13 @@ static void json_expire(struct buffer *out, const struct shown *shown,
 }
 
 // ---- text ---------------------------------------------------------------------------------------
+
+static void text_fallbacks(struct output *output, uint32_t replicas, uint32_t fallbacks)
+{
+    if (fallbacks)
+        output_format(output, " (%s, %s)", count_of(replicas - fallbacks, "owner").text,
+                      count_of(fallbacks, "fallback node").text);
+}
 
 static void text_name(struct output *output, const char *name)
 {
@@ -259,8 +270,9 @@ static void text_get(struct cli *cli, const struct shown *shown,
     }
     text_token(output, result->context);
     text_name(output, "replies");
-    output_format(output, "%u, r %s%s\n", result->replies,
-                  level_text(level, result->r, shown->level),
+    output_format(output, "%u", result->replies);
+    text_fallbacks(output, result->replies, result->fallbacks);
+    output_format(output, ", r %s%s\n", level_text(level, result->r, shown->level),
                   result->unanimous ? ", unanimous" : ", not unanimous");
     if (result->value_count > 1) {
         output_painted(output, COLOUR_YELLOW,
@@ -279,8 +291,9 @@ static void text_acks(struct cli *cli, const struct shown *shown,
     char level[32];
 
     output_painted(output, COLOUR_GREEN, "%-9s", shown->verb);
-    output_format(output, "%s, w %s, dot ", count_of(result->acks, "acknowledgement").text,
-                  level_text(level, result->w, shown->level));
+    output_format(output, "%s", count_of(result->acks, "acknowledgement").text);
+    text_fallbacks(output, result->acks, result->fallbacks);
+    output_format(output, ", w %s, dot ", level_text(level, result->w, shown->level));
     dot_text(&output->buffer, result->dot);
     output_format(output, "\n");
     text_token(output, result->context);

@@ -63,6 +63,8 @@ static int total_end(struct cli *cli, struct quorate_result *result)
         buffer_add_format(&json, "%" PRId64, result->number);
         json_number(&json, "acks", result->acks);
         json_number(&json, "w", result->w);
+        if (result->fallbacks)
+            json_number(&json, "fallbacks", result->fallbacks);
         output_object(&cli->output, &json);
     } else if (!code) {
         output_format(&cli->output, "%" PRId64 "\n", result->number);

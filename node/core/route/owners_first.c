@@ -13,6 +13,20 @@
 #include "node/data/region.h"
 
 #include <inttypes.h>
+#include <sys/param.h>
+
+// The level, but at least half of the owners, so that requests at all levels choose the same side.
+// Beyond that, owners that gossip reports as gone are not worth a search.
+static uint32_t owners_needed(const struct node *node, uint32_t shard, uint32_t ranks, int level)
+{
+    int count = __builtin_popcount(ranks), alive = 0;
+    uint64_t owners[REPLICAS_MAX];
+
+    for (uint32_t rank = owners_list(node, shard, owners); rank-- > 0;)
+        alive += ranks >> rank & 1 && !state_is_gone(node_state_of(node, owners[rank]));
+    level = level_resolve(level, (uint32_t)count);
+    return (uint32_t)MAX(MIN(level, alive), count ? (count + 1) / 2 : 1);
+}
 
 // At `each`, a surplus in one region does not make up for another region.
 static struct owner_counts owners_count(const struct node *node, uint32_t shard, int level)
@@ -26,8 +40,7 @@ static struct owner_counts owners_count(const struct node *node, uint32_t shard,
     else if (cluster_has_regions(node) && level == LEVEL_EACH)
         group_count = topology_region_groups(node->topology, shard, groups);
     for (uint32_t i = 0; i < group_count; i++) {
-        int resolved = level_resolve(level, (uint32_t)__builtin_popcount(groups[i]));
-        uint32_t needed = resolved > 0 ? (uint32_t)resolved : 1; // a bad level is refused later
+        uint32_t needed = owners_needed(node, shard, groups[i], level);
         uint32_t reachable =
             owners_reachable_among(node, shard, groups[i] & ~owners_unheard(node, shard));
 

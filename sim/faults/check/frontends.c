@@ -4,6 +4,7 @@
 #include "sim/faults/check/machines.h"
 #include "sim/faults/check/regions.h"
 #include "sim/faults/dynamo/workload.h"
+#include "sim/faults/native/library.h"
 #include "sim/faults/native/pipelines.h"
 #include "sim/faults/native/quotas.h"
 #include "sim/faults/native/retriers.h"
@@ -13,9 +14,8 @@ static const struct {
     enum knob clients;
     const struct frontend_workload *workload;
 } workloads[] = {
-    {KNOB_REDIS, &redis_workload},
-    {KNOB_DYNAMO, &dynamo_workload},
-    {KNOB_RETRIERS, &retriers_workload},
+    {KNOB_REDIS, &redis_workload},       {KNOB_DYNAMO, &dynamo_workload},
+    {KNOB_RETRIERS, &retriers_workload}, {KNOB_LIBRARY, &library_workload},
     {KNOB_QUOTAS, &quotas_workload},
 };
 

@@ -53,6 +53,7 @@ static const struct {
     [KNOB_REDIS] = {8, {0, 0, 0, 0, 0, 2, 3, 4}},
     [KNOB_REDIS_SORTED] = {2, {0, 1}},
     [KNOB_DYNAMO] = {8, {0, 0, 0, 0, 0, 2, 3, 4}},
+    [KNOB_LIBRARY] = {8, {0, 0, 0, 0, 0, 0, 0, 2}},
     [KNOB_RETRIERS] = {8, {0, 0, 0, 0, 0, 0, 0, 4}},
     [KNOB_REDIS_TAGS] = {6, {0, 0, 0, 1, 1, 2}},
     [KNOB_REDIS_WATCH] = {2, {0, 1}},
@@ -457,7 +458,7 @@ static void clients_choose(struct knobs *knobs, uint64_t seed, const struct knob
                                       KNOB_REDIS_TAGS,    KNOB_FAULT_SUSPEND, KNOB_FAULT_PROPOSER,
                                       KNOB_COPYSETS,      KNOB_MAINTENANCE,   KNOB_OUTAGE,
                                       KNOB_DIFF_RECORDS,  KNOB_LIMIT_SHIFT,   KNOB_ASIDE,
-                                      KNOB_SLOW_NODES};
+                                      KNOB_SLOW_NODES,    KNOB_LIBRARY};
     bool mixes = (!set->is[KNOB_MIX] || set->to[KNOB_MIX]) && !set->to[KNOB_BOOTSTRAP];
     struct knobs chosen;
 

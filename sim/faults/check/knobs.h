@@ -36,6 +36,7 @@
     X(OPEN, "open", 0, 64, "how many of the clients do not wait for replies")                      \
     X(FIGHTERS, "fighters", 0, 64, "additional clients that use only compare-and-set")             \
     X(COUNTING, "counting", 0, 64, "clients that update counters and a set")                       \
+    X(LIBRARY, "library", 0, 8, "clients that use the C library")                                  \
     X(RETRIERS, "retriers", 0, 8, "clients that retry a write and then write again")               \
     X(REDIS_SORTED, "redis-sorted", 0, 1, "1: with redis, more clients use sorted sets")           \
     X(REDIS, "redis", 0, 16, "Redis clients")                                                      \

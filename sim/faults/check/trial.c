@@ -15,6 +15,7 @@
 #include "sim/faults/checker/gauge.h"
 #include "sim/faults/checker/judge.h"
 #include "sim/faults/checker/placed.h"
+#include "sim/faults/native/library.h"
 #include "sim/faults/redis/maintenance.h"
 #include "sim/faults/redis/orphan.h"
 #include "sim/faults/redis/outage.h"
@@ -276,6 +277,15 @@ static void phase_converge(struct running *run)
     }
     if (run->knobs.at[KNOB_RETRIERS] && all_are_up(run) && !differences(run)) {
         liveness_check_silence(run);
+        become_equal(run);
+    }
+    if (run->knobs.at[KNOB_LIBRARY] && !run->knobs.at[KNOB_QUOTAS] && all_are_up(run) &&
+        !differences(run)) {
+        machines_speed_up(&run->knobs, run->sim, true);
+        running_settle(run);
+        library_check_choices(run->frontend);
+        machines_speed_up(&run->knobs, run->sim, false);
+        running_settle(run);
         become_equal(run);
     }
     count_once_more(run);

@@ -36,6 +36,7 @@
 //   S18 feed         mirrors of the change feed are right      sim/faults/check/watched.h
 //   S19 abandoned    an abandoned write undoes no later one    sim/faults/native/retriers.h
 //   S20 short TTL    an acknowledged put has its whole TTL     sim/faults/check/deadlines.h
+//   S21 client       the C library keeps its failure contract  sim/faults/native/library.h
 //   L1  diverged     owners become equal, rests and dot logs   states (states_converged)
 //                    empty
 //   L2  guest left   stand-ins give all back and forget it     states (states_converged)
@@ -49,7 +50,7 @@
 //   --  broken state the invariants of one replica             states (states_check), and
 //                                                              messages as they are sent
 //
-// S1..S20 and L1..L9 number the promises of a store of this kind; L3 (membership agrees) and L5
+// S1..S21 and L1..L9 number the promises of a store of this kind; L3 (membership agrees) and L5
 // (hand-over of ownership ends) are seen by neither histories nor replicas and are judged
 // elsewhere.
 #ifndef SIM_FAULTS_CHECKER_VERDICT_H
@@ -84,6 +85,7 @@
     X(VERDICT_FEED, "S18 feed")                                                                    \
     X(VERDICT_ABANDONED, "S19 abandoned")                                                          \
     X(VERDICT_SHORT_TTL, "S20 short TTL")                                                          \
+    X(VERDICT_CLIENT, "S21 client")                                                                \
     X(VERDICT_DIVERGED, "L1 diverged")                                                             \
     X(VERDICT_GUEST, "L2 guest left")                                                              \
     X(VERDICT_UNANSWERED, "L4 unanswered")                                                         \

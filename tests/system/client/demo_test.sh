@@ -41,6 +41,22 @@ has 'get colour: 1 of 2 replicas reachable'
 has 'all equal'
 has '3 siblings'
 
+# Commands that reach both sides of a partition stay with the owners, and replies name fallback nodes.
+plays 0 < <(
+    printf '%s\n' 'bucket set default --conflict lww' 'put cart book --w all' 'counter add visits --w all' \
+        '\cut n1,n2' '\wait' "put cart 'book and pen' --timeout 20s"
+    for _ in {1..9}; do
+        printf '%s --timeout 20s\n' 'get cart' 'get cart --r 1' 'counter add visits --w 1'
+    done
+    printf '%s --timeout 20s\n' 'set add tags pen' 'set members tags'{,,,}
+    printf '%s\n' '\on n3' 'put key'{1..8}' value --w all --timeout 20s'
+)
+[ "$(grep -c '^value.* book and pen' <<<"$out")" = 18 ] || fail "a read has missed the write: $out"
+[ "$(grep -cx pen <<<"$out")" = 4 ] || fail "a set lacks its member: $out"
+[ "$(grep -x '[0-9]\+' <<<"$out" | head -n 10)" = "$(seq 10)" ] || fail "the counter has changed sides: $out"
+[[ $out == *'3 acknowledgements ('@('2 owners, 1 fallback node'|'1 owner, 2 fallback nodes')'), w 3'* ]] ||
+    fail "no reply names a fallback node: $out"
+
 plays 0 --nodes 3 <<'END'
 put colour red --w 3   # a comment
 \kill n2

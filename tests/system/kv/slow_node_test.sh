@@ -39,6 +39,12 @@ nodes_found 8
 soon 0 cluster status
 
 shows 'Quorate-Avoid: slow' page /readyz
+before=$(page /metrics | grep ^quorate_client_requests_total)
+for _ in {1..8}; do
+    says 0 put --blind overwrite key value --timeout 60s
+done
+out=$(page /metrics)
+[[ $out != *'Quorate-Avoid: slow'* ]] || grep -qxF "$before" <<<"$out" || fail 'commands use the slow node'
 shows 'quorate_slow_cause{cause="cpu"} 1' page /metrics
 shows '"slow_cause":"cpu"' page /cluster.json
 shows 'every shard has a quorum; warning: n3 is slow (cpu)' "$QUORATE_BIN/quorate" cluster status

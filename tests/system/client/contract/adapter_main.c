@@ -226,10 +226,28 @@ static void adapter_call_with_value(struct quorate_key key, struct quorate_bytes
     if (result->err)
         failure_print(result, result->message);
     else
-        (void)printf("%s %s", result->fallback_only ? "fallback" : "ok", text);
+        (void)printf("%s%s%s", result->fallback_only ? "fallback" : "ok", *text ? " " : "", text);
     for (size_t i = 0; i < result->value_count && (is("read") || is("latest")); i++)
         (void)printf(" %.*s", (int)result->values[i].value.size,
                      (const char *)result->values[i].value.data);
+    quorate_result_free(result);
+    result = NULL;
+}
+
+static void adapter_who(struct quorate_key key)
+{
+    uint32_t fallbacks[2] = {0};
+
+    if (!quorate_put(client, key, quorate_text("101"), NULL, &result)) {
+        fallbacks[0] = result->fallbacks; // since 0.8
+        quorate_result_free(result);
+        (void)quorate_get(client, key, NULL, &result);
+        fallbacks[1] = result->fallbacks; // since 0.8
+    }
+    if (result->err)
+        failure_print(result, result->message);
+    else
+        (void)printf("ok %u %u", fallbacks[0], fallbacks[1]);
     quorate_result_free(result);
     result = NULL;
 }
@@ -247,6 +265,8 @@ int main(void)
             adapter_open();
         else if (count == 4)
             adapter_call_with_value(quorate_key(words[1], words[2]), quorate_text(words[3]));
+        else if (is("who"))
+            adapter_who(quorate_key(words[1], words[2]));
         else if (is("burst"))
             adapter_burst(quorate_key(words[1], words[2]));
         else

@@ -82,7 +82,7 @@ class CommandLine(Adapter):
                               stdout=PIPE, stderr=PIPE, env=self.env)
         out, why = (text.decode() for text in await process.communicate())
         if process.returncode in (0, 1) and value:
-            results = [out] if command == "count" else []
+            results = [out.strip()] if command == "count" else []
             if command in self.READS and not process.returncode:
                 results = [one["value"] for one in json.loads(out)["values"]]
             return " ".join(["fallback" if "only fallback nodes" in why else "ok", *results])

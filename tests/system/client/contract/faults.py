@@ -12,7 +12,7 @@ from clients import Adapter
 from cluster import BIN, IS_ISOLATED, WORK, Node, Proxy, eventually, free_port, run, spawn
 from guide import guide
 from network import network
-from table import PENDING, Table, skip
+from table import Table, skip
 
 
 async def none(table):
@@ -118,7 +118,7 @@ async def sequence(situation, sides, pause=0):
     owner of each key is alone on its side."""
     async def step(client, number):
         for counter, cart in keys[client]:
-            value = f"{number}" * (70000 if number == 3 and client.name not in ("c", "cli") else 1)
+            value = f"{number}" * (70000 if number == 3 and client.name != "c" else 1)
             total = await client.ask("count", "$redis.0", counter, "-")
             written = await client.ask("write", "lww", cart, value)
             stored = await table.admin.bucket("lww").get(cart, r=2)
@@ -166,13 +166,13 @@ async def partition(table):
     await asyncio.gather(*(node.cut(many if node in few else few) for node in nodes))
     await asyncio.gather(table.until_sees(few), table.until_sees(many))
     # The running clients refresh their topology during the sequence.
-    await sequence(await table.prepare("both_sides", nodes, without=PENDING), (few, many), 1)
+    await sequence(await table.prepare("both_sides", nodes), (few, many), 1)
     for situation in running + starting:
         await situation.run(reopens=situation in starting)
     await no_discovery.run(locate, reopens=True)
     for endpoints, discover, without in (few[:1], 1, "go"), (nodes[1:3], 0, ""):
         new = await table.prepare("both_sides", endpoints, discover=discover,
-                                  without=f"{without} {PENDING}")
+                                  without=without)
         await asyncio.gather(*map(new.open, new.clients))
         await sequence(new, [few])
     await asyncio.gather(*(node.heal() for node in nodes))
@@ -224,7 +224,7 @@ async def renewal(table):
 
     node, folder = table.nodes[0], shutil.copytree(WORK / "foreign/admin", WORK / "renewed")
     await table.check("wrong_authority", [node], secrets=folder.name)
-    renewed = await table.prepare("renewed", [node], without=f"cli {PENDING}", keys=12)
+    renewed = await table.prepare("renewed", [node], without="cli", keys=12)
     for damage in "true", "rm admin.pem", ": >admin.pem", "truncate -s 99 ca.crt":
         await run("sh", "-ec", f"cp secrets/admin/* renewed; cd renewed; {damage}")
         await asyncio.gather(node.stop(), asyncio.sleep(1))  # Go looks once a second.

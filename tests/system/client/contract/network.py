@@ -6,8 +6,8 @@ import socket
 import struct
 from types import SimpleNamespace
 
-from cluster import IS_ISOLATED, WORK, Node, Proxy, eventually, run
-from table import PENDING, Table, skip
+from cluster import BIN, IS_ISOLATED, WORK, Node, Proxy, eventually, run
+from table import Table, skip
 
 HOST, DEAD_HOSTS = "10.77.0.15", [f"10.77.0.{number}" for number in range(8, 13)]
 LARGE = "x" * 3000000
@@ -67,10 +67,11 @@ async def names(table):
         await run("mount", "--bind", name, f"/etc/{name}")
     for host in DEAD_HOSTS:
         await run("ip", "neighbour", "add", host, "lladdr", "02:00:00:00:00:ff", "dev", "b0")
-    await table.check("dead_addresses", named("many.test"), timeout=4000, without=PENDING)
-    await table.check("slow_lookup", named("slow.test"), without=PENDING)
+    await table.check("dead_addresses", named("many.test"), timeout=4000)
+    await run(BIN / "quorate-members", "--timeout=20s", named("many.test")[0].addresses["gossip"])
+    await table.check("slow_lookup", named("slow.test"))
     await table.check("late_lookup", named("slow.test"), until_ok, timeout=2000,
-                      without=f"cli {PENDING}")
+                      without="cli")
 
 
 async def large_value(table):
@@ -88,7 +89,7 @@ async def large_value(table):
             situation.judge(client, "get", f"ok {copies}" if answer == f"ok {LARGE}" else answer)
 
     await eventually(table.admin.bucket("siblings").put, "large", LARGE, blind="overwrite")
-    await asyncio.gather(*(read(one) for one in table.clients if one.name not in PENDING.split()))
+    await asyncio.gather(*map(read, table.clients))
 
 
 async def network(clients):

@@ -13,7 +13,6 @@ import calls
 from clients import HERE
 from cluster import BIN, eventually, run
 
-PENDING = "c cli"  # the clients that do not pass the newest situations yet
 failures = []
 skipped = set()
 answers = Counter()  # by situation

@@ -350,7 +350,7 @@ static void a_member_behind_a_stranger_is_asked_through_an_endpoint(void **state
     asker.fakes[0].answer = asker.fakes[2].answer = answer_relaying;
     asker.fakes[2].id = 77;
     asker.fakes[2].greet = greet_counting_logins;
-    buffer_add_format(&asker.client->turn.user, "ada");
+    buffer_add_format(&asker.client->user, "ada");
     member_ask(&asker, 3);
     assert_int_equal(member_said.id, 3);
     assert_int_equal(member_said.requests, 1);

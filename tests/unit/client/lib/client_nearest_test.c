@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Which of a key's owners the library prefers: fast ones, those in its zone, and those that have
 // finished starting. Puts are not timed, so nothing here depends on the speed of the machine.
-#include "client/lib/client.h"
+#include "client/lib/api.h"
+#include "client/lib/loop.h"
 #include "client/quorate_location.h"
 #include "node/data/status.h"
 #include "tests/lib/asker.h"
@@ -19,6 +20,7 @@
 enum { TIMES = 100 };
 
 static bool is_starting;
+static uint32_t avoid;
 
 static const char *key_of(const struct asker *asker, int member)
 {
@@ -93,9 +95,9 @@ static void the_own_zone_is_preferred_unless_it_is_slow(void **state)
 
 static void answer_starting(struct guest *guest, const struct wire_request *request)
 {
-    struct reply reply = {.method = METHOD_PING,
-                          .status =
-                              &(struct status){.id = guest->fake->id, .starting = is_starting}};
+    struct reply reply = {
+        .method = METHOD_PING,
+        .status = &(struct status){.id = guest->fake->id, .starting = is_starting, .avoid = avoid}};
 
     if (request->request.method == METHOD_PING)
         guest_reply(guest, request->id, &reply);
@@ -121,12 +123,108 @@ static void a_starting_owner_is_left_alone(void **state)
     asker_close(&asker);
 }
 
+static void an_owner_is_avoided_while_it_asks_for_that(void **state)
+{
+    struct asker asker;
+
+    (void)state;
+    asker_open_three(&asker);
+    asker.fakes[1].greet = asker.fakes[1].answer = answer_starting;
+    while (!is_asked(&asker, 1))
+        continue;
+    avoid = AVOID_SLOW;
+    while (!asker.client->view_sites[1]->avoid)
+        (void)is_asked(&asker, 1);
+    for (int i = 0; i < TIMES; i++)
+        assert_false(is_asked(&asker, 1));
+    avoid = 0;
+    while (!is_asked(&asker, 1))
+        continue;
+    asker_close(&asker);
+}
+
+static void answer_unless_forwarded(struct guest *guest, const struct wire_request *request)
+{
+    if (!slice_is(request->request.key, "forwarded"))
+        answer_well(guest, request);
+}
+
+// It answers pings, so it is not the node that is slow.
+static void an_owner_that_waits_for_another_node_is_still_used(void **state)
+{
+    struct asker asker;
+    struct ask ask = ask_put(quorate_key("b", "forwarded"), quorate_text("v"), NULL);
+
+    (void)state;
+    asker_open_three(&asker);
+    asker.fakes[0].answer = answer_unless_forwarded;
+    ask.address = asker.fakes[0].address;
+    ask.request.timeout_ms = TIMEOUT_MS_MAX;
+    for (int i = 0; i < TIMES; i++) // until the topology has been refreshed
+        (void)is_asked(&asker, 0);
+    (void)ask_start(asker.client, ask, (struct quorate_done){0});
+    uv_sleep(2 * SITE_SILENCE_MS);
+    while (!is_asked(&asker, 0))
+        assert_true(asker.done < 100 * TIMES);
+    asker_close(&asker);
+}
+
+static struct buffer arrivals; // c: a check, L: a large put, s: a small one
+
+static void answer_degraded(struct guest *guest, const struct wire_request *wire)
+{
+    const struct request *request = &wire->request;
+    bool is_check = request->owners == OWNERS_CHECK;
+
+    if (request->method == METHOD_PUT)
+        buffer_add_format(&arrivals, "%s",
+                          is_check                         ? "c"
+                          : request->write.value.size > 99 ? "L"
+                                                           : "s");
+    if (request->method == METHOD_PING)
+        guest_reply(guest, wire->id,
+                    &(struct reply){.method = METHOD_PING,
+                                    .owners_option = true,
+                                    .degraded = true,
+                                    .status = &(struct status){0}});
+    else if (is_check)
+        guest_reply(
+            guest, wire->id,
+            &(struct reply){.method = METHOD_PUT, .err = QUORATE_UNAVAILABLE, .owners = {2, 2}});
+    else
+        answer_well(guest, wire);
+}
+
+static void a_large_put_is_not_overtaken_during_its_check(void **state)
+{
+    static const char large[100000];
+    struct asker asker;
+
+    (void)state;
+    asker_open(&asker, answer_degraded);
+    asker.fakes[0].greet = answer_degraded;
+    asker_put(&asker, "k", TIMEOUT_MS_MAX);
+    asker_wait(&asker, 1);
+    quorate_put_start(asker.client, quorate_key("b", "k"),
+                      (struct quorate_bytes){large, sizeof large},
+                      &(struct quorate_put_options){.timeout_ms = TIMEOUT_MS_MAX},
+                      quorate_done(asker_done, &asker));
+    asker_put(&asker, "k", TIMEOUT_MS_MAX);
+    asker_wait(&asker, 3);
+    assert_true(slice_is(buffer_slice(&arrivals), "scLs"));
+    buffer_done(&arrivals);
+    asker_close(&asker);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_far_owner_is_passed_over_and_measured_again),
         cmocka_unit_test(the_own_zone_is_preferred_unless_it_is_slow),
         cmocka_unit_test(a_starting_owner_is_left_alone),
+        cmocka_unit_test(a_large_put_is_not_overtaken_during_its_check),
+        cmocka_unit_test(an_owner_is_avoided_while_it_asks_for_that),
+        cmocka_unit_test(an_owner_that_waits_for_another_node_is_still_used),
     };
 
     (void)signal(SIGPIPE, SIG_IGN);

@@ -348,7 +348,7 @@ static void a_node_that_goes_is_passed_by(void **state)
         asker_open(&asker, dies ? answer_hanging_up : answer_stopping);
         fake_open(&asker.fakes[1], &asker.loop, answer_well);
         (void)snprintf(both, sizeof both, "%s %s", asker.fakes[0].address, asker.fakes[1].address);
-        asker_reopen(&asker, both, NULL);
+        asker_reopen(&asker, both, &(struct quorate_client_options){.timeout_ms = 30000});
         for (uint32_t i = 0; i < 1000; i++) {
             if (dies)
                 asker_get(&asker, "k");

@@ -1,0 +1,317 @@
+// SPDX-License-Identifier: Apache-2.0
+// The value of a put is the number of its call. The checker compares what each call has told its
+// application with what the nodes did, including the replies that never arrived.
+#include "sim/faults/native/library.h"
+
+#include "base/check.h"
+#include "node/core/runtime/owners.h"
+#include "node/core/runtime/peers.h"
+#include "sim/cluster/world/host.h"
+#include "sim/cluster/world/net.h"
+#include "sim/faults/native/sockets.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define BUCKET "library"
+#define complain(all, ...)                                                                         \
+    verdict_add((all)->sockets.frontend->setup.verdict, VERDICT_CLIENT, __VA_ARGS__)
+
+enum { CLIENTS_MAX = 8, CALLS_MAX = 4096, FAULTY_CALLS_MAX = 3000, KEYS = 4, PAUSE_US = 100000 };
+
+struct call {
+    struct library *all;
+    uint32_t timeout_ms;
+    uint32_t effects; // replies of nodes by which the put has or may have applied
+    bool was_read;
+    // the result
+    bool is_done, is_unknown, is_found;
+    int err;
+    uint32_t node;
+};
+
+struct library {
+    struct sockets sockets;
+    struct sim *sim;
+    struct socket_client clients[CLIENTS_MAX];
+    struct call calls[CALLS_MAX]; // from 1
+    uint32_t call_count;
+};
+
+static uint32_t draw(struct library *all, uint32_t below)
+{
+    return (uint32_t)rng_below(&all->sockets.rng, below);
+}
+
+static void put_answered(struct sockets *sockets, uint64_t tag, const struct reply *reply)
+{
+    ((struct library *)sockets)->calls[tag].effects +=
+        !reply->err || err_outcome_unknown(reply->err);
+}
+
+static void counts_check(struct library *all, const struct quorate_result *result)
+{
+    uint32_t owners = 0, fallbacks = 0;
+
+    for (size_t i = 0; i < result->explain->replica_count; i++) {
+        const struct quorate_replica *replica = &result->explain->replicas[i];
+
+        *(strcmp(replica->role, "owner") ? &fallbacks : &owners) += replica->answered_us >= 0;
+    }
+    if (fallbacks != result->fallbacks || result->fallback_only != (result->replies && !owners))
+        complain(all,
+                 "%" PRIu32 " owners and %" PRIu32
+                 " fallback nodes answered, but the result differs",
+                 owners, fallbacks);
+}
+
+static void call_done(void *data, const struct quorate_result *result)
+{
+    struct call *call = data;
+    struct library *all = call->all;
+
+    sim_tell(all->sim, -1, "library call %td ends at %s: %s %s", call - all->calls, result->address,
+             err_code(result->err), result->message);
+    check(!call->is_done);
+    call->is_done = true;
+    call->err = result->err;
+    call->is_unknown = result->unknown;
+    call->is_found = result->found;
+    call->node = *result->address ? sockets_node_at(&all->sockets, result->address) : UINT32_MAX;
+    all->sockets.frontend->done += !result->err;
+    if (result->elapsed_us / 1000 > call->timeout_ms + CLIENT_GRACE_MS)
+        complain(all, "call %td has ended after its deadline", call - all->calls);
+    if (result->err == ERR_INVALID)
+        complain(all, "call %td was refused as invalid: %s", call - all->calls, result->message);
+    if (!result->err && result->explain)
+        counts_check(all, result);
+    for (size_t i = 0; i < result->value_count; i++) {
+        struct reader value = reader_of(slice_of_bytes(result->values[i].value));
+
+        all->calls[reader_u32(&value)].was_read = true;
+    }
+}
+
+static struct call *call_start(struct library *all, uint64_t client, enum method method,
+                               uint32_t key)
+{
+    struct call *call = &all->calls[++all->call_count];
+    bool varies = all->sockets.is_faulty;
+    struct ask ask =
+        ask_of(method, varies && !draw(all, 4) ? 1 + draw(all, 300) : TIMEOUT_MS_DEFAULT);
+    struct buffer value = {0};
+    char name[16];
+
+    check(all->call_count < CALLS_MAX);
+    *call = (struct call){.all = all, .timeout_ms = ask.request.timeout_ms};
+    snprintf(name, sizeof name, "k%" PRIu32, key);
+    buffer_add_u32(&value, all->call_count);
+    if (method_has_key(method)) {
+        ask.request.bucket = slice_of_text(BUCKET);
+        ask.request.key = slice_of_text(name);
+        ask.request.explain = draw(all, 2);
+        ask.request.strict = varies && !draw(all, 8);
+        ask.request.r = ask.request.w = varies ? LEVEL_DEFAULT - (int)draw(all, 4) : LEVEL_QUORUM;
+    }
+    if (method == METHOD_PUT)
+        ask.request.write = (struct write_params){.value = sockets_pad(&all->sockets, &value),
+                                                  .blind = BLIND_OVERWRITE};
+    sim_tell(all->sim, -1, "library call %" PRIu32 ": %s %s", all->call_count, method_name(method),
+             name);
+    all->sockets.frontend->operations += 1;
+    sockets_call(&all->clients[client], ask, quorate_done(call_done, call));
+    buffer_done(&value);
+    return call;
+}
+
+// ---- during the faults --------------------------------------------------------------------------
+
+// Calls overlap, and an application sometimes closes its client in the middle of them.
+static void tick(void *data, uint64_t client)
+{
+    struct library *all = data;
+    uint64_t nodes = all->sockets.frontend->nodes, some = nodes & rng_u64(&all->sockets.rng);
+
+    if (!all->sockets.is_faulty || all->call_count >= FAULTY_CALLS_MAX)
+        return;
+    if (!all->clients[client].sockets || !draw(all, 60))
+        sockets_reopen(&all->sockets, &all->clients[client], some ? some : nodes);
+    (void)call_start(all, client, draw(all, 2) ? METHOD_PUT : METHOD_GET, draw(all, KEYS));
+    sim_call(all->sim, sim_now_us(all->sim) + 1 + draw(all, 2 * PAUSE_US), tick, all, client);
+}
+
+static void phase_begin(void *data, enum frontend_phase phase)
+{
+    struct library *all = data;
+
+    all->sockets.is_faulty = phase == FRONTEND_FAULTS;
+    all->sockets.old_nodes =
+        all->sockets.is_faulty && !draw(all, 4) ? rng_u64(&all->sockets.rng) : 0;
+    for (uint32_t i = 0; i < all->sockets.frontend->setup.clients; i++) {
+        sockets_reopen(&all->sockets, &all->clients[i], 0);
+        tick(all, i);
+    }
+}
+
+static void judge(void *data)
+{
+    struct library *all = data;
+
+    for (uint32_t i = 1; i <= all->call_count; i++) {
+        const struct call *call = &all->calls[i];
+
+        check(call->is_done);
+        if (call->effects > 1)
+            complain(all, "the put of call %" PRIu32 " was executed %" PRIu32 " times", i,
+                     call->effects);
+        if (call->err && !call->is_unknown && (call->effects || call->was_read))
+            complain(all,
+                     "call %" PRIu32
+                     " said with %s that nothing was written, but its put was executed",
+                     i, err_code(call->err));
+    }
+}
+
+// ---- the choice of a node -----------------------------------------------------------------------
+
+static const struct call *call_wait(struct library *all, enum method method, uint32_t key)
+{
+    const struct call *call = call_start(all, 0, method, key);
+
+    while (!call->is_done)
+        sim_run(all->sim, sim_now_us(all->sim) + PAUSE_US);
+    return call;
+}
+
+// Cuts the members in `side` off from the others, or heals all if it is 0. Waits until they notice.
+static void partition_set(struct library *all, uint64_t members, uint64_t side)
+{
+    enum { NOTICE_US_MAX = 60000000 };
+    uint64_t until_us = sim_now_us(all->sim) + NOTICE_US_MAX;
+    uint32_t count = sim_nodes(all->sim);
+
+    sim_tell(all->sim, -1, "---- library: the nodes %#" PRIx64 " are cut off", side);
+    for (uint32_t i = 0; i < count * count; i++)
+        net_cut(all->sim, i / count, i % count, (side >> i / count ^ side >> i % count) & 1);
+    for (uint32_t i = 0; i < count * count; i++) {
+        uint32_t a = i / count, b = i % count;
+
+        while (members >> a & members >> b & 1 && sim_now_us(all->sim) < until_us &&
+               node_reachable(host_node(all->sim, a), host_member(all->sim, b)->id) ==
+                   ((side >> a ^ side >> b) & 1))
+            sim_run(all->sim, sim_now_us(all->sim) + PAUSE_US);
+    }
+}
+
+// The nodes on the side with a majority of the key's owners; 0 if there is a tie.
+static uint64_t owners_side(struct library *all, const struct node *node, uint32_t number,
+                            uint64_t side)
+{
+    int lead = 0;
+    struct key key;
+    char name[16];
+
+    snprintf(name, sizeof name, "k%" PRIu32, number);
+    check(key_locate(node, slice_of_text(BUCKET), slice_of_text(name), &key) == 0);
+    for (uint32_t i = 0; i < sim_nodes(all->sim); i++) {
+        if (owner_rank(node, key.shard, host_member(all->sim, i)->id) >= 0)
+            lead += side >> i & 1 ? 1 : -1;
+    }
+    return lead > 0 ? side : lead < 0 ? ~side : 0;
+}
+
+static void partition_check(struct library *all, const struct node *node, uint64_t members)
+{
+    enum { PAIRS = 16 };
+    uint64_t side = 0;
+
+    while (__builtin_popcountll(side) != __builtin_popcountll(members) / 2)
+        side = members & rng_u64(&all->sockets.rng);
+    for (uint64_t rest = members; rest; rest &= rest - 1) { // each learns the bucket's properties
+        sockets_reopen(&all->sockets, all->clients, rest & -rest);
+        (void)call_wait(all, METHOD_GET, KEYS);
+    }
+    partition_set(all, members, side);
+    for (uint32_t key = KEYS; key < KEYS + PAIRS; key++) {
+        uint64_t right = owners_side(all, node, key, side);
+        const struct call *put = call_wait(all, METHOD_PUT, key);
+        const struct call *get = call_wait(all, METHOD_GET, key);
+
+        if (right && (put->err || !get->is_found || !(right >> put->node & right >> get->node & 1)))
+            complain(all, "call %td or the next did not use the reachable majority of the owners",
+                     put - all->calls);
+        if (!draw(all, 4))
+            sockets_reopen(&all->sockets, all->clients,
+                           draw(all, 2) ? members : members & -members);
+    }
+    partition_set(all, members, 0);
+}
+
+static void silence_check(struct library *all, uint64_t members)
+{
+    enum { PUTS = 12, PINGS_MAX = 600 };
+    uint32_t paused, lost = 0, pings = 0;
+
+    sockets_reopen(&all->sockets, all->clients, members);
+    paused = call_wait(all, METHOD_PING, 0)->node;
+    host_pause(all->sim, paused);
+    for (uint32_t key = KEYS; key < KEYS + PUTS; key++) {
+        const struct call *put = call_wait(all, METHOD_PUT, key);
+
+        lost += put->node == paused && put->is_unknown;
+    }
+    host_resume(all->sim, paused);
+    while (pings < PINGS_MAX && call_wait(all, METHOD_PING, 0)->node != paused)
+        pings += 1;
+    if (lost > 1)
+        complain(all, "%" PRIu32 " puts in turn were sent to the paused n%" PRIu32, lost,
+                 paused + 1);
+    if (pings == PINGS_MAX)
+        complain(all, "n%" PRIu32 " is not used again after its pause", paused + 1);
+}
+
+void library_check_choices(struct frontend *list)
+{
+    const struct node *member = NULL;
+    uint64_t members = 0;
+    struct library *all;
+
+    while (list->workload != &library_workload)
+        list = list->next;
+    all = list->data;
+    for (uint32_t i = 0; i < sim_nodes(all->sim); i++) {
+        if (!member_is(host_node(all->sim, i), host_member(all->sim, i)->id))
+            continue;
+        member = host_node(all->sim, i);
+        members |= UINT64_C(1) << i;
+    }
+    partition_check(all, member, members);
+    silence_check(all, members);
+    sockets_reopen(&all->sockets, all->clients, 0);
+}
+
+static void crashed(void *data, uint32_t node)
+{
+    sockets_crashed(data, node);
+}
+
+static void *create(struct frontend *frontend)
+{
+    struct library *all = memory_new(sizeof *all);
+
+    check(frontend->setup.clients <= CLIENTS_MAX);
+    all->sockets = (struct sockets){.frontend = frontend, .put_answered = put_answered};
+    all->sim = frontend->setup.sim;
+    rng_init(&all->sockets.rng, rng_mix(frontend->setup.seed) ^ 0xc11e);
+    return all;
+}
+
+static void destroy(void *data)
+{
+    sockets_done(data);
+    free(data);
+}
+
+const struct frontend_workload library_workload = {
+    .create = create, .destroy = destroy, .phase = phase_begin, .crashed = crashed, .judge = judge};
