@@ -105,8 +105,6 @@ static enum owners_rule owners_rule_of(const struct link *link, const struct que
     if (!link->has_owners_option || left_ms < question->request->timeout_ms / 2 ||
         (speed_is_known(speed) && speed_round_trip_us(speed) / 1000 > left_ms / 3))
         return OWNERS_ANY;
-    if (client->topology && client->topology->member_count <= client->topology->replicas)
-        return OWNERS_ANY; // there are no fallback nodes
     if (request_write(question->request)->value.size > LARGE_VALUE)
         return client->is_degraded ? OWNERS_CHECK : OWNERS_ANY;
     return client->is_degraded || was_idle || method_writes(question->request->method)
