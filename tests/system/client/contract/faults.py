@@ -117,7 +117,7 @@ async def sequence(situation, sides, pause=0):
     """Each client counts, and overwrites a value that it and another client then read. The first
     owner of each key is alone on its side."""
     async def step(client, number):
-        for counter, cart in keys[client]:
+        for counter, cart, members, quick in keys[client]:
             value = f"{number}" * (70000 if number == 3 and client.name != "c" else 1)
             total = await client.ask("count", "$redis.0", counter, "-")
             written = await client.ask("write", "lww", cart, value)
@@ -126,7 +126,11 @@ async def sequence(situation, sides, pause=0):
                        f"{written} {stored.text}", await client.ask("read", "lww", cart, "-")]
             await table.admin.bucket("lww").put(cart, "other", w=2)
             answers += [await client.ask("read", "lww", cart, "-")]
-            wanted = [f"ok {number}"] * 2 + [f"ok {value}"] * 2 + ["ok other"]
+            await table.admin.set_add(members, "100", w=2)
+            await table.admin.bucket("r1").put(quick, "100", w=2, blind="overwrite")
+            answers += [(await client.ask("members", "$redis.0", members)).replace("absent", "ok"),
+                        await client.ask("get", "r1", quick)]
+            wanted = [f"ok {number}"] * 2 + [f"ok {value}"] * 2 + ["ok other", "ok", "ok"]
             situation.judge(client, "sequence", "ok" if answers == wanted else
                             f"step {number}: {[answer[:70] for answer in answers]}")
 
@@ -135,8 +139,8 @@ async def sequence(situation, sides, pause=0):
                                    lambda owners: set(owners) & set(side) == {owners[0]})
 
     table = situation.table
-    keys = {client: [(await new_key("counter", side), await new_key("lww", side)) for side in sides]
-            for client in situation.clients}
+    keys = {client: [[await new_key(kind, side) for kind in ("counter", "lww", "set", "r1")]
+                     for side in sides] for client in situation.clients}
     for number in 1, 2, 3:
         await asyncio.gather(asyncio.sleep(pause), *(step(client, number) for client in keys))
 

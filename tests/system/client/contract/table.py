@@ -71,6 +71,7 @@ class Table:
         last = self.owners(b"$buckets", b"siblings")
         self.nodes.sort(key=last.__contains__)
         await eventually(self.admin.bucket("lww").set_properties, conflict="lww")
+        await eventually(self.admin.bucket("r1").set_properties, r=1)
 
     async def view(self, node):
         return await self.admin._cluster.request("topology", [{}], 20, node.addresses["listen"])
@@ -90,7 +91,7 @@ class Table:
         return [self.by_id[owner] for owner in self.topology.owners(bucket, key)]
 
     def bucket_of(self, call):
-        return {"siblings": "siblings", "lock": "siblings", "lww": "lww",
+        return {"siblings": "siblings", "lock": "siblings", "lww": "lww", "r1": "r1",
                 "crowded": "$redis.crowded"}.get(call.kind, "$redis.0")
 
     async def new_key(self, call, placed):
