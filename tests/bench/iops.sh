@@ -81,7 +81,7 @@ create() {
     [ -z "$pid" ] || bench_kill "$pid"
     rm -rf "$disk/n1"
     limit "${MB:-8000}"
-    settings=(--memory "$2" --compression no)
+    settings=(--memory "$2")
     start
     { quorate cluster init --nodes 1 --replicas 1 --shards "$1" >"$out" && bench_await quorate cluster status; } ||
         bench_fail 'no cluster' "$bench_dir/log"
@@ -170,7 +170,7 @@ has_caught_up() { [ "$(metric expiry_lag_seconds)" -lt 5 ]; }
 # TTLs are up to 4,000 s. The memtable is as small, relative to the data, as the default is at 200 GB.
 step_expiry() {
     local before stored
-    create 16 4G
+    create 16 1G
     python3 - "$keys" <<'END' || bench_fail 'loading failed'
 import random, socket, sys
 keys = int(sys.argv[1])
@@ -278,7 +278,7 @@ for keys in ${KEYS:-60000 600000}; do
     for part in ${PARTS:-restart scrub expiry}; do
         case $part in
         restart | scrub)
-            [ -n "$loaded" ] || { create 16 4G && load --keys "$keys" && shrink 48 --memory 32M --memtable 2M; }
+            [ -n "$loaded" ] || { create 16 1G && load --keys "$keys" && shrink 48 --memory 32M --memtable 2M; }
             loaded=yes
             ;;
         expiry) loaded='' ;;
