@@ -74,6 +74,17 @@ struct dynamo_response {
 void dynamo_begin(struct dynamo *dynamo, const struct dynamo_request *request,
                   void (*then)(void *who, const struct dynamo_response *response), void *who);
 
+// Hashes that identify an item. `item` is 0 if its table's description is not cached.
+struct written_key {
+    uint64_t table, item;
+};
+
+// Whether this X-Amz-Target writes items. If so, the second function appends a struct written_key
+// for each item in the request's body.
+bool dynamo_writes_items(struct slice target);
+struct buffer;
+void dynamo_written_keys(const struct dynamo *dynamo, struct slice body, struct buffer *out);
+
 // The `updater` for node_settings. Every node needs it, even if it does not serve this API.
 struct arena;
 struct record_update;

@@ -138,7 +138,9 @@ static bool fits(struct session *session, const struct command *command,
 bool session_is_writing(const struct session *session, const struct command *command,
                         const struct filter *filter)
 {
-    for (uint32_t i = 0; i < session->count && filters_meet(&session->writes, filter); i++) {
+    if (session->multi == MULTI_RUNS && filters_meet(&session->queued_writes, filter))
+        return true;
+    for (uint32_t i = 0; i < session->count; i++) {
         const struct task *task = task_nth(session, i);
 
         if (!task->is_done &&
@@ -414,6 +416,17 @@ static void queue(struct session *session, struct slice bytes)
     session->queued_count++;
 }
 
+static void queued_writes_add(struct session *session, const struct command *command)
+{
+    if (!session->queued_count)
+        session->queued_writes = (struct filter){0};
+    if ((command->flags & (COMMAND_WRITES | COMMAND_ALL)) == COMMAND_WRITES) {
+        const struct filter filter = filter_of(command, &session->all->args);
+
+        filter_join(&session->queued_writes, &filter);
+    }
+}
+
 // Within MULTI: what is run instead, now.
 static const struct command *instead(struct session *session, const struct command *command,
                                      struct slice bytes)
@@ -435,6 +448,7 @@ static const struct command *instead(struct session *session, const struct comma
         session->multi = MULTI_REFUSES;
         return &command_scarce;
     }
+    queued_writes_add(session, command);
     queue(session, bytes);
     return &command_queued;
 }
@@ -640,6 +654,7 @@ void session_resume_block(struct session *session, struct slice queued, uint32_t
                                            session->count - 1};
     session->queued = (struct buffer){0};
     queue(session, queued);
+    filter_join(&session->queued_writes, &task_nth(session, 0)->filter);
     session->queued_count = count;
     session->multi = MULTI_RUNS;
     session->is_block_due = false;

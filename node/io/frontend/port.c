@@ -279,6 +279,8 @@ static bool may_be_overtaken(const struct port_conn *conn)
     const struct stream *stream = &conn->stream;
     bool has_advanced = stream->hub->running_ms - conn->served_ms <= stream->wait.ms;
 
+    if (conn->is_following)
+        return conn->departed_ms;
     if (has_advanced)
         return false;
     if (conn->was_held)
@@ -308,7 +310,7 @@ static bool delayed_input_admit(struct port_conn *conn)
     }
     if ((remote == REMOTE_ENDED || is_last) && conn->end <= END_SEEN)
         conn->end = may_be_overtaken(conn) ? END_OVERTAKEN : END_SEEN;
-    conn->was_held = false;
+    conn->was_held = conn->is_following = false;
     stream->is_stale |= conn->end == END_OVERTAKEN;
     if (is_last || (conn->end != END_SEEN && conn->end != END_PROBING))
         return true;
@@ -328,7 +330,8 @@ static size_t on_input(struct stream *stream, struct slice bytes)
     struct port_conn *conn = (struct port_conn *)stream;
     const struct node *node = conn->port->loop->turn.node;
 
-    if ((stream->wait.ms >= PORT_CLOSE_GRACE_MS || conn->was_held || conn->end) &&
+    if ((stream->wait.ms >= PORT_CLOSE_GRACE_MS || conn->was_held || conn->is_following ||
+         conn->end) &&
         !delayed_input_admit(conn))
         return 0;
     if (bytes.size > PIECE_BYTES && conn->end != END_SEEN && node && node_is_contended(node))
@@ -353,8 +356,6 @@ static void on_ended(struct stream *stream)
 
     if (!conn->port->protocol->is_busy(conn))
         stream_finish(stream);
-    else if (conn->port->protocol->ended)
-        conn->port->protocol->ended(conn);
 }
 
 static void refuse(struct port_conn *conn)
@@ -390,9 +391,9 @@ static void on_answer(void *holder, struct ticket *ticket, const struct reply *r
         conn->port->protocol->answer(conn, ticket, reply);
 }
 
-static void on_accept(struct listener *listener)
+// Takes over an accepted socket, or with -1 the connection that libuv has accepted.
+static void conn_open(struct port *port, int fd)
 {
-    struct port *port = listener->data;
     const struct protocol *protocol = port->protocol;
     bool is_full =
         port->connections >= port->connections_max && !(protocol->evict && protocol->evict(port));
@@ -410,15 +411,36 @@ static void on_accept(struct listener *listener)
     TAILQ_INSERT_TAIL(&port->all, conn, entry);
     protocol->init(conn);
     stream_init(&conn->stream, &port->loop->hub, &port->calls);
-    if (stream_accept(&conn->stream, (uv_stream_t *)&listener->tcp))
+    if (fd < 0 ? stream_accept(&conn->stream, (uv_stream_t *)&port->listener.tcp)
+               : stream_adopt(&conn->stream, fd))
         return;
     stream_keep_alive_idle(&conn->stream);
+    departures_watch(conn);
     requester_init(conn);
     if (is_full)
         refuse(conn);
     // Its client has given up during a stall, and may have written again on an older connection.
-    else if (stream_end_delay_ms(&conn->stream) >= PORT_BATCH_END_MS)
+    else if (stream_end_delay_ms(&conn->stream) >= PORT_BATCH_END_MS) {
+        if (stream_remote(&conn->stream) != REMOTE_OPEN && protocol->is_writing)
+            port_conn_depart(conn);
         stream_read_now(&conn->stream);
+    }
+}
+
+// Since version 1.45, libuv accepts only one connection in each loop iteration.
+static void on_accept(struct listener *listener)
+{
+    enum { ACCEPTS_MAX = 512 }; // a full backlog
+    uv_os_fd_t listening;
+
+    conn_open(listener->data, -1);
+    for (int i = 0; i < ACCEPTS_MAX && !uv_fileno((uv_handle_t *)&listener->tcp, &listening); i++) {
+        int fd = accept4(listening, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+
+        if (fd < 0)
+            return;
+        conn_open(listener->data, fd);
+    }
 }
 
 void port_conn_cancel(struct port_conn *conn)
@@ -441,6 +463,8 @@ void port_conn_free(struct port_conn *conn)
     login_forget(conn->login);
     loop_forget(port->loop, &conn->turn);
     cooling_end(conn);
+    if (conn->departed_ms)
+        TAILQ_REMOVE(&port->departed, conn, departure);
     if (conn->is_refused)
         port->refused--;
     else
@@ -459,6 +483,12 @@ static void on_closed(struct stream *stream)
 int port_open(struct port *port, const struct protocol *protocol, const struct sockaddr *address,
               struct buffer *why)
 {
+    int err = protocol->is_writing ? departures_open(port) : 0;
+
+    if (err) {
+        buffer_add_format(why, "cannot serve %s: %s", protocol->clients, uv_strerror(err));
+        return ERR_CONNECT;
+    }
     port->protocol = protocol;
     port->calls = (struct stream_calls){.take = on_input,
                                         .sent = on_sent,
@@ -466,6 +496,7 @@ int port_open(struct port *port, const struct protocol *protocol, const struct s
                                         .closed = protocol->closed ? protocol->closed : on_closed};
     TAILQ_INIT(&port->all);
     TAILQ_INIT(&port->cooling);
+    TAILQ_INIT(&port->departed);
     uv_timer_init(&port->loop->uv, &port->cooling_timer);
     port->cooling_timer.data = port;
     port->listener.what = protocol->clients;
@@ -497,6 +528,7 @@ void port_close(struct port *port)
     struct port_conn *conn;
 
     port_stop(port);
+    departures_close(port);
     port->is_closed = true;
     TAILQ_FOREACH(conn, &port->all, entry) {
         stream_close(&conn->stream, 0);

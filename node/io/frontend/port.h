@@ -36,14 +36,17 @@ struct port_conn {
     struct loop_due turn;          // a heavy connection waits for it before its input is taken
     uint64_t period, period_bytes; // of input that was taken while the node was contended
     uint64_t served_ms;            // when a request last ended without a timeout or outage
+    uint64_t departed_ms;          // when its client gave up; 0: it is not in port->departed
     enum port_end end;
     bool has_turn;
-    bool was_held;    // since the last offer, for a login or for another connection's write
-    bool is_taking;   // the protocol's `take` is running
-    bool is_admitted; // see port_conn_admit
-    bool is_refused;  // accepted beyond connections_max
+    bool was_held;     // since the last offer, for a login
+    bool is_following; // the same, for the write of a departed client
+    bool is_taking;    // the protocol's `take` is running
+    bool is_admitted;  // see port_conn_admit
+    bool is_refused;   // accepted beyond connections_max
     TAILQ_ENTRY(port_conn) entry;
     TAILQ_ENTRY(port_conn) cooling;
+    TAILQ_ENTRY(port_conn) departure;
 };
 TAILQ_HEAD(port_conns, port_conn);
 
@@ -78,8 +81,9 @@ struct protocol {
     void (*logged_in)(struct port_conn *conn, const struct login_user *user);
     // The pause of port_conn_cool has ended. NULL if the protocol never pauses.
     void (*cooled)(struct port_conn *conn);
-    // The client has stopped sending while it is owed a reply. May be NULL.
-    void (*ended)(struct port_conn *conn);
+    // Whether the connection is still writing a key of `write`, from port_conn_must_follow.
+    // NULL: the protocol's clients state their timeouts.
+    bool (*is_writing)(struct port_conn *departed, void *write);
 };
 
 struct port {
@@ -96,6 +100,9 @@ struct port {
     uint32_t refused;
     struct port_conns cooling; // in the order in which their pauses end
     uv_timer_t cooling_timer;
+    struct port_conns departed;
+    uv_poll_t ends; // of ends_fd, an epoll set; its data is NULL unless that is open
+    int ends_fd;
     struct log_limit log;
     bool is_stopping;
     bool is_closed;
@@ -187,5 +194,19 @@ static inline bool port_conn_lacks_memory(const struct port_conn *conn, size_t s
 
 // Allocates and charges the output buffer for a reply of about `size` bytes. False: no memory.
 bool port_conn_reserve(struct port_conn *conn, size_t size);
+
+// ---- clients that have given up (departed.c) ----------------------------------------------------
+
+// During `take`: whether a write must wait for that of a departed client. The connection then cools
+// down, and its input is offered again.
+bool port_conn_must_follow(struct port_conn *conn, void *write);
+
+// For a connection whose writes outlive its stream.
+void port_conn_depart(struct port_conn *conn);
+
+// For port.c. The first returns a libuv error.
+int departures_open(struct port *port);
+void departures_watch(struct port_conn *conn);
+void departures_close(struct port *port);
 
 #endif

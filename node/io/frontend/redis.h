@@ -21,7 +21,6 @@ struct redis {
     uv_timer_t probe_timer; // runs while a block does
     struct log_limit nonatomic_log;
     struct sessions sessions;
-    LIST_HEAD(, redis_conn) departed; // connections whose clients have given up, latest first
 };
 
 // See port_open; `links` and `address` are set too.

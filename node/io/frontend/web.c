@@ -62,6 +62,7 @@ void web_respond(struct web_conn *conn, struct http_response *response)
     response->date = NULL;
     if (response->is_stream)
         return;
+    web_order_forget(conn);
     set_busy(conn, false);
     if (!response->keep_alive || (conn->base.stream.over && !conn->base.is_taking))
         stream_finish(&conn->base.stream);
@@ -284,7 +285,8 @@ static size_t take(struct stream *stream, struct slice bytes)
     while (err == 0 && rest.size && may_read(&conn->base) && !stream->closing &&
            !stream->finishing) {
         err = http_scan_more(&conn->scan, rest, &request, &size);
-        if (err || !find_user(conn, &request) || web_tables_defers(conn, &request))
+        if (err || !find_user(conn, &request) || web_tables_defers(conn, &request) ||
+            web_order_defers(conn, &request))
             break;
         rest = slice_of(rest.data + size, rest.size - size);
         begin(conn, &request);
@@ -316,6 +318,7 @@ static void conn_done(struct port_conn *base)
 {
     struct web_conn *conn = (struct web_conn *)base;
 
+    web_order_forget(conn);
     web_tables_forget(conn);
     web_watch_forget(conn);
     web_keys_forget(conn);
@@ -385,7 +388,8 @@ static const struct protocol http = {.name = "http",
                                      .may_read = may_read,
                                      .is_busy = is_busy,
                                      .logged_in = on_login,
-                                     .cooled = on_cooled};
+                                     .cooled = on_cooled,
+                                     .is_writing = web_is_writing};
 
 int web_open(struct web *web, const struct sockaddr *address, struct buffer *why)
 {

@@ -84,6 +84,8 @@ struct web_conn {
     struct web_conditions *conditions; // that wait for a read; NULL: none
     size_t call_bytes;                 // that its next call needs; 0: not estimated yet
     uint64_t call_since_ms;            // when that call began to wait for memory
+    struct buffer written;             // struct written_key, of the request that runs or waits
+    struct buffer call_body;           // of a call that writes items, until they are in `written`
     struct survey_reader reader;
     uint64_t known; // the reader's: the digest of the record that it has
     bool is_busy;   // a request is under way
@@ -122,11 +124,24 @@ void web_tables_done(struct web *web);
 // Whether a complete request is a call that must wait for memory. It is offered again later.
 bool web_tables_defers(struct web_conn *conn, const struct http_request *request);
 
+// Whether there is memory for that call now.
+bool web_tables_fits(const struct web_conn *conn);
+
 // A request with a call of the API; its response comes once the cluster has answered.
 void web_tables_serve(struct web_conn *conn, const struct http_request *request);
 
 // Its connection closes: the call goes on, and nobody hears of it.
 void web_tables_forget(struct web_conn *conn);
+
+// ---- the order of writes (web_order.c) ----------------------------------------------------------
+
+// Whether a complete request must wait for a departed client's write. It is offered again later.
+bool web_order_defers(struct web_conn *conn, const struct http_request *request);
+bool web_is_writing(struct port_conn *departed, void *write); // see struct protocol
+
+// A request from kv_request begins; any request ends.
+void web_order_note(struct web_conn *conn, const struct request *request);
+void web_order_forget(struct web_conn *conn);
 
 // ---- keys ---------------------------------------------------------------------------------------
 

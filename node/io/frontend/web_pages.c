@@ -52,6 +52,8 @@ static void kv_open(struct web_conn *conn, const struct http_request *http)
     const char *why = "";
     int status = kv_request(http, &conn->web->arena, &request, &conn->kv_form, &why);
 
+    if (!status)
+        web_order_note(conn, &request);
     if (status == HTTP_STATUS_METHOD_NOT_ALLOWED)
         method_refuse(conn, kv_methods(&request), ERR_INVALID, why);
     else if (status)

@@ -300,7 +300,7 @@ static void claim_drop(struct web_conn *conn)
 }
 
 // The input buffer is freed as soon as the call has begun, so it counts towards the call's weight.
-static bool call_fits(const struct web_conn *conn)
+bool web_tables_fits(const struct web_conn *conn)
 {
     size_t held = conn->base.stream.uploaded < conn->call_bytes ? conn->base.stream.uploaded : 0;
 
@@ -320,7 +320,8 @@ bool web_tables_defers(struct web_conn *conn, const struct http_request *http)
         conn->call_since_ms = loop->hub.now_ms;
     }
     claim_drop(conn);
-    if (conn->call_bytes > ledger->ceiling || call_fits(conn) || conn->base.port->is_stopping ||
+    if (conn->call_bytes > ledger->ceiling || web_tables_fits(conn) ||
+        conn->base.port->is_stopping ||
         loop->hub.now_ms - conn->call_since_ms > loop->settings->stall_ms / 2)
         return false;
     if (!conn->web->tables.claimant) {
@@ -368,7 +369,7 @@ void web_tables_serve(struct web_conn *conn, const struct http_request *http)
                "fewer items at a time");
         return;
     }
-    if (!call_fits(conn) || is_late) {
+    if (!web_tables_fits(conn) || is_late) {
         refuse(conn, "com.amazonaws.dynamodb.v20120810#ProvisionedThroughputExceededException",
                is_late ? "UNAVAILABLE " STALE_REQUEST_TEXT
                        : "OVERLOADED no memory for a request of this size now: try again later");
@@ -377,6 +378,8 @@ void web_tables_serve(struct web_conn *conn, const struct http_request *http)
     call = memory_new(sizeof *call);
     *call = (struct web_call){conn, rng_u64(&tables->rng), request.target, NULL};
     conn->call = call;
+    if (dynamo_writes_items(request.target))
+        buffer_add_slice(&conn->call_body, http->body);
     requester_keep(&client, &requester, login_identity(&conn->base.user).user);
     tables->records.client = is_page_poll(http) ? NULL : &client;
     dynamo_begin(tables->dynamo, &request, responded, call);

@@ -210,12 +210,15 @@ class Closed(unittest.TestCase):
             "GetItem",
             '{"TableName": "items", "ConsistentRead": true, "Key": {"k": {"S": "%s"}}}' % key)))
 
-    def test_a_timed_out_write_does_not_replace_the_next(self):
+    @classmethod
+    def setUpClass(cls):
         cli("bucket", "set", "last", "--conflict", "lww")
         answered("http", dynamo("CreateTable", """{"TableName": "items",
             "BillingMode": "PAY_PER_REQUEST",
             "KeySchema": [{"AttributeName": "k", "KeyType": "HASH"}],
             "AttributeDefinitions": [{"AttributeName": "k", "AttributeType": "S"}]}"""))
+
+    def test_a_timed_out_write_does_not_replace_the_next(self):
         cases = [(f"retried{i}", *case) for i, case in enumerate(self.CASES * 4)]
         for key, port, write, _ in cases:
             answered(port, write(key, "first"))
@@ -275,6 +278,24 @@ class OneProcess(Closed):
         if not has_failed(link.recv(4096)):
             time.sleep(0.2)
             self.assertEqual(answered("redis", b"GET begun\r\n"), b"$5\r\nnewer\r\n")
+
+    def test_every_api_holds_only_the_abandoned_key(self):
+        """A write that is held, and whose client then gives up too, is refused."""
+        def is_held(port, write, key, second):
+            for name in key, second:
+                answered(port, write(name, "first"))
+            with paused(PEER, 0.1):
+                with send(port, write(key, "old")):
+                    time.sleep(0.05)
+                link = send(port, write(second, "newer"))
+                time.sleep(0.05)
+                link.shutdown(socket.SHUT_WR)
+            return re.search(LATE + b"|EXECABORT", link.makefile("rb").read())
+
+        for i, (port, write, _) in enumerate(self.CASES):
+            with self.subTest(case=i):  # a busy machine can spoil an attempt
+                self.assertTrue(any(is_held(port, write, f"h{i}", f"h{i}") for _ in range(5)))
+                self.assertFalse(all(is_held(port, write, f"h{i}", f"o{i}") for _ in range(5)))
 
     def test_every_port_has_a_keepalive_timer(self):
         for port in "client", "redis", "http":

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+// Finds the items that a request may write, without validating or running it.
+#include "node/data/hash.h"
+#include "node/dynamo/dynamo.h"
+#include "node/dynamo/operations/engine.h"
+
+enum { ITEMS_MAX = 100 }; // in a valid request
+
+bool dynamo_writes_items(struct slice target)
+{
+    static const char *const names[] = {
+        "DynamoDB_20120810.PutItem", "DynamoDB_20120810.UpdateItem", "DynamoDB_20120810.DeleteItem",
+        "DynamoDB_20120810.BatchWriteItem", "DynamoDB_20120810.TransactWriteItems"};
+
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        if (slice_is(target, names[i]))
+            return true;
+    }
+    return false;
+}
+
+static struct written_key item_key(const struct dynamo *dynamo, struct slice name,
+                                   const struct json *item)
+{
+    struct written_key key = {.table = hash_64(name)};
+
+    for (size_t i = 0; i < dynamo->known.count; i++) {
+        const struct known *known = dynamo->known.tables[i];
+
+        if (!slice_equal(known->table.name, name))
+            continue;
+        for (const struct json *at = item->first; at; at = at->next) {
+            if (at->first && (slice_equal(at->name, known->table.keys.hash.name) ||
+                              slice_equal(at->name, known->table.keys.range.name)))
+                key.item += hash_64(at->first->text);
+        }
+        break;
+    }
+    return key;
+}
+
+// `write` has a Key or an Item. The table may be named by its ARN.
+static void write_add(const struct dynamo *dynamo, struct slice table, const struct json *write,
+                      struct buffer *out)
+{
+    const struct json *item = json_member(write, json_member(write, "Key") ? "Key" : "Item");
+    size_t at = table.size;
+    struct written_key key;
+
+    if (!item || !table.size || out->size >= ITEMS_MAX * sizeof key)
+        return;
+    while (at && table.data[at - 1] != '/')
+        at -= 1;
+    key = item_key(dynamo, slice_of(table.data + at, table.size - at), item);
+    buffer_add(out, &key, sizeof key);
+}
+
+void dynamo_written_keys(const struct dynamo *dynamo, struct slice body, struct buffer *out)
+{
+    const struct json *actions, *tables;
+    struct arena arena = {0};
+    struct json *request;
+
+    if (json_read(&arena, body, &request))
+        request = NULL;
+    actions = json_member(request, "TransactItems");
+    tables = json_member(request, "RequestItems");
+    write_add(dynamo, json_member_text(request, "TableName"), request, out);
+    for (const struct json *at = actions ? actions->first : NULL; at; at = at->next)
+        write_add(dynamo, json_member_text(at->first, "TableName"), at->first, out);
+    for (const struct json *table = tables ? tables->first : NULL; table; table = table->next) {
+        for (const struct json *at = table->first; at; at = at->next)
+            write_add(dynamo, table->name, at->first, out);
+    }
+    arena_done(&arena);
+}

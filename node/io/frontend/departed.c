@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+// A client whose own timeout is shorter than the node's closes its connection and writes again,
+// while its first write may still wait for a silent owner. Later writes of that key therefore wait
+// until the node has ended the first, after which it cannot start any more.
+//
+// A connection is often not read while its request runs, so a second epoll set reports its end.
+#include "node/io/frontend/port.h"
+
+#include <errno.h>
+#include <sys/epoll.h>
+#include <unistd.h>
+
+void port_conn_depart(struct port_conn *conn)
+{
+    if (conn->departed_ms)
+        return;
+    conn->departed_ms = loop_now_us() / 1000;
+    TAILQ_INSERT_TAIL(&conn->port->departed, conn, departure);
+}
+
+// With TLS, the last bytes are usually those of the close itself, so their time says nothing.
+static void end_note(struct port_conn *conn, bool is_reset)
+{
+    bool has_waited = stream_end_delay_ms(&conn->stream) >= PORT_BATCH_END_MS;
+
+    if (has_waited || is_reset || conn->stream.tls)
+        port_conn_depart(conn);
+    if (has_waited && !conn->end && conn->port->protocol->is_busy(conn))
+        conn->end = END_SEEN; // the rest of its pipeline runs only if it still listens
+}
+
+static void on_ends(uv_poll_t *handle, int status, int ready)
+{
+    enum { EVENTS_MAX = 64 };
+    const struct port *port = handle->data;
+    struct epoll_event events[EVENTS_MAX];
+    int count;
+
+    (void)status;
+    (void)ready;
+    do {
+        count = epoll_wait(port->ends_fd, events, EVENTS_MAX, 0);
+        for (int i = 0; i < count; i++)
+            end_note(events[i].data.ptr, events[i].events & EPOLLERR);
+    } while (count == EVENTS_MAX);
+}
+
+int departures_open(struct port *port)
+{
+    int fd = epoll_create1(EPOLL_CLOEXEC);
+    int err = fd < 0 ? -errno : uv_poll_init(&port->loop->uv, &port->ends, fd);
+
+    if (err) {
+        if (fd >= 0)
+            close(fd);
+        return err;
+    }
+    port->ends_fd = fd;
+    port->ends.data = port;
+    return uv_poll_start(&port->ends, UV_READABLE, on_ends);
+}
+
+void departures_close(struct port *port)
+{
+    if (!port->ends.data)
+        return;
+    uv_close((uv_handle_t *)&port->ends, NULL);
+    close(port->ends_fd);
+    port->ends.data = NULL;
+}
+
+// Closing the socket removes it from the set, before its connection is freed.
+void departures_watch(struct port_conn *conn)
+{
+    struct epoll_event event = {.events = EPOLLRDHUP | EPOLLONESHOT, .data.ptr = conn};
+    uv_os_fd_t fd;
+
+    if (conn->port->ends.data && !uv_fileno((uv_handle_t *)&conn->stream.handle, &fd))
+        (void)epoll_ctl(conn->port->ends_fd, EPOLL_CTL_ADD, fd, &event);
+}
+
+bool port_conn_must_follow(struct port_conn *conn, void *write)
+{
+    const struct stream *stream = &conn->stream;
+    struct port_conn *other;
+
+    if (stream->is_stale || (stream->tls && stream->tls->is_over)) // it cannot be offered again
+        return false;
+    TAILQ_FOREACH(other, &conn->port->departed, departure) {
+        bool listens = other->end == END_HALF_CLOSED && !other->stream.closing;
+
+        if (other != conn && !listens && conn->port->protocol->is_writing(other, write)) {
+            conn->is_following = true;
+            port_conn_cool(conn);
+            return true;
+        }
+    }
+    return false;
+}
