@@ -167,13 +167,12 @@ int store_broken_whole(struct store *store, const struct store_broken *broken)
     hidden = block.sum - cutting.sum;
     if (!err && hidden != broken->hidden)
         err = ERR_STALE;
-    if (!err && hidden) {
+    if (!err && hidden)
         absence_adopt(store, &blocks);
-        beneath_look(store, &block.keys);
-    }
     buffer_done(&blocks);
     if (err)
         return err;
+    beneath_look(store, &block.keys); // a record may have reappeared since its key was rebuilt
     key_set_remove(&store->broken, block.keys.first);
     absence_forget(store, &block.keys);
     index_note_range(store, &block.keys);

@@ -581,6 +581,29 @@ static void a_block_is_not_whole_when_some_is_back(void **state)
     kit_done(&kit);
 }
 
+// The key is rebuilt while its record is hidden, but the block's sum still includes that record.
+static void a_record_that_reappears_is_counted_once(void **state)
+{
+    (void)state;
+    for (int exists = 0; exists < 2; exists++) {
+        struct key key = kit_key("key7");
+        struct store_broken broken;
+        struct kit kit;
+
+        kit_fill(&kit, KEYS);
+        lose(&kit, "key7");
+        rebuild(&kit, "key7", exists);
+        tree_memory_show(kit.tree);
+        kit_turn(&kit);
+        broken = broken_of(&kit, "key7");
+        assert_int_equal(store_broken_whole(kit.store, &broken), 0);
+        assert_int_equal(kit_checkpoint(&kit), 0);
+        assert_int_equal(store_verify(kit.store, &key), 0);
+        assert_int_equal(unknown_of(&kit, "key7"), 0);
+        kit_done(&kit);
+    }
+}
+
 // Cuts are not worth a record of their own, so a start finds larger blocks than were broken.
 static void a_broken_block_survives_a_start(void **state)
 {
@@ -648,6 +671,7 @@ int main(void)
         cmocka_unit_test(a_round_finds_what_nobody_asks_for),
         cmocka_unit_test(a_block_is_not_whole_when_more_vanishes),
         cmocka_unit_test(a_block_is_not_whole_when_some_is_back),
+        cmocka_unit_test(a_record_that_reappears_is_counted_once),
         cmocka_unit_test(a_broken_block_survives_a_start),
         cmocka_unit_test(only_corruption_makes_a_store_suspect),
     };
