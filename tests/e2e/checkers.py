@@ -97,10 +97,7 @@ def late_write(history, key, early, last):
         is_ordered &= not any(fault.kind == "kill" for fault in own)
     # The node does not know these clients' timeouts, so it can still be running the write.
     is_running = early.client in ("redis", "boto3") and early.end - early.start >= early.timeout
-    is_awaited = early.style in ("plain", "script") and last.end < early.end + 3
-    is_stall = {(one.kind, *one.nodes) for one in faults if one.end > early.start} == {
-        ("pause", last.node)}
-    return rule, rank(is_ordered and not is_running, is_ordered and (is_awaited or is_stall))
+    return rule, rank(is_ordered and not is_running, is_ordered)
 
 
 def last_write(history, key):
