@@ -135,15 +135,26 @@ static bool fits(struct session *session, const struct command *command,
     return !has_conflict;
 }
 
-bool session_is_writing(const struct session *session, const struct command *command,
-                        const struct filter *filter)
+static bool is_wide(const struct filter *filter)
 {
-    if (session->multi == MULTI_RUNS && filters_meet(&session->queued_writes, filter))
+    enum { NARROW_BITS = 16 };
+    int bits = 0;
+
+    for (int i = 0; i < SESSION_FILTER_WORDS; i++)
+        bits += __builtin_popcountll(filter->words[i]);
+    return bits > NARROW_BITS;
+}
+
+bool session_is_writing(const struct session *session, const struct command *command,
+                        const struct filter *filter, bool counts_wide)
+{
+    if (session->multi == MULTI_RUNS && filters_meet(&session->queued_writes, filter) &&
+        (counts_wide || !is_wide(&session->queued_writes)))
         return true;
     for (uint32_t i = 0; i < session->count; i++) {
         const struct task *task = task_nth(session, i);
 
-        if (!task->is_done &&
+        if (!task->is_done && (counts_wide || !is_wide(&task->filter)) &&
             (task->command->flags & (COMMAND_WRITES | COMMAND_ALL)) == COMMAND_WRITES &&
             task_conflicts(task, command, filter))
             return true;

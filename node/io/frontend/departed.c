@@ -23,9 +23,10 @@ static void end_note(struct port_conn *conn, bool is_reset)
 {
     bool has_waited = stream_end_delay_ms(&conn->stream) >= PORT_BATCH_END_MS;
 
-    if (has_waited || is_reset || conn->stream.tls)
-        port_conn_depart(conn);
-    if (has_waited && !conn->end && conn->port->protocol->is_busy(conn))
+    if (!has_waited && !is_reset && !conn->stream.tls)
+        return;
+    port_conn_depart(conn);
+    if (!conn->end && conn->port->protocol->is_busy(conn))
         conn->end = END_SEEN; // the rest of its pipeline runs only if it still listens
 }
 
@@ -91,6 +92,7 @@ bool port_conn_must_follow(struct port_conn *conn, void *write)
 
         if (other != conn && !listens && conn->port->protocol->is_writing(other, write)) {
             conn->is_following = true;
+            conn->served_ms = stream->hub->running_ms; // the default timeout starts after the wait
             port_conn_cool(conn);
             return true;
         }

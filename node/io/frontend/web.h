@@ -86,6 +86,7 @@ struct web_conn {
     uint64_t call_since_ms;            // when that call began to wait for memory
     struct buffer written;             // struct written_key, of the request that runs or waits
     struct buffer call_body;           // of a call that writes items, until they are in `written`
+    uint32_t write_timeout_ms;         // that this request states; 0: none
     struct survey_reader reader;
     uint64_t known; // the reader's: the digest of the record that it has
     bool is_busy;   // a request is under way

@@ -14,6 +14,7 @@ struct next_write {
 
 void web_order_note(struct web_conn *conn, const struct request *request)
 {
+    conn->write_timeout_ms = request->timeout_ms;
     if (!conn->written.size && method_writes(request->method))
         buffer_add(&conn->written,
                    &(struct written_key){~hash_64(request->bucket), hash_64(request->key)},
@@ -22,6 +23,7 @@ void web_order_note(struct web_conn *conn, const struct request *request)
 
 void web_order_forget(struct web_conn *conn)
 {
+    conn->write_timeout_ms = 0;
     buffer_done(&conn->written);
     buffer_done(&conn->call_body);
 }
@@ -73,6 +75,8 @@ bool web_is_writing(struct port_conn *departed, void *write)
 
 bool web_order_defers(struct web_conn *conn, const struct http_request *request)
 {
+    if (conn->write_timeout_ms && port_conn_is_late(&conn->base, conn->write_timeout_ms))
+        return false; // it is refused
     // A request that waits does not have its password checked again.
     conn->is_asked = port_conn_must_follow(&conn->base, &(struct next_write){conn, request});
     return conn->is_asked;
