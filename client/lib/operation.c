@@ -115,27 +115,85 @@ static bool region_holds(struct operation *operation)
     return true;
 }
 
-// A request waits behind an earlier write of its key that is still looking for the owners, for up
-// to half of its time.
+static bool has_same_key(const struct operation *operation, const struct operation *other)
+{
+    return other->wish.has_key && slice_equal(other->wish.key, operation->wish.key) &&
+           slice_equal(other->wish.bucket, operation->wish.bucket);
+}
+
+// A declined request has no attempts.
+static bool is_unsent(const struct operation *operation)
+{
+    return operation->is_in_line || !operation->attempts.count;
+}
+
+static void order_extend(const struct operation *operation)
+{
+    if (operation->client->ordering_until_ms < operation->deadline_ms)
+        operation->client->ordering_until_ms = operation->deadline_ms;
+}
+
+// A request waits behind an earlier one for its key that is looking for the owners, or is waiting
+// itself, for up to half of its time.
+static bool order_blocks(const struct operation *operation)
+{
+    const struct operation *other = operation;
+
+    if (client_now_ms(operation->client) >= operation->client->ordering_until_ms ||
+        !operation->wish.has_key || operation->goal != GOAL_ANSWER || operation->hedged->link ||
+        operation_is_late(operation))
+        return false;
+    while ((other = TAILQ_PREV(other, operation_list, entry))) {
+        if ((is_unsent(other) || other->question->owners == OWNERS_CHECK) &&
+            has_same_key(operation, other))
+            return true;
+    }
+    return false;
+}
+
 static bool order_holds(struct operation *operation)
 {
     enum { LOOK_MS = 2 };
-    uint64_t now_ms = client_now_ms(operation->client);
-    const struct operation *other = operation;
 
-    if (now_ms >= operation->client->ordering_until_ms || !operation->wish.has_key ||
-        operation->attempts.count || operation_is_late(operation))
-        return false;
-    while ((other = TAILQ_PREV(other, operation_list, entry))) {
-        if (method_writes(other->request.method) &&
-            (!other->attempts.count || other->question->owners == OWNERS_CHECK) &&
-            slice_equal(other->wish.key, operation->wish.key) &&
-            slice_equal(other->wish.bucket, operation->wish.bucket)) {
-            enter(operation, OPERATION_WAITING, now_ms + LOOK_MS);
-            return true;
-        }
+    operation->is_in_line = order_blocks(operation);
+    if (operation->is_in_line) {
+        order_extend(operation);
+        enter(operation, OPERATION_WAITING, client_now_ms(operation->client) + LOOK_MS);
     }
-    return false;
+    return operation->is_in_line;
+}
+
+// The node that has declined this request will probably decline the key's later ones too, so they
+// keep their place until it has answered them.
+static void order_reserve(struct operation *operation)
+{
+    struct operation *next = operation;
+
+    order_extend(operation);
+    while (!operation->is_in_line && (next = TAILQ_NEXT(next, entry))) {
+        if (next->question->link && next->question->site == operation->question->site &&
+            next->question->owners && has_same_key(operation, next))
+            next->is_in_line = true;
+    }
+}
+
+// The next waiting request for the key follows this one to the node that a survey has chosen.
+static void order_advance(struct operation *operation)
+{
+    struct operation *next = operation;
+
+    if (!operation->next_site || operation->goal != GOAL_ANSWER)
+        return;
+    while ((next = TAILQ_NEXT(next, entry))) {
+        if (!is_unsent(next) || next->wish.address || !has_same_key(operation, next))
+            continue;
+        if (!next->has_found_owners || operation->has_found_owners)
+            next->next_site = operation->next_site;
+        next->has_found_owners |= operation->has_found_owners && next->may_survey;
+        if (next->state == OPERATION_WAITING)
+            enter(next, OPERATION_WAITING, 0);
+        return;
+    }
 }
 
 static void probe_done(void *data, const struct quorate_result *result)
@@ -209,10 +267,11 @@ static void attempt_start(struct operation *operation)
         operation_refuse(operation, ERR_DENIED, "login: the name or the password is wrong");
         return;
     }
+    order_advance(operation);
     request->timeout_ms =
         operation->deadline_ms > now_ms ? (uint32_t)(operation->deadline_ms - now_ms) : 1;
     request->owners = OWNERS_ANY;
-    if (operation->may_survey && !operation_is_late(operation))
+    if (operation->may_survey && !operation->next_site && !operation_is_late(operation))
         request->owners = OWNERS_FIRST;
     operation->next_site = 0;
     if (operation->wish.is_feed)
@@ -239,8 +298,11 @@ static void question_greeted(struct question *question)
     bool is_avoided = question->site->avoid && operation->may_search && !operation->surveys &&
                       operation->goal == GOAL_ANSWER && operation->client->site_count > 1;
 
-    if (!cluster_refuses(operation) &&
-        (is_avoided || region_excludes(operation->client, &operation->wish, question->site)))
+    if (cluster_refuses(operation))
+        return;
+    operation->is_in_line = order_blocks(operation); // an earlier put may just have become a check
+    if (is_avoided || operation->is_in_line ||
+        region_excludes(operation->client, &operation->wish, question->site))
         attempt_undo(operation);
 }
 
@@ -466,6 +528,8 @@ static void survey_start(struct operation *operation, const struct reply *reply,
     link_forget(operation->hedged);
     operation->may_survey = false;
     operation->surveys += 1;
+    if (reply->err)
+        order_reserve(operation);
     owners_discover(operation->client);
     operation->survey =
         owner_survey_new(operation->question, reply, &operation->wish, &operation->timer);
@@ -476,8 +540,10 @@ static void survey_start(struct operation *operation, const struct reply *reply,
 static void survey_end(struct operation *operation)
 {
     struct owner_survey *survey = operation->survey;
+    uint32_t first_site = survey->asked.list[0].site;
+    bool follows = operation->next_site && operation->next_site != first_site;
 
-    if (operation->goal != GOAL_MORE_OWNERS || survey->best_site != survey->asked.list[0].site)
+    if (!follows && (operation->goal != GOAL_MORE_OWNERS || survey->best_site != first_site))
         operation->next_site = survey->best_site;
     operation->has_found_owners = survey->has_enough;
     operation->survey = NULL;

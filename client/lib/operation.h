@@ -44,9 +44,10 @@ struct operation {
     struct buffer handle;
     // looking for the key's owners
     bool may_search, may_survey, has_found_owners;
+    bool is_in_line; // it waits behind an earlier request for its key
     uint32_t surveys;
     struct owner_survey *survey;
-    uint32_t next_site; // the id of the survey's choice; 0: none
+    uint32_t next_site; // the id of a survey's choice; 0: none
     struct buffer kept_reply;
     char kept_address[SITE_ADDRESS_MAX];
     // the last failure

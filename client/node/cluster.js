@@ -9,7 +9,7 @@
 const { performance } = require('perf_hooks');
 const { Directory } = require('./directory');
 const { Discovery } = require('./discovery');
-const { ownersOf, readFromOwners, survey } = require('./owners');
+const { KeyOrder, ownersOf, readFromOwners, survey } = require('./owners');
 const { QuorateError, lastOptionsAt, pack, stamp, withOwnersFirst } = require('./wire');
 const { NO_ANSWER, SILENCE_MS, codeAndText, wayOf } = require('./link');
 
@@ -25,6 +25,7 @@ const PATIENCE_MS = 50; // a node has at least so long before another is asked
 const DOUBT_MS = 500; // silent so long, its connection is given up too
 const PAUSE_MS_MAX = 400;
 const ATTEMPTS_MAX = 6; // that reach a node
+const SURVEYS_MAX = 3;
 const RESEND_MAX = 64 << 10; // a larger request is never sent to a node that may decline it
 const CHANGES = ['put', 'delete', 'expire', 'add', 'bucket_set'];
 const KEYED = ['get', 'put', 'delete', 'expire', 'add', 'group'];
@@ -122,6 +123,10 @@ class Operation {
             (cluster.discovery.isOn || cluster.directory.endpoints.length > 1);
         this.mayDecline = false; // the node that has the request now
         this.hasSurveyed = false;
+        this.surveysLeft = this.seeksOwners ? SURVEYS_MAX : 0;
+        this.number = cluster.created++;
+        this.keyId = this.keyLine = null; // see KeyOrder
+        this.isHeld = false; // behind an earlier operation of that line
         this.isOnce = false; // a step of another operation, which is not retried
         this.hedges = 0; // slow nodes that were left for another one
         this.stalls = 0;
@@ -171,6 +176,31 @@ class Operation {
         this.wait(now);
     }
 
+    get halfTime() {
+        return (this.startedAt + this.deadline) / 2;
+    }
+
+    // Takes the request back from its link if an earlier call of its key has yet to be sent.
+    hold(now) {
+        const { order } = this.cluster;
+        if (!order.blocks(this) || this.only || this.firstReply || now >= this.halfTime)
+            return false;
+        order.join(this);
+        this.link.forget(this);
+        this.tried.pop();
+        [this.link, this.isHeld, this.alarm] = [null, true, this.halfTime];
+        return true;
+    }
+
+    // Goes to the site that was chosen for its key, if there is one. That site must not decline.
+    follow(now) {
+        const { site } = this.keyLine;
+        this.isHeld = false;
+        if (site)
+            [this.seeksOwners, this.hasSurveyed] = [false, true];
+        this.try(now, site);
+    }
+
     // The bytes to write. From now on the node may have them.
     leave(now) {
         this.isSent = true;
@@ -191,6 +221,10 @@ class Operation {
         const isSmall = this.bytes.length <= RESEND_MAX;
         this.mayDecline = this.seeksOwners && !this.firstReply && hello.owners_option &&
             (isDegraded || (this.isRead ? isPinging : isSmall));
+        if (this.mayDecline && !isSmall)
+            this.cluster.order.join(this);
+        else
+            this.cluster.order.leave(this);
         if (!this.mayDecline)
             return this.bytes;
         if (isSmall)
@@ -216,10 +250,14 @@ class Operation {
     }
 
     async declined(site, { owners_reachable: reached = 0, owners_needed: needed, region }) {
-        [this.seeksOwners, this.hasSurveyed, this.alarm, this.tried] = [false, true, Infinity, []];
-        const better = reached < needed && await survey(this, site, reached, region);
+        const line = this.cluster.order.join(this);
+        [this.alarm, this.tried, this.attempts] = [Infinity, [], 0];
+        const best = reached < needed ? await survey(this, site, reached, region) : site;
+        if (!line.site || line.site === site)
+            line.site = best || site;
+        this.surveysLeft = best ? this.surveysLeft - 1 : 0;
         if (!this.isOver)
-            this.try(performance.now(), better || site);
+            this.follow(performance.now());
     }
 
     // The node has said its first word: true where this may leave.
@@ -275,6 +313,8 @@ class Operation {
             return;
         if (this.mayLeaveInSearch())
             this.searchSilent(now);
+        else if (this.isHeld)
+            this.follow(now);
         else if (this.link === null)
             this.try(now);
         else if (now >= this.deadline)
@@ -364,6 +404,7 @@ class Operation {
             : result.fallback_only;
         if (result.owners_needed && this.seeksOwners) {
             link.hello.degraded = true;
+            this.cluster.order.reserve(this, link);
             this.declined(link.site, result);
         } else if (lacksOwners && this.route && !this.hasSearched) {
             if (!this.firstReply) // Owners that were only slow get another chance.
@@ -446,6 +487,9 @@ class Operation {
             this.search(now);
             return;
         }
+        // One refusal on the owners' side of a partition is no reason to change sides.
+        if (this.hasSurveyed)
+            this.seeksOwners = this.surveysLeft > 0 && now < this.halfTime;
         const isFree = isOfSite && !this.only && (isSilent ||
             cluster.directory.choices(this, now).some((site) => !tried.includes(site)));
         if (!isFree || failure.answered || failure.sent)
@@ -516,6 +560,8 @@ class Cluster {
         this.valueMax = valueMax;
         this.operations = new Set(); // under way
         this.line = new Line(); // those that wait for their turn
+        this.order = new KeyOrder();
+        this.created = 0; // operations
         this.heardAt = 0; // when a node answered last, or was asked after nobody was
         this.timer = null;
         this.isClosed = false;
@@ -621,6 +667,7 @@ class Cluster {
 
     ended(operation) {
         this.operations.delete(operation);
+        this.order.leave(operation);
         if (this.line.size > 0)
             this.next();
     }

@@ -148,7 +148,7 @@ class Link {
         const now = performance.now();
         const parts = [];
         for (const operation of this.leaving) {
-            if (operation.link === this && !operation.isSent)
+            if (operation.link === this && !operation.isSent && !operation.hold(now))
                 parts.push(operation.leave(now));
         }
         this.leaving = [];

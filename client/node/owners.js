@@ -50,4 +50,59 @@ async function readFromOwners(operation, first, reply) {
     return other && ownersOf(other) >= ownersOf(reply) ? other : reply;
 }
 
-module.exports = { ownersOf, readFromOwners, survey };
+// Keeps the calls of a key in order while one of them looks for the key's owners.
+class KeyOrder {
+    constructor() {
+        // For each such key, its unsent operations, oldest first, and the site that a check or
+        // survey has chosen for them all.
+        this.lines = new Map();
+    }
+
+    static keyOf(operation) {
+        if (!operation.keyId)
+            operation.keyId = operation.route.map((one) => Buffer.from(one).toString('hex')).join();
+        return operation.keyId;
+    }
+
+    // The node that has declined an operation will probably decline the key's later ones too, so
+    // they keep their place.
+    reserve(operation, link) {
+        for (const other of operation.keyLine ? [] : link.questions.values()) {
+            if (other.mayDecline && other.number > operation.number &&
+                KeyOrder.keyOf(other) === KeyOrder.keyOf(operation))
+                this.join(other);
+        }
+    }
+
+    join(operation) {
+        if (!operation.keyLine) {
+            const key = KeyOrder.keyOf(operation);
+            const line = this.lines.get(key) || { key, operations: [], site: undefined };
+            const at = line.operations.findIndex(({ number }) => number > operation.number);
+            line.operations.splice(at < 0 ? line.operations.length : at, 0, operation);
+            this.lines.set(key, line);
+            operation.keyLine = line;
+        }
+        return operation.keyLine;
+    }
+
+    blocks(operation) {
+        const line = this.lines.size > 0 && operation.route &&
+            (operation.keyLine || this.lines.get(KeyOrder.keyOf(operation)));
+        return line && line.operations[0].number < operation.number;
+    }
+
+    leave(operation) {
+        const line = operation.keyLine;
+        if (!line)
+            return;
+        operation.keyLine = null;
+        line.operations.splice(line.operations.indexOf(operation), 1);
+        if (line.operations.length === 0)
+            this.lines.delete(line.key);
+        else if (line.operations[0].isHeld && !operation.cluster.isClosed)
+            line.operations[0].follow(performance.now());
+    }
+}
+
+module.exports = { KeyOrder, ownersOf, readFromOwners, survey };

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import itertools
 import math
 import random
 import struct
@@ -17,12 +18,14 @@ from quorate._directory import Directory
 from quorate._errors import LASTING, OF_NODE, Error, judge
 from quorate._link import Link, Member, Node, Outcome, Way
 from quorate._msgpack import pack
+from quorate._order import Key, Line, Lines
 from quorate._topology import Topology
 from quorate._words import Duration, seconds
 
 GRACE = 0.1       # a node's TIMEOUT, which can tell more, comes before ours
 PATIENCE = 0.05   # a node has at least so long before another is asked
 ATTEMPTS_MAX = 6  # of those that are followed by a pause
+SURVEYS_MAX = 3
 IN_FLIGHT_MAX = 1024  # further requests wait in a queue
 REFRESH = 30.0  # the topology is fetched at this interval,
 REFRESH_UNSETTLED = 2.0  # or at this one while it is unknown or a member is down,
@@ -61,12 +64,18 @@ class Ask:
         self.searched: list[Node] = []  # the node that caused a search, and those that it asked
         self.owners = ""  # the protocol's option, for nodes that have it: "first" or "check"
         self.has_surveyed = False
+        self.surveys_left = SURVEYS_MAX
+        self.number = 0  # later requests have higher numbers
         self.hedges = 0
         # of the present attempt
         self.link: Link
         self.heard = 0.0  # when the node had last said something
         self.future: asyncio.Future[Outcome]
         self.timer: asyncio.TimerHandle
+
+    @property
+    def key(self) -> Key:
+        return bytes(self.params[0]), bytes(self.params[1])
 
     def copy(self, owners: str) -> Ask:
         other = Ask(self.method, self.params)
@@ -147,6 +156,9 @@ class Cluster:
         self.feeds: set[Cluster] = set()  # they close with this one
         self.timeout = settings.timeout
         self.slots = asyncio.Semaphore(IN_FLIGHT_MAX)
+        self.numbers = itertools.count()
+        self.lines = Lines()
+        self.offered: set[Ask] = set()  # sent, and may yet be declined
         self.answered_at = 0.0  # when a node last answered a request
         self.closer: AsyncIterator[None] | None = None
         self.is_closed = False
@@ -283,8 +295,12 @@ class Cluster:
         now = asyncio.get_running_loop().time()
         ask.half_time, ask.deadline = now + timeout / 2, now + timeout
         self.budget = min(self.budget + 0.1, 50)
+        ask.number = next(self.numbers)
         while True:
-            outcome = await self._attempt_owners_first(ask, await self._choose(ask))
+            try:
+                outcome = await self._attempt_owners_first(ask, await self._choose(ask))
+            finally:
+                self._leave_line(ask)
             if ask.method in KEYED and not ask.searched and lacks_owners(outcome):
                 outcome = await self._search(ask) or outcome
             error, result, sent = outcome
@@ -304,7 +320,12 @@ class Cluster:
     async def _attempt_owners_first(self, ask: Ask, node: Node) -> Outcome:
         """A node that reaches too few owners declines, and reports how many it reaches. A read
         allows that only in doubt, because a node serves plain reads in batches."""
-        if (ask.method not in KEYED or ask.has_surveyed or "if" in ask.params[-1]
+        if self.lines and ask.method in KEYED and not ask.only and ask.key in self.lines:
+            node, follows = await self._wait_in_line(ask, node)
+            if follows:
+                return await self._attempt(ask, node)
+        if (ask.method not in KEYED or not ask.surveys_left or "if" in ask.params[-1]
+                or ask.has_surveyed and asyncio.get_running_loop().time() >= ask.half_time
                 or not self.settings.discover and len(ask.nodes) == 1):
             return await self._attempt(ask, node)
         assert node.link
@@ -317,15 +338,54 @@ class Cluster:
             ask.owners = "first"
         elif is_degraded:
             ask.owners = "check"
-        outcome = _, report, _ = await self._attempt(ask, node)
+            if "owners_option" in node.link.hello:
+                self.lines.join(ask.key, ask.number)
+        self.offered.add(ask)
+        try:
+            outcome = _, report, _ = await self._attempt(ask, node)
+        finally:
+            self.offered.remove(ask)
         ask.owners = ""
         if not count_of(report, "owners_needed"):
             return outcome
         ask.link.hello["degraded"] = True
+        line = self._reserve_line(ask)
+        best: Node | None = node
         if (reached := count_of(report, "owners_reachable")) < report["owners_needed"]:
-            node = await self._survey(ask, node, reached, report.get("region")) or node
-        ask.has_surveyed, ask.tried = True, [node] if node.link else []
-        return await self._attempt(ask, node if node.link else await self._choose(ask))
+            best = await self._survey(ask, node, reached, report.get("region"))
+        if line.node in (None, node):
+            line.node = best or node
+        # One refusal on the owners' side of a partition is no reason to change sides.
+        ask.surveys_left = ask.surveys_left - 1 if best else 0
+        ask.has_surveyed, ask.tried = True, [node]
+        node, _ = await self._wait_in_line(ask, node)
+        return await self._attempt(ask, node)
+
+    def _reserve_line(self, ask: Ask) -> Line:
+        """The node will probably decline the key's later calls too, so they keep their place."""
+        key, line = ask.key, self.lines.get(ask.key)
+        for other in self.offered if not line or ask.number not in line.numbers else ():
+            if (other.params[1] == key[1] and other.params[0] == key[0] and other.owners
+                    and other.link is ask.link and other.number > ask.number):
+                self.lines.join(key, other.number)
+        return self.lines.join(key, ask.number)
+
+    async def _wait_in_line(self, ask: Ask, node: Node) -> tuple[Node, bool]:
+        """Returns the node to ask, and whether a check or survey has chosen it. The caller must
+        send before it yields, because the next call of the key is then free to go."""
+        line = self.lines.join(ask.key, ask.number)
+        await line.wait(ask.number, ask.half_time)
+        ask.tried[-1] = node = line.node or node
+        if not node.link:
+            ask.tried.pop()
+            node = await self._choose(ask)
+        ask.has_surveyed |= node is line.node
+        self._leave_line(ask)
+        return node, node is line.node
+
+    def _leave_line(self, ask: Ask) -> None:
+        if self.lines and ask.method in KEYED:
+            self.lines.leave(ask.key, ask.number)
 
     async def _read_from_owners(self, ask: Ask, reply: dict[str, Any]) -> Outcome | None:
         """Repeats a read that needed fallback nodes at a node that reaches more owners, if any."""

@@ -496,6 +496,60 @@ withNodes('a partly deleted hash is an unknown outcome', [
         { code: 'DISK_FULL', unknown: true });
 });
 
+// ---- owners first -------------------------------------------------------------------------------
+
+// A node that reaches so many owners, and logs the calls that it serves. Clients that are connected
+// to both sides prefer the wrong one.
+function reaching(owners, overloads = 0) {
+    const node = answering(async (method, params, { say }) => {
+        const rule = params.at(-1).owners;
+        if (rule === 'check')
+            await node.onCheck?.();
+        if (rule && owners < 2 && params[2].length === 2) // This decline arrives late.
+            await new Promise((resolve) => { setTimeout(resolve, 200); });
+        if (method === 'status')
+            say(null, {});
+        else if (rule === 'check' || rule && owners < 2)
+            say('UNAVAILABLE declined', { owners_reachable: owners, owners_needed: 2 });
+        else if (node.overloads-- > 0)
+            say('OVERLOADED busy', null);
+        else if (node.served.push(method === 'put' ? params[2].length : method))
+            say(null, method === 'put' ? written : found('1'));
+    }, () => ({ cluster: CLUSTER, owners_option: true, degraded: true, avoid: owners - 1 }));
+    return Object.assign(node, { overloads, served: [] });
+}
+
+const connect = (client, nodes) => Promise.all(nodes.map(({ address }) => client.status(address)));
+
+withNodes('owners are sought again after a refusal', [
+    reaching(1), reaching(2, 1),
+], async (client, nodes) => {
+    await connect(client, nodes);
+    await client.put('k', '1');
+    assert.deepStrictEqual(nodes.map(({ served }) => served), [[], [1]]);
+}, { timeout: 20000 });
+
+withNodes('a check for owners is not overtaken', [reaching(2)], async (client, [node]) => {
+    for (const connection of ['new', 'open']) {
+        await Promise.all([client.put('k', Buffer.alloc(100000)), client.get('k'),
+            client.put(Buffer.from('k'), '1'), client.put('other', '22')]);
+        assert.deepStrictEqual(node.served.splice(0), [2, 100000, 'get', 1], connection);
+    }
+}, { timeout: 20000 });
+
+withNodes('a survey of owners is not overtaken', [
+    reaching(1), reaching(2),
+], async (client, [cutOff, node]) => {
+    let later;
+    await connect(client, [cutOff, node]);
+    node.onCheck = () => {
+        later = later || [3, 4, 5, 6, 7, 8].map((size) => client.put('k', Buffer.alloc(size)));
+    };
+    await Promise.all([client.put('k', '1'), client.put('k', '22')]);
+    await Promise.all(later);
+    assert.deepStrictEqual(node.served, [1, 2, 3, 4, 5, 6, 7, 8]);
+}, { timeout: 20000 });
+
 // ---- arguments ----------------------------------------------------------------------------------
 
 withNodes('bad arguments are refused with a sentence', [

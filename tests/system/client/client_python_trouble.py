@@ -235,6 +235,60 @@ class Trouble(unittest.TestCase):
                 time.sleep(0.2)
             self.assertEqual(avoided.asked, [])
 
+    def sides(self, *reached: int, refusals: int = 0) -> tuple[list[Fake], list[Any]]:
+        """Nodes that reach so many owners, and a log of the calls that they serve."""
+        def handler(fake: Fake, guest: socket.socket, number: int, method: str) -> None:
+            nonlocal refusals
+            owners, rule = reached[fakes.index(fake)], fake.params[-1].get("owners")
+            if rule == "check" or rule and owners < 2:
+                time.sleep(0.1 if rule == "check" else 0.3 if fake.params[2] == b"22" else 0)
+                answer(guest, number, "UNAVAILABLE declined",
+                       {"owners_reachable": owners, "owners_needed": 2})
+            elif refusals:
+                refusals -= 1
+                answer(guest, number, "OVERLOADED busy", {})
+            else:
+                served.append((owners, len(fake.params[2]) if method == "put" else method))
+                serve(fake, guest, number, method)
+
+        fakes, served = self.nodes(*[handler] * len(reached)), []
+        for fake, owners in zip(fakes, reached, strict=True):
+            def greet(guest: socket.socket, number: int, owners: int = owners) -> None:
+                while owners > reached[0] and not fakes[0].asked:  # so that it is asked second
+                    time.sleep(0.01)
+                answer(guest, number, None,
+                       {"cluster": "c1", "owners_option": True, "degraded": True})
+            fake.greet = greet
+        return fakes, served
+
+    def test_owners_are_sought_again_after_a_refusal(self) -> None:
+        fakes, served = self.sides(1, 2, refusals=1)
+        self.client(fakes, timeout=20).put("k", "1")
+        self.assertEqual(served, [(2, 1)])
+
+    def test_owners_check_is_not_overtaken(self) -> None:
+        async def calls() -> None:
+            async with quorate.AsyncClient(fakes[0].address, timeout=20) as client:
+                for _ in range(2):  # on a new connection, and on an open one
+                    await asyncio.gather(client.put("k", bytes(100000)), client.get("k"),
+                                         client.put("k", "1"), client.put("other", "22"))
+
+        fakes, served = self.sides(2)
+        asyncio.run(calls())
+        self.assertEqual([call for _, call in served], [2, 100000, "get", 1] * 2)
+
+    def test_owners_survey_is_not_overtaken(self) -> None:
+        async def calls() -> None:
+            async with quorate.AsyncClient([fake.address for fake in fakes], timeout=20) as client:
+                declined = asyncio.gather(client.put("k", "1"), client.put("k", "22"))
+                while not fakes[1].asked and not declined.done():
+                    await asyncio.sleep(0.001)
+                await asyncio.gather(declined, *(client.put("k", "x" * n) for n in range(3, 20)))
+
+        fakes, served = self.sides(1, 2)
+        asyncio.run(calls())
+        self.assertEqual(served, [(2, n) for n in range(1, 20)])
+
     def test_cancelled_calls_leave_the_lock_free(self) -> None:
         def store(fake: Fake, guest: socket.socket, number: int, method: str) -> None:
             if method == "put":

@@ -3,6 +3,7 @@
 // finished starting. Puts are not timed, so nothing here depends on the speed of the machine.
 #include "client/lib/api.h"
 #include "client/lib/loop.h"
+#include "client/lib/operation.h"
 #include "client/quorate_location.h"
 #include "node/data/status.h"
 #include "tests/lib/asker.h"
@@ -169,7 +170,7 @@ static void an_owner_that_waits_for_another_node_is_still_used(void **state)
     asker_close(&asker);
 }
 
-static struct buffer arrivals; // c: a check, L: a large put, s: a small one
+static struct buffer arrivals; // c: a check, L: a large put, s: a small one, g: a get
 
 static void answer_degraded(struct guest *guest, const struct wire_request *wire)
 {
@@ -181,6 +182,8 @@ static void answer_degraded(struct guest *guest, const struct wire_request *wire
                           is_check                         ? "c"
                           : request->write.value.size > 99 ? "L"
                                                            : "s");
+    if (request->method == METHOD_GET)
+        buffer_add_u8(&arrivals, 'g');
     if (request->method == METHOD_PING)
         guest_reply(guest, wire->id,
                     &(struct reply){.method = METHOD_PING,
@@ -195,24 +198,98 @@ static void answer_degraded(struct guest *guest, const struct wire_request *wire
         answer_well(guest, wire);
 }
 
+static void resend_wait(struct asker *asker)
+{
+    const struct operation *first;
+
+    while ((first = TAILQ_FIRST(&asker->client->operations)) &&
+           !(first->surveys && first->state == OPERATION_ASKING))
+        (void)uv_run(&asker->loop, UV_RUN_NOWAIT);
+}
+
+// Starts calls of one key, named as in `arrivals`, and waits for them all. At a dot, the loop runs
+// until the first call has finished its check and is sent.
+static void pipeline_check(struct asker *asker, const char *calls, const char *expected)
+{
+    static const char value[100000];
+    struct quorate_done done = quorate_done(asker_done, asker);
+
+    for (const char *call = calls; *call; call++) {
+        if (*call == '.')
+            resend_wait(asker);
+        else if (*call == 'g')
+            quorate_get_start(asker->client, quorate_key("b", "k"),
+                              &(struct quorate_get_options){.timeout_ms = TIMEOUT_MS_MAX}, done);
+        else
+            quorate_put_start(asker->client, quorate_key("b", "k"),
+                              (struct quorate_bytes){value, *call == 'L' ? sizeof value : 1},
+                              &(struct quorate_put_options){.timeout_ms = TIMEOUT_MS_MAX}, done);
+    }
+    while (asker->client->in_flight)
+        (void)uv_run(&asker->loop, UV_RUN_ONCE);
+    buffer_add_u8(&arrivals, 0);
+    assert_string_equal((const char *)arrivals.data, expected);
+    assert_int_equal(asker->failed, 0);
+    buffer_done(&arrivals);
+}
+
 static void a_large_put_is_not_overtaken_during_its_check(void **state)
 {
-    static const char large[100000];
     struct asker asker;
 
     (void)state;
     asker_open(&asker, answer_degraded);
     asker.fakes[0].greet = answer_degraded;
-    asker_put(&asker, "k", TIMEOUT_MS_MAX);
-    asker_wait(&asker, 1);
-    quorate_put_start(asker.client, quorate_key("b", "k"),
-                      (struct quorate_bytes){large, sizeof large},
-                      &(struct quorate_put_options){.timeout_ms = TIMEOUT_MS_MAX},
-                      quorate_done(asker_done, &asker));
-    asker_put(&asker, "k", TIMEOUT_MS_MAX);
-    asker_wait(&asker, 3);
-    assert_true(slice_is(buffer_slice(&arrivals), "scLs"));
-    buffer_done(&arrivals);
+    pipeline_check(&asker, "Ls", "cLs"); // while the connection opens
+    pipeline_check(&asker, "Ls", "cLs");
+    asker_close(&asker);
+}
+
+static void held_calls_keep_their_order(void **state)
+{
+    struct asker asker;
+
+    (void)state;
+    asker_open(&asker, answer_degraded);
+    asker.fakes[0].greet = answer_degraded;
+    pipeline_check(&asker, "s", "s");
+    for (int i = 0; i < 10; i++)
+        pipeline_check(&asker, "Lg.s", "cLgs");
+    pipeline_check(&asker, "LggsggsgLs", "cLggsggsgLs");
+    asker_close(&asker);
+}
+
+// Declines puts, but would serve a get.
+static void answer_declining(struct guest *guest, const struct wire_request *wire)
+{
+    if (wire->request.method == METHOD_PUT && wire->request.owners)
+        guest_reply(guest, wire->id,
+                    &(struct reply){.method = METHOD_PUT,
+                                    .err = QUORATE_UNAVAILABLE,
+                                    .owners = {.reachable = 1, .needed = 2}});
+    else
+        answer_degraded(guest, wire);
+}
+
+static void a_call_follows_a_declined_put(void **state)
+{
+    struct asker asker;
+    struct operation *put;
+    char endpoints[80];
+
+    (void)state;
+    asker_open(&asker, answer_declining);
+    asker.fakes[0].greet = answer_degraded;
+    fake_open(&asker.fakes[1], &asker.loop, answer_never);
+    asker.fakes[1].greet = answer_never; // the survey waits for this node
+    (void)snprintf(endpoints, sizeof endpoints, "%s,%s", asker.fakes[0].address,
+                   asker.fakes[1].address);
+    asker_reopen(&asker, endpoints, &(struct quorate_client_options){.no_routing = true});
+    asker_put(&asker, "k", 3000);
+    put = TAILQ_FIRST(&asker.client->operations);
+    while (!asker.done && !put->surveys)
+        (void)uv_run(&asker.loop, UV_RUN_NOWAIT);
+    pipeline_check(&asker, "g", "sg");
     asker_close(&asker);
 }
 
@@ -223,6 +300,8 @@ int main(void)
         cmocka_unit_test(the_own_zone_is_preferred_unless_it_is_slow),
         cmocka_unit_test(a_starting_owner_is_left_alone),
         cmocka_unit_test(a_large_put_is_not_overtaken_during_its_check),
+        cmocka_unit_test(held_calls_keep_their_order),
+        cmocka_unit_test(a_call_follows_a_declined_put),
         cmocka_unit_test(an_owner_is_avoided_while_it_asks_for_that),
         cmocka_unit_test(an_owner_that_waits_for_another_node_is_still_used),
     };
