@@ -54,7 +54,7 @@ checks 0 'tls = required' 'tls = required' 'tls-ca = ca.crt' 'tls-cert = n1.pem'
 checks 0 'is not in its certificate' 'listen = 127.0.0.2' 'tls = required' 'tls-ca = ca.crt' \
     'tls-cert = n1.pem'
 checks 0 valid 'processes = 3' 'http = 127.0.0.2:7400' 'redis = :6379' 'port-file = data/ports'
-refuses 'address not available' 'listen = 192.0.2.1'
+refuses 'address not available' 'listen = 192.0.2.1' 'resolve-timeout = 300ms'
 refuses 'listen and http both' 'http = localhost:7400'
 refuses 'listen and http both' 'http = [::]:7400'
 refuses 'gossip and listen of process 2 both' 'processes = 2' 'process-port-step = 1'
