@@ -8,6 +8,7 @@
 #include "node/core/relay/transition.h"
 #include "node/core/runtime/machine.h"
 #include "node/data/planner/sample.h"
+#include "node/data/typed.h"
 #include "sim/cluster/world/host.h"
 #include "sim/cluster/world/net.h"
 #include "sim/faults/redis/client.h"
@@ -124,6 +125,7 @@ static const char *reply_check(struct caller *caller, const struct redis_reply *
     const struct maintenance *run = caller->run;
     bool is_excused = caller->sent_us < run->excused_until_us;
     bool is_get = strcmp(caller->command, "GET @") == 0;
+    int64_t total;
 
     if (is_get && reply->type == TYPE_NULL)
         return caller->floor ? "is stale" : NULL;
@@ -133,8 +135,8 @@ static const char *reply_check(struct caller *caller, const struct redis_reply *
         sim_now_us(run->cluster.sim) - caller->sent_us > run->latency_us_max)
         return "waits for the slow node";
     if (is_get)
-        return strtoull((const char *)reply->text.data, NULL, 10) < caller->floor ? "is stale"
-                                                                                  : NULL;
+        return !typed_integer(reply->text, &total) || (uint64_t)total < caller->floor ? "is stale"
+                                                                                      : NULL;
     if (caller->key->mix < COUNTER_MIXES || caller->key->mix == READ_MIX)
         return total_check(caller, reply);
     for (uint32_t i = 1; i < reply->count; i++) {

@@ -2,10 +2,9 @@
 #include "sim/faults/redis/probes.h"
 
 #include "base/check.h"
+#include "node/data/typed.h"
 #include "sim/cluster/world/host.h"
 #include "sim/faults/redis/client.h"
-
-#include <stdlib.h>
 
 enum { KEYS = 6, PATIENCE_US = 60000000, NOTICE_US = 3000000 };
 
@@ -21,7 +20,7 @@ static void answered(void *data, uint32_t at, const struct redis_reply *reply)
 {
     struct prober *probe = data;
     const struct redis_reply *time;
-    int64_t time_us;
+    int64_t seconds, time_us;
 
     (void)at;
     probe->has_failed |= reply->type <= TYPE_ERROR;
@@ -29,8 +28,8 @@ static void answered(void *data, uint32_t at, const struct redis_reply *reply)
         return;
     check(reply->count && reply->items->count == 2);
     time = reply->items->items;
-    time_us = strtoll((const char *)time[0].text.data, NULL, 10) * 1000000 +
-              strtoll((const char *)time[1].text.data, NULL, 10);
+    check(typed_integer(time[0].text, &seconds) && typed_integer(time[1].text, &time_us));
+    time_us += seconds * 1000000;
     probe->is_reordered |= time_us < probe->time_us;
     probe->time_us = time_us;
 }
