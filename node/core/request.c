@@ -274,6 +274,8 @@ static void data_request(struct node *node, const struct origin *origin,
     }
     if (!err && request->owners && !owners_first_admit(node, origin, request, key.shard))
         return;
+    if (!err && node->counts.avoid == AVOID_CUT_OFF && node->uncounted)
+        err = unheard_refusal(node, request, key.shard, &text);
     if (!err && slice_is(request->bucket, PREMISES_BUCKET) && method_writes(request->method))
         err = premises_protect(node, &request, node->uncounted && !node->uncounted->who.is_node,
                                &text);

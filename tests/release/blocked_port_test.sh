@@ -28,6 +28,7 @@ net_wait 'the verdict' 60 readyz 3 '^Quorate-Avoid: cut-off'
 echo "note: n3 was cut off after $((SECONDS - began)) s"
 readyz 3 '^HTTP/1.1 503' && readyz 1 '^HTTP/1.1 200' && readyz 2 '^HTTP/1.1 200' || exit 1
 net_wait 'a write at W=1' 20 quorate put --w 1 second value
+QUORATE_DISCOVER=no quorate put --if-absent third value 2>&1 | grep 'gets no answers' || exit 1
 for n in {1..8}; do
     quorate -e 10.77.0.1:7400 -e 10.77.0.2:7400 put "key$n" value --timeout 20s || exit 1
 done

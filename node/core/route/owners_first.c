@@ -10,6 +10,7 @@
 #include "node/core/runtime/park.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/reply.h"
+#include "node/data/program.h"
 #include "node/data/region.h"
 
 #include <inttypes.h>
@@ -89,4 +90,19 @@ bool owners_first_admit(struct node *node, const struct origin *origin,
         method_title(request->method), node->settings.self.name, counts.reachable, counts.needed));
     reply_send(node, origin, reply);
     return false;
+}
+
+int unheard_refusal(struct node *node, const struct request *request, uint32_t shard,
+                    const char **out_text)
+{
+    uint32_t unheard = owners_unheard(node, shard);
+
+    if (!unheard || !request_is_led(request) || request_is_program(request) ||
+        owners_reachable_among(node, shard, ~unheard) > (uint32_t)owner_is_self(node, shard))
+        return 0;
+    *out_text = arena_text(&node->arena,
+                           "%s: %s gets no answers from the other owners: nothing was done; use "
+                           "another node",
+                           method_title(request->method), node->settings.self.name);
+    return ERR_UNAVAILABLE;
 }

@@ -10,4 +10,9 @@
 bool owners_first_admit(struct node *node, const struct origin *origin,
                         const struct request *request, uint32_t shard);
 
+// Conditional requests come without the option. A node that hears from no other owner refuses them
+// at once, which leaves the client time to ask another node.
+int unheard_refusal(struct node *node, const struct request *request, uint32_t shard,
+                    const char **out_text);
+
 #endif
