@@ -418,6 +418,7 @@ static void a_node_that_hears_nothing_is_cut_off(void **state)
     repeat(put, play.leader, 10, 10);
     assert_true(play.failures == 1 && play.unknown == 0);
     play.failures = 0;
+    play.wants_owners = false; // the client has found no better node
     play.level = 1;
     repeat(put, play.leader, 1000, 3000);
     assert_int_equal(play.replies, play.requests);
