@@ -272,6 +272,8 @@ static void history_run(uint64_t seed, uint32_t steps, uint32_t done[MODEL_KINDS
             store_checkpoint(world.store);
         else if (dice < 189)
             step_sweep(&world);
+        else if (dice < 194 && world.tree->cache) // few of these stops leave a spool
+            step_close(&world);
         else if (dice < 200)
             step_ask(&world);
         else if (dice < 204)
