@@ -76,20 +76,43 @@ static const char *type_text(const struct status_row *row)
     return NULL;
 }
 
+// Whether the metrics page already describes this number, under the same name.
+static bool is_metric(const struct buffer *metrics, const struct status_row *row)
+{
+    char name[80];
+
+    snprintf(name, sizeof name, "| `quorate_%s%s` |", row->name,
+             row->type == STATUS_TOTAL ? "_total" : "");
+    return strstr(type_text(row), "number") && strstr((const char *)metrics->data, name);
+}
+
 // Made of the list of counters: QUORATE_REWRITE=1 writes it.
 static void status_table(void **state)
 {
-    struct buffer made = {0};
+    struct buffer metrics = section("docs/reference/metrics.md", "<!-- made", "<!-- end");
+    struct buffer made = {0}, gauges = {0}, totals = {0};
 
     (void)state;
     buffer_add_format(&made, "| Field | Type | Unit | Meaning |\n|---|---|---|---|\n");
     for (int i = 0; i < STATUS_ROWS; i++) {
         const struct status_row *row = &status_rows[i];
+        struct buffer *names = row->type == STATUS_TOTAL ? &totals : &gauges;
 
-        buffer_add_format(&made, "| `%s` | %s | %s | %s |\n", row->name, type_text(row), row->unit,
-                          row->text);
+        if (is_metric(&metrics, row))
+            buffer_add_format(names, "%s`%s`", names->size ? ", " : "", row->name);
+        else
+            buffer_add_format(&made, "| `%s` | %s | %s | %s |\n", row->name, type_text(row),
+                              row->unit, row->text);
     }
+    buffer_add_format(&made, "\nThese numbers equal the metric `quorate_FIELD`:\n\n");
+    buffer_add_slice(&made, buffer_slice(&gauges));
+    buffer_add_format(&made, "\n\nThese count since the start, as `quorate_FIELD_total`:\n\n");
+    buffer_add_slice(&made, buffer_slice(&totals));
+    buffer_add_u8(&made, '\n');
     page_expect(clients_page, "counters", buffer_slice(&made));
+    buffer_done(&metrics);
+    buffer_done(&gauges);
+    buffer_done(&totals);
     buffer_done(&made);
 }
 
