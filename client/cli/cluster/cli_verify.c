@@ -68,9 +68,9 @@ static void copies_text(struct verify *verify, uint32_t shard, struct cell_table
         cell_add(table, COLOUR_BOLD, "%u", shard);
         cell_add(table, COLOUR_PLAIN, "%s", verify->holders[copy->holder].name);
         cell_add(table, COLOUR_PLAIN, "%s",
-                 !copy->owner     ? "stand-in"
+                 !copy->owner     ? "fallback"
                  : copy->complete ? "owner"
-                                  : "owner, filling");
+                                  : "owner, incomplete");
         cell_add(table, COLOUR_PLAIN, "%" PRIu64, copy->keys);
         cell_add(table, COLOUR_PLAIN, "%" PRIu64, copy->seen);
         cell_add(table, copy->lacks ? COLOUR_RED : COLOUR_PLAIN, "%" PRIu64, copy->lacks);

@@ -186,7 +186,8 @@ static void text_replica(struct cell_table *table, const struct quorate_replica 
     struct buffer dots = {0};
 
     cell_add(table, COLOUR_PLAIN, "%s", replica->node);
-    cell_add(table, COLOUR_PLAIN, "%s", replica->role);
+    cell_add(table, COLOUR_PLAIN, "%s",
+             strcmp(replica->role, "guest") ? replica->role : "fallback");
     cell_add(table, COLOUR_PLAIN, "%s", replica->asked ? "yes" : "no");
     if (replica->answered_us < 0)
         cell_add(table, COLOUR_PLAIN, "-");

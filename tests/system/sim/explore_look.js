@@ -50,7 +50,7 @@ function replicasOf(output) {
             /^([n\d ]+?)(?: \((.*)\))? {2}(\{.*?\}) \| (.*) \| /.exec(line) || [];
 
         return nodes?.split(' ').map((node) =>
-            [node, {guest: 'fallback', heir: 'pending'}[role] || 'owner',
+            [node, ['fallback', 'pending'].includes(role) ? role : 'owner',
                 versions.replace(/\\(.)/g, '$1'), clock]) || [];
     }).sort();
 }
