@@ -481,7 +481,7 @@ ifeq ($(CFG),release)
 LIBRARY := $(B)/lib/libquorate.a $(B)/lib/libquorate.so
 endif
 # The library reads no command lines or files.
-LIBRARY_OBJECTS := $(filter-out $(foreach f,option file text_file lines unpack,%/base/$f.o),\
+LIBRARY_OBJECTS := $(filter-out $(foreach f,option option_help file text_file lines unpack,%/base/$f.o),\
     $(foreach f,$(LIBRARY_FOLDERS),$(call objects,$(call sources,$f))))
 SONAME          := libquorate.so.$(firstword $(subst ., ,$(VERSION)))
 cfg-library: $(LIBRARY)

@@ -3,6 +3,7 @@
 
 #include "base/arena.h"
 #include "base/check.h"
+#include "base/option_help.h"
 #include "base/text.h"
 #include "base/version.h"
 
@@ -199,22 +200,6 @@ struct reading {
     const char **given; // by row: the last value, or NULL
 };
 
-// The rows of all tables that the command has, in turn; NULL behind the last.
-static const struct option_row *row_at(const struct option_line *line, int index,
-                                       const struct option_table **out_table)
-{
-    for (const struct option_table *table = line->tables; table->rows; table++) {
-        for (const struct option_row *row = table->rows; row->text; row++) {
-            if (row->commands && !(row->commands & table->commands))
-                continue;
-            *out_table = table;
-            if (index-- == 0)
-                return row;
-        }
-    }
-    return NULL;
-}
-
 static int key_of(const struct option_row *row, int index)
 {
     return row->letter ? row->letter : KEY_FIRST + index;
@@ -244,7 +229,7 @@ static const struct option_row *row_begun(const struct option_line *line, const 
         if (begins(word, of_argp[i]))
             return NULL;
     }
-    for (int i = 0; (row = row_at(line, i, &table)) != NULL; i++) {
+    for (int i = 0; (row = option_row_at(line, i, &table)) != NULL; i++) {
         const char *name = begins(word, row->name) ? row->name : row->alias;
 
         if (!begins(word, name))
@@ -291,13 +276,13 @@ static int row_count(const struct option_line *line)
     const struct option_table *table;
     int count = 0;
 
-    while (row_at(line, count, &table))
+    while (option_row_at(line, count, &table))
         count++;
     return count;
 }
 
-// Each row is a group of its own: so argp leaves them in the order of the tables. A heading is no
-// heading to argp either, which would set the groups below apart by blank lines.
+// Each row is a group of its own, so that --usage keeps the order of the tables. The last two
+// options override the help of argp, which is still listed by --usage.
 static struct argp_option *options_make(const struct option_line *line, int argc, char **argv,
                                         struct arena *arena)
 {
@@ -306,28 +291,19 @@ static struct argp_option *options_make(const struct option_line *line, int argc
     struct argp_option *options, *at;
     int count = row_count(line);
 
-    at = options = arena_new(arena, ((size_t)count * 2 + (size_t)argc + 1) * sizeof *options);
+    at = options = arena_new(arena, ((size_t)count * 2 + (size_t)argc + 3) * sizeof *options);
     for (int i = 0; i < count; i++) {
-        row = row_at(line, i, &table);
-        at->group = i + 1;
-        if (row->name) {
-            at->name = row->name;
-            at->key = key_of(row, i);
-            at->arg = row->argument;
-            at->flags = row->rare && !line->shows_rare ? OPTION_HIDDEN : 0;
-            at->doc = row->text;
-            if (row->fallback)
-                at->doc = arena_text(arena, "%s (%s)", row->text, row->fallback);
-        } else {
-            at->name = arena_text(arena, i ? "\n %s" : " %s", row->text);
-            at->flags = OPTION_DOC | OPTION_NO_USAGE;
-        }
-        at++;
+        row = option_row_at(line, i, &table);
+        if (!row->name)
+            continue;
+        *at++ = (struct argp_option){row->name, key_of(row, i), row->argument,
+                                     row->rare ? OPTION_HIDDEN : 0, .group = i + 1};
         if (row->alias)
             *at++ = (struct argp_option){.name = row->alias, .flags = OPTION_ALIAS, .group = i + 1};
-        if (row->name)
-            at = add_begun(line, row, argv, at, arena);
+        at = add_begun(line, row, argv, at, arena);
     }
+    at[0] = (struct argp_option){.key = '?'};
+    at[1] = (struct argp_option){.name = "help", .flags = OPTION_ALIAS | OPTION_HIDDEN};
     return options;
 }
 
@@ -385,7 +361,7 @@ static error_t take_key(int key, char *text, struct argp_state *state)
     const struct option_table *table;
     const struct option_row *row;
 
-    for (int i = 0; (row = row_at(reading->line, i, &table)) != NULL; i++) {
+    for (int i = 0; (row = option_row_at(reading->line, i, &table)) != NULL; i++) {
         if (row->name && key_of(row, i) == key) {
             if (!reading->line->is_reread)
                 say_begun(row, text, state);
@@ -395,6 +371,10 @@ static error_t take_key(int key, char *text, struct argp_state *state)
             take(row, table, text, state);
             return 0;
         }
+    }
+    if (key == '?') {
+        option_help_print(reading->line);
+        exit(0);
     }
     if (key != ARGP_KEY_ARG)
         return ARGP_ERR_UNKNOWN;
@@ -417,8 +397,7 @@ int option_read_line(const struct option_line *line, int argc, char **argv)
     struct arena arena = {0};
     struct argp argp = {.options = options_make(line, argc, argv, &arena),
                         .parser = take_key,
-                        .args_doc = line->arguments,
-                        .doc = line->text};
+                        .args_doc = line->arguments};
     struct reading reading = {line, argv + 1,
                               arena_new(&arena, (size_t)row_count(line) * sizeof *reading.given)};
 
@@ -426,7 +405,6 @@ int option_read_line(const struct option_line *line, int argc, char **argv)
     argv[0] = (char *)line->program;
     argp_program_version = line->version ? version_line(line->version) : NULL;
     argp_err_exit_status = EXIT_USAGE;
-    (void)setenv("ARGP_HELP_FMT", "no-dup-args-note", 0); // argp has no other switch for that note
     (void)argp_parse(&argp, argc, argv, 0, NULL, &reading);
     arena_done(&arena);
     return (int)(reading.arguments - argv) - 1;

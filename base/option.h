@@ -111,6 +111,12 @@ struct option_line {
     bool shows_rare;       // in --help
     bool is_reread;        // an earlier reading has printed the warnings
     struct option_table tables[4]; // the last stays empty
+    // For --help: one or two lines of shell, of at most 77 columns. help_test.sh runs them.
+    const char *examples;
+    // The order of --help, such as "keys check\nMore options: *\nSecurity: tls user". The first
+    // line names the options that most people need, and further lines start with a heading. The *
+    // stands for all other rows. Names that the command lacks are skipped. NULL means "*".
+    const char *outline;
 };
 
 // Reads a command line. Answers --help, --usage and --version itself; on a mistake it says on

@@ -27,18 +27,26 @@ enum { EXIT_USAGE = 2 };
 static const struct command commands[] = {
     {"get", "KEY...",
      "Read keys\vWith several keys, each result names its key: in a pipe as lines key<TAB>value.",
-     OPTIONS_READ, 1, INT_MAX, command_get, NULL},
+     OPTIONS_READ, 1, INT_MAX, command_get, NULL,
+     .examples = "quorate get colour\n"
+                 "quorate get colour -r all --explain   # ask every replica, and show how",
+     .common = "r bucket explain"},
     {"put", "KEY VALUE", "Write a value; - is standard input, @FILE a file",
-     OPTIONS_WRITE | OPTIONS_VALUE, 2, 2, command_put, NULL},
+     OPTIONS_WRITE | OPTIONS_VALUE, 2, 2, command_put, NULL,
+     .examples = "quorate put colour red -w all\n"
+                 "quorate put owner ann --if-absent --ttl 1h   # a conditional write",
+     .common = "w bucket context ttl if-absent if"},
     {"del", "KEY...",
      "Delete keys\v"
      "A failure for one key does not stop the others. With several keys, each result names its "
      "key: in a pipe as lines key<TAB>context.",
-     OPTIONS_WRITE, 1, INT_MAX, command_del, NULL},
+     OPTIONS_WRITE, 1, INT_MAX, command_del, NULL, .examples = "quorate del colour",
+     .common = "w bucket context if"},
     {"expire", "KEY...",
      "Change the time to live of keys\vThe values are unchanged and are not sent again. Exit code "
      "1 if a key has no value, 6 if it has siblings.",
-     OPTIONS_EXPIRE, 1, INT_MAX, command_expire, NULL},
+     OPTIONS_EXPIRE, 1, INT_MAX, command_expire, NULL,
+     .examples = "quorate expire colour --ttl 10m", .common = "ttl bucket"},
     {"load", "FILE",
      "Import records from a file (- is standard input)\v"
      "The file contains key<TAB>value lines, JSON lines as dump writes them, or a CSV table whose "
@@ -46,24 +54,30 @@ static const struct command commands[] = {
      "writes only what has changed. To undo a delete without reverting newer data, use "
      "--if-absent; try --dry-run first. --from-redis copies from a running Redis server, with the "
      "password in REDISCLI_AUTH. --table imports the directory of a DynamoDB export.",
-     OPTIONS_LOAD, 0, 1, command_load, &load_table},
+     OPTIONS_LOAD, 0, 1, command_load, &load_table,
+     .examples = "quorate load dump.jsonl\n"
+                 "quorate load users.csv --key id --value email --bucket users",
+     .common = "bucket key value if-absent dry-run"},
     {"dump", "",
      "Export all records to standard output\v"
      "The output is JSON lines, or key<TAB>value lines with --format tsv. Standard error reports "
      "anything that is omitted. Exit code 3 or 4 if records are missing.",
-     OPTIONS_NAME, 0, 0, command_dump, &dump_table},
+     OPTIONS_NAME, 0, 0, command_dump, &dump_table, .examples = "quorate dump >dump.jsonl"},
     {"backup list", "DIR",
      "List the restore points of a backup\vEach point has every write that was acknowledged before "
      "its \"complete to\" time, and none from after its own time.",
-     OPTIONS_SHOW, 1, 1, command_backup_list, &backup_list_table},
+     OPTIONS_SHOW, 1, 1, command_backup_list, &backup_list_table,
+     .examples = "quorate backup list backups"},
     {"backup verify", "DIR",
      "Check every file of a backup\vExit code 8 if a file is corrupt or missing, 1 if there is no "
      "restore point. Damage is recorded in DIR, so that the next backup starts a new base.",
-     OPTIONS_SHOW, 1, 1, command_backup_verify, &backup_verify_table},
+     OPTIONS_SHOW, 1, 1, command_backup_verify, &backup_verify_table,
+     .examples = "quorate backup verify backups"},
     {"backup prune", "DIR",
      "Remove old restore points\vA point is kept if any option selects it, and the newest point is "
      "always kept. Days, weeks and months are in UTC. A backup may run at the same time.",
-     OPTIONS_SHOW, 1, 1, command_backup_prune, &backup_prune_table},
+     OPTIONS_SHOW, 1, 1, command_backup_prune, &backup_prune_table,
+     .examples = "quorate backup prune backups --keep-daily 7 --keep-weekly 4"},
     {"backup", "DIR",
      "Add a restore point to the backup in DIR\v"
      "The first run copies all data, bucket properties and users; later runs copy only changes. An "
@@ -71,84 +85,97 @@ static const struct command commands[] = {
      "long or damaged. DIR may be s3://BUCKET/PREFIX, which requires rclone. Requires the backup "
      "permission. See also "
      "quorate backup list, quorate backup verify and quorate backup prune.",
-     OPTIONS_SHOW, 1, 1, command_backup, &backup_table},
+     OPTIONS_SHOW, 1, 1, command_backup, &backup_table, .examples = "quorate backup backups",
+     .common = "follow key-file"},
     {"restore", "DIR",
      "Restore a cluster, a bucket or a table from a backup\v"
      "Without --bucket, --prefix, --to or --table, everything is restored into an empty cluster, "
      "including users. With them, missing keys are restored into a live cluster. No key is ever "
      "deleted. The files are verified before anything is written, and sorted in TMPDIR.",
-     OPTIONS_SHOW, 1, 1, command_restore, &restore_table},
+     OPTIONS_SHOW, 1, 1, command_restore, &restore_table,
+     .examples = "quorate restore backups --bucket users --to old-users",
+     .common = "at point bucket table to dry-run"},
     {"keys", "[PREFIX]",
      "List the keys of a bucket that begin with PREFIX\v"
      "Keys are listed in byte order, one per line. In a pipe, tabs, line breaks and backslashes "
      "are escaped as \\t, \\n, \\r and \\\\. --after continues after a key. Exit code 3 if too few "
      "nodes answer for a complete list.",
-     OPTIONS_KEYS, 0, 1, command_keys, &keys_table},
+     OPTIONS_KEYS, 0, 1, command_keys, &keys_table, .examples = "quorate keys user: --limit 10"},
     {"watch", "[PREFIX]",
      "Follow the changes of keys that begin with PREFIX\v"
      "Prints the current state of each changed key as a JSON line, at least once. Rapid changes of "
      "a key merge into one event. With --cursor, a later run continues where this one stopped. "
      "Exit code 7 (GAP) if the cursor is too old to continue and --resync is not given.",
-     OPTIONS_WATCH, 0, 1, command_watch, &watch_table},
+     OPTIONS_WATCH, 0, 1, command_watch, &watch_table,
+     .examples = "quorate watch user: --from snapshot   # the existing keys, then changes",
+     .common = "bucket from cursor once"},
     {"counter add", "KEY [AMOUNT]",
      "Add to a counter and print the new value\vAMOUNT defaults to 1 and may be negative. A key "
      "without a value starts at 0.",
-     OPTIONS_FIELD_WRITE | OPTIONS_AMOUNT, 1, 2, command_counter_add, NULL},
+     OPTIONS_FIELD_WRITE | OPTIONS_AMOUNT, 1, 2, command_counter_add, NULL,
+     .examples = "quorate counter add visits 5"},
     {"counter get", "KEY...", "Read counters", OPTIONS_FIELDS, 1, INT_MAX, command_counter_get,
-     NULL},
+     NULL, .examples = "quorate counter get visits"},
     {"counter del", "KEY...", "Delete counters", OPTIONS_FIELD_WRITE, 1, INT_MAX,
-     command_counter_del, NULL},
+     command_counter_del, NULL, .examples = "quorate counter del visits"},
     {"set add", "KEY MEMBER...", "Add members to a set\vPrints the number of new members.",
-     OPTIONS_FIELD_WRITE, 2, INT_MAX, command_set_add, NULL},
+     OPTIONS_FIELD_WRITE, 2, INT_MAX, command_set_add, NULL,
+     .examples = "quorate set add tags red blue"},
     {"set remove", "KEY MEMBER...",
      "Remove members from a set\vPrints the number of members removed.", OPTIONS_FIELD_WRITE, 2,
-     INT_MAX, command_set_remove, NULL},
+     INT_MAX, command_set_remove, NULL, .examples = "quorate set remove tags red"},
     {"set has", "KEY MEMBER", "Test whether a set contains a member\vExit code 1 if it does not.",
-     OPTIONS_FIELDS, 2, 2, command_set_has, NULL},
+     OPTIONS_FIELDS, 2, 2, command_set_has, NULL, .examples = "quorate set has tags blue"},
     {"set members", "KEY", "List the members of a set, unordered", OPTIONS_FIELDS, 1, 1,
-     command_set_members, NULL},
+     command_set_members, NULL, .examples = "quorate set members tags"},
     {"hash put", "KEY FIELD VALUE",
      "Write a field of a hash\vPrints 1 if the field is new, otherwise 0.", OPTIONS_FIELD_WRITE, 3,
-     3, command_hash_put, NULL},
+     3, command_hash_put, NULL, .examples = "quorate hash put user:1 name Ann"},
     {"hash get", "KEY [FIELD...]", "Read some or all fields of a hash", OPTIONS_FIELDS, 1, INT_MAX,
-     command_hash_get, NULL},
+     command_hash_get, NULL, .examples = "quorate hash get user:1"},
     {"hash add", "KEY FIELD [AMOUNT]", "Add to a numeric field and print the new value",
-     OPTIONS_FIELD_WRITE | OPTIONS_AMOUNT, 2, 3, command_hash_add, NULL},
+     OPTIONS_FIELD_WRITE | OPTIONS_AMOUNT, 2, 3, command_hash_add, NULL,
+     .examples = "quorate hash add user:1 logins"},
     {"hash remove", "KEY FIELD...",
      "Remove fields from a hash\vPrints the number of fields removed.", OPTIONS_FIELD_WRITE, 2,
-     INT_MAX, command_hash_remove, NULL},
+     INT_MAX, command_hash_remove, NULL, .examples = "quorate hash remove user:1 name"},
     {"bucket set", "BUCKET",
      "Change the properties of a bucket\v"
      "With --default instead of BUCKET, change the cluster defaults, which apply to all buckets "
      "without their own properties. The first change to a bucket copies the defaults; later "
      "changes to the defaults do not affect it.",
-     OPTIONS_BUCKET | OPTIONS_RULES, 0, 1, command_bucket_set, NULL},
+     OPTIONS_BUCKET | OPTIONS_RULES, 0, 1, command_bucket_set, NULL,
+     .examples = "quorate bucket set sessions --conflict lww --ttl 12h",
+     .common = "conflict r w strict ttl default"},
     {"bucket show", "BUCKET", "Show the properties of a bucket", OPTIONS_SHOW | OPTIONS_RULES, 0, 1,
-     command_bucket_show, NULL},
+     command_bucket_show, NULL, .examples = "quorate bucket show sessions"},
     {"bucket list", "[PREFIX]",
      "List the buckets with their key counts and sizes\vEstimates are marked with ~.", OPTIONS_SHOW,
-     0, 1, command_bucket_list, &bucket_list_table},
+     0, 1, command_bucket_list, &bucket_list_table, .examples = "quorate bucket list"},
     {"bucket drop", "BUCKET",
      "Delete all keys of a bucket\v"
      "The bucket's properties remain, and so may keys that are written meanwhile. If the command "
      "is "
      "interrupted, repeat it to continue.",
-     OPTIONS_SHOW, 1, 1, command_bucket_drop, &bucket_drop_table},
+     OPTIONS_SHOW, 1, 1, command_bucket_drop, &bucket_drop_table,
+     .examples = "quorate bucket drop old-users --yes"},
     {"cluster init", "", "Form a cluster from the nodes in the gossip pool", OPTIONS_SHOW, 0, 0,
-     command_cluster_init, &cluster_init_table},
+     command_cluster_init, &cluster_init_table, .examples = "quorate cluster init --nodes 3"},
     {"cluster status", "",
      "Show the members and their health\vExit code 3 if a member is unhealthy.", OPTIONS_SHOW, 0, 0,
-     command_cluster_status, &cluster_status_table},
+     command_cluster_status, &cluster_status_table,
+     .examples = "quorate cluster status -e 127.0.0.1:7400"},
     {"cluster can-stop", "[NODE...]",
      "Check whether nodes can stop safely\v"
      "Exit code 0 if every shard keeps a quorum of caught-up replicas without these nodes, and 3 "
      "with the reasons if not. Requires read permission for all buckets.",
-     OPTIONS_SHOW, 0, INT32_MAX, command_cluster_can_stop, &cluster_can_stop_table},
+     OPTIONS_SHOW, 0, INT32_MAX, command_cluster_can_stop, &cluster_can_stop_table,
+     .examples = "quorate cluster can-stop n3 --wait 1m"},
     {"cluster finalize", "",
      "Complete an upgrade, which rules out a downgrade\v"
-     "Run it on release 0.6, with every member up, before a rolling upgrade to 0.7. A new cluster "
-     "starts finalized, and 0.7 finalizes older data by itself after a full stop.",
-     OPTIONS_SHOW, 0, 0, command_cluster_finalize, NULL},
+     "This release needs no such step: a new cluster starts finalized, and older data is "
+     "finalized automatically after a full stop.",
+     OPTIONS_SHOW, 0, 0, command_cluster_finalize, NULL, .examples = "quorate cluster finalize"},
     {"cluster plan", "STEP",
      "Change the topology and rebalance\n\n"
      "Stage steps, review the plan, then commit the steps together. STEP is one of\n"
@@ -171,35 +198,41 @@ static const struct command commands[] = {
      "  commit [--plan ID] [--wait]   apply the plan\n"
      "  abort                         discard the plan; if nothing is staged,\n"
      "                                cancel the unfinished moves",
-     OPTIONS_PLAN, 0, INT32_MAX, command_cluster_plan, &cluster_plan_table},
+     OPTIONS_PLAN, 0, INT32_MAX, command_cluster_plan, &cluster_plan_table,
+     .examples = "quorate cluster plan join n4         # stage a step and preview it\n"
+                 "quorate cluster plan commit --wait   # move the replicas",
+     .common = "wait dry-run plan dead zone host region"},
     {"cluster export", "",
-     "Print the topology and load for quorate-sim forecast\v"
+     "Print topology and load for quorate-sim forecast\v"
      "The output is JSON, and covers the last 10 to 20 seconds. Requires read permission for all "
      "buckets. Exit code 3 if a member does not answer.",
-     OPTIONS_SHOW, 0, 0, command_cluster_export, NULL},
+     OPTIONS_SHOW, 0, 0, command_cluster_export, NULL,
+     .examples = "quorate cluster export >cluster.json"},
     {"verify", "",
      "Check that the replicas of each shard agree\v"
      "Queries every member. Exit code 3 if replicas differ, are incomplete or are unreachable; "
      "--wait gives them time to converge.",
-     OPTIONS_SHOW, 0, 0, command_verify, &verify_table},
-    {"top", "",
-     "Show the busiest keys, shards, buckets and clients\v"
-     "Covers the last 10 to 20 seconds on all members, and says what would help. On a terminal it "
-     "refreshes until interrupted. Requires read permission for all buckets. Exit code 3 if a "
-     "member does not answer.",
-     OPTIONS_SHOW, 0, 0, command_top, &top_table},
-    {"slow", "",
-     "Show recent slow requests and where their time went\v"
-     "Each node keeps its last 128 requests that took at least its slow-threshold. Times are in "
-     "milliseconds. Requires read permission for all buckets, and admin for --reset. Exit code 3 "
-     "if a member does not answer.",
-     OPTIONS_SHOW, 0, 0, command_slow, &slow_table},
+     OPTIONS_SHOW, 0, 0, command_verify, &verify_table, .examples = "quorate verify --wait 1m"},
     {"compact", "",
      "Reclaim disk space on the given nodes\v"
      "Compacts the data file of each endpoint in turn, while the node keeps serving. If a node "
      "lacks the free space for a copy of its data, it is left "
      "unchanged: exit code 3.",
-     OPTIONS_SHOW, 0, 0, command_compact, NULL},
+     OPTIONS_SHOW, 0, 0, command_compact, NULL, .examples = "quorate compact -e 127.0.0.1:7400"},
+    {"ping", "", "Check that the endpoints respond", OPTIONS_SHOW, 0, 0, command_ping, NULL,
+     .examples = "quorate ping -e 127.0.0.1:7400"},
+    {"top", "",
+     "Show the busiest keys, shards, buckets and clients\v"
+     "Covers the last 10 to 20 seconds on all members, and says what would help. On a terminal it "
+     "refreshes until interrupted. Requires read permission for all buckets. Exit code 3 if a "
+     "member does not answer.",
+     OPTIONS_SHOW, 0, 0, command_top, &top_table, .examples = "quorate top"},
+    {"slow", "",
+     "Show recent slow requests and where their time went\v"
+     "Each node keeps its last 128 requests that took at least its slow-threshold. Times are in "
+     "milliseconds. Requires read permission for all buckets, and admin for --reset. Exit code 3 "
+     "if a member does not answer.",
+     OPTIONS_SHOW, 0, 0, command_slow, &slow_table, .examples = "quorate slow --limit 5"},
     {"user", "WHAT [NAME [RIGHTS [BUCKET]]]",
      "Manage users and their permissions\v"
      "  list                         list all users\n"
@@ -216,7 +249,9 @@ static const struct command commands[] = {
      "  remove-key NAME ID           revoke an access key\n"
      "A new password is read from a prompt or from the first line of standard input. An admin of a "
      "bucket may also change its properties. An admin of --all may also manage users and members.",
-     OPTIONS_USER, 1, 4, command_user, &user_table},
+     OPTIONS_USER, 1, 4, command_user, &user_table,
+     .examples = "quorate user add ann\n"
+                 "quorate user grant ann admin --all"},
     {"access", "WHAT",
      "Turn access control on or off\v"
      "WHAT is one of\n"
@@ -228,17 +263,18 @@ static const struct command commands[] = {
      "             contexts are still accepted.\n"
      "  seal-only  Sign causal contexts and reject unsigned ones.\n"
      "  unseal     Stop signing causal contexts.",
-     OPTIONS_USER, 1, 1, command_access, NULL},
+     OPTIONS_USER, 1, 1, command_access, NULL,
+     .examples = "quorate access on --user ann   # ann must be an admin of --all"},
     {"secrets", "DIR [NODE=HOST[,HOST...]]...",
      "Create the certificates, keys and admin of a secure cluster\v"
-     "Name each node with the addresses and host names at which it is reached:\n"
-     "  quorate secrets secrets n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3\n"
+     "Name each node with the addresses and host names at which it is reached. "
      "Copy DIR/NODE to its node, for quorate-node --secrets. DIR/admin is for the --secrets of "
      "quorate and quorate-members. Keep DIR/ca off the nodes.\n"
      "Repeat the command to add a node or to renew its certificate. NODE alone keeps its hosts. "
      "The argument admin renews the admin's certificate. The CA, the keys and the password stay "
      "the same.",
-     OPTIONS_CERT, 1, INT_MAX, command_secrets, &secrets_table},
+     OPTIONS_CERT, 1, INT_MAX, command_secrets, &secrets_table,
+     .examples = "quorate secrets secrets n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3"},
     {"cert", "WHAT",
      "Create TLS certificates\v"
      "WHAT is one of\n"
@@ -248,31 +284,34 @@ static const struct command commands[] = {
      "  revoke FILE         add the certificate in FILE to ca.crl, for tls-crl\n"
      "node and client write NAME.pem, which holds the certificate and its private key. Repeat the "
      "command to renew a certificate.",
-     OPTIONS_CERT, 1, INT_MAX, command_cert, &cert_table},
+     OPTIONS_CERT, 1, INT_MAX, command_cert, &cert_table,
+     .examples = "quorate cert init\n"
+                 "quorate cert node n1 10.0.0.1"},
     {"bench", "WORKLOAD",
      "Measure throughput and latency\v"
      "WORKLOAD is a YCSB workload (a, b, c, d or f), read, write, or mixed=PERCENT of reads. "
      "Latencies are in microseconds; with --rate they are measured from each request's scheduled "
      "start.",
-     OPTIONS_BENCH, 0, 1, command_bench, &bench_table},
+     OPTIONS_BENCH, 0, 1, command_bench, &bench_table,
+     .examples = "quorate bench b --load --keys 10000 --duration 3   # YCSB B: 95% reads",
+     .common = "load keys value-size duration rate connections r w"},
     {"demo", "",
      "Start a local cluster to experiment with\v"
      "The prompt accepts quorate commands, and commands that kill nodes and partition the network: "
      "\\help lists them. Input from a pipe runs as a script, which stops at the first error.",
-     OPTIONS_DEMO, 0, 0, command_demo, &demo_table},
-    {"ping", "", "Check that the endpoints respond", OPTIONS_SHOW, 0, 0, command_ping, NULL},
+     OPTIONS_DEMO, 0, 0, command_demo, &demo_table, .examples = "quorate demo --nodes 3"},
 };
 
 enum { COMMANDS = sizeof commands / sizeof commands[0] };
 
 // Commands of two words, by the first: what they are about.
 static const struct group {
-    const char *name, *text;
-} groups[] = {{"counter", "replicated counters"},
-              {"set", "replicated sets"},
-              {"hash", "replicated hashes"},
-              {"bucket", "properties and contents"},
-              {"cluster", ""},
+    const char *name, *text, *example;
+} groups[] = {{"counter", "replicated counters", "add visits"},
+              {"set", "replicated sets", "add tags red blue"},
+              {"hash", "replicated hashes", "put user:1 name Ann"},
+              {"bucket", "properties and contents", "list"},
+              {"cluster", "", "status"},
               {0}};
 
 // What stands behind the group's name; NULL: it is none of the group.
@@ -310,14 +349,17 @@ static void command_line(const struct command *command, FILE *to)
 // Commands that share a line, so that all fit a screen: by their first words.
 static const struct family {
     const char *names[3], *text;
-} families[] = {{{"load", "dump"}, "Import records from a file; export all records"},
-                {{"backup", "restore"}, "Incremental backups and point-in-time restore"},
-                {{"keys", "watch"}, "List the keys of a bucket; follow their changes"},
-                {{"counter", "set", "hash"}, "Replicated counters, sets and hashes"},
-                {{"top", "slow"}, "Find hot keys and slow requests"},
-                {{"user", "access"}, "Users and permissions"},
-                {{"secrets", "cert"}, "Create the keys and certificates of a cluster"},
-                {{"bench", "demo"}, "Measure performance; try out a local cluster"}};
+} families[] = {
+    {{"del", "expire"}, "Delete keys; change their time to live"},
+    {{"load", "dump"}, "Import records from a file; export all records"},
+    {{"backup", "restore"}, "Incremental backups and point-in-time restore"},
+    {{"keys", "watch"}, "List the keys of a bucket; follow their changes"},
+    {{"counter", "set", "hash"}, "Replicated counters, sets and hashes"},
+    {{"verify", "compact", "ping"}, "Compare replicas; reclaim disk space; test endpoints"},
+    {{"top", "slow"}, "Find hot keys and slow requests"},
+    {{"user", "access"}, "Users and permissions"},
+    {{"secrets", "cert"}, "Create the keys and certificates of a cluster"},
+    {{"bench", "demo"}, "Measure performance; try out a local cluster"}};
 enum { FAMILIES = sizeof families / sizeof *families, FAMILY = 3 };
 
 static const struct family *family_of(const struct command *command)
@@ -344,7 +386,11 @@ static void family_line(const struct family *family, FILE *to)
 
 static void usage(FILE *to)
 {
-    (void)fprintf(to, "Usage: quorate COMMAND [OPTION...] [ARGUMENT...]\n\n");
+    (void)fprintf(to, "Usage: quorate COMMAND [OPTION...] [ARGUMENT...]\n"
+                      "Examples:\n"
+                      "  quorate demo              # try the commands on a temporary cluster\n"
+                      "  quorate put greeting hello && quorate get greeting\n"
+                      "Commands:\n");
     for (int i = 0; i < COMMANDS; i++) {
         const struct family *family = family_of(&commands[i]);
 
@@ -377,6 +423,7 @@ static bool group_usage(const char *name, FILE *to)
     if (!group->name)
         return false;
     (void)fprintf(to, "Usage: quorate %s COMMAND [OPTION...] [ARGUMENT...]\n\n", name);
+    (void)fprintf(to, "Examples:\n  quorate %s %s\n\nCommands:\n", name, group->example);
     for (int i = 0; i < COMMANDS; i++) {
         const char *word = word_of(&commands[i], group);
 

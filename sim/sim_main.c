@@ -16,17 +16,21 @@
 
 static const char help[] =
     "Usage: quorate-sim COMMAND [OPTION...]\n\n"
-    "  explore     serve an interactive page with lessons on sharding, quorums and repair\n"
-    "  placement   compare placement schemes: load balance, data movement, queueing latency,\n"
-    "              lookup cost and read staleness\n"
-    "  cluster     run the node's code as a cluster in virtual time, and measure latency,\n"
-    "              throughput, staleness, load per node and traffic\n"
-    "  gossip      measure failure detection by the size of the pool and the packet loss\n"
-    "  forecast    read the export of a live cluster, and forecast its load after changes\n"
+    "Examples:\n"
+    "  quorate-sim explore                # lessons in a browser\n"
+    "  quorate-sim placement --keys 10k   # static sharding or consistent hashing?\n\n"
+    "Commands:\n"
+    "  explore     serve interactive lessons on sharding, quorums and repair\n"
+    "  placement   compare placement schemes: load balance, data movement, queueing\n"
+    "              latency, lookup cost and read staleness\n"
+    "  cluster     run the node's code as a cluster in virtual time, and measure\n"
+    "              latency, throughput, staleness, load per node and traffic\n"
+    "  gossip      measure failure detection by pool size and packet loss\n"
+    "  forecast    forecast the load of a live cluster after changes\n"
     "  story       run a scenario: a script of commands to a small simulated cluster\n"
-    "  check       run simulated clusters under random faults and check the guarantees\n"
+    "  check       run clusters under random faults and check the guarantees\n"
     "  reproduce   recompute published results and compare them with their sources\n\n"
-    "Run quorate-sim COMMAND --help for a command's options, or --version for the version.\n";
+    "quorate-sim COMMAND --help lists the options, and --version shows the version.\n";
 
 int main(int argc, char **argv)
 {

@@ -174,12 +174,13 @@ static const char *const measured[] = {"auto", "text", "json", "csv", NULL};
 
 // What requests and buckets both have goes into `properties`; the marks are QUORATE_BUCKET_*.
 static const struct option_row rows[] = {
-    {"r", "LEVEL", "Replicas that must answer a read", read_level, AT(properties.r), .min = 1,
-     .mark = QUORATE_BUCKET_R,
+    {"r", "LEVEL", "Replicas that must answer a read: a number, one, quorum, all or local",
+     read_level, AT(properties.r), .min = 1, .mark = QUORATE_BUCKET_R,
      .commands = READS | BUCKET | OPTIONS_NAME | OPTIONS_EXPIRE | OPTIONS_KEYS | OPTIONS_FIELDS,
      .letter = 'r', .repeat = OPTION_LAST},
-    {"w", "LEVEL", "Replicas that must store a write on disk", read_level, AT(properties.w),
-     .min = 1, .mark = QUORATE_BUCKET_W,
+    {"w", "LEVEL",
+     "Replicas that must store a write on disk: a number, one, quorum, all, local or each",
+     read_level, AT(properties.w), .min = 1, .mark = QUORATE_BUCKET_W,
      .commands = WRITES | BUCKET | OPTIONS_EXPIRE | OPTIONS_FIELD_WRITE, .letter = 'w',
      .repeat = OPTION_LAST},
     {"pr", "LEVEL", "How many of the --r replicas must be owners", read_level, AT(properties.pr),
@@ -187,9 +188,8 @@ static const struct option_row rows[] = {
     {"pw", "LEVEL", "How many of the --w replicas must be owners", read_level, AT(properties.pw),
      .mark = QUORATE_BUCKET_PW, .commands = WRITES | BUCKET | OPTIONS_EXPIRE | OPTIONS_FIELD_WRITE,
      .repeat = OPTION_LAST},
-    {"consistency", "LEVEL",
-     "Set both --r and --w. LEVEL: a number, one, quorum, all, local or each", .read = read_levels,
-     .min = 1, .letter = 'c', .mark = QUORATE_BUCKET_R | QUORATE_BUCKET_W,
+    {"consistency", "LEVEL", "Set both --r and --w", .read = read_levels, .min = 1, .letter = 'c',
+     .mark = QUORATE_BUCKET_R | QUORATE_BUCKET_W,
      .commands = READS | WRITES | BUCKET | OPTIONS_EXPIRE, .repeat = OPTION_LAST},
     {"strict", NULL, "Strict quorum: use owners only, no fallback nodes", option_on,
      AT(properties.strict), .commands = READS | WRITES | OPTIONS_EXPIRE | OPTIONS_FIELD_WRITE},
@@ -388,15 +388,25 @@ static int amount_take(struct cli *cli, int argc, char **argv)
 
 void cli_read(struct cli *cli, const struct command *command, int argc, char **argv)
 {
-    char name[64];
+    char name[64], outline[512];
     struct option_line line = {
         .program = name,
         .version = "quorate",
         .arguments = command->arguments,
         .text = command->text,
+        .examples = command->examples,
+        .outline = outline,
         .tables = {{rows, cli, .commands = command->options, .marks = &cli->set}}};
 
     (void)snprintf(name, sizeof name, "quorate %s", command->name);
+    (void)snprintf(outline, sizeof outline,
+                   "%s endpoint format\n"
+                   "More options: *\n"
+                   "Consistency: consistency pr pw strict latest\n"
+                   "Connection: timeout region\n"
+                   "Security: secrets user password-file tls tls-ca tls-cert tls-key\n"
+                   "Display: no-color",
+                   command->common ? command->common : "*");
     option_defaults(rows, cli);
     if (command->options & OPTIONS_AMOUNT)
         argc = amount_take(cli, argc, argv);

@@ -94,6 +94,8 @@ struct command {
     int arguments_min, arguments_max;
     int (*run)(struct cli *cli);     // returns the exit code
     const struct option_table *more; // options of its own, NULL: none
+    const char *examples;            // as in struct option_line
+    const char *common;              // the options that --help lists first; NULL: all its own
 };
 
 // Reads all options of a command. Ends the program for --help, and with 2 for what is wrong.

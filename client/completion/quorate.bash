@@ -34,7 +34,7 @@ _quorate() {
         *) words='text json' ;;
         esac
         ;;
-    --r | --w | --pr | --pw | -c | --consistency)
+    -r | -w | --r | --w | --pr | --pw | -c | --consistency)
         words='one quorum all local each 1 2 3'
         ;;
     --blind)

@@ -354,9 +354,8 @@ context, which tables label _token_ and options call TOKEN. Colour and progress 
 	_staged_ lists the steps of a plan that has not been committed. In JSON, it is null if the plan cannot be read.
 
 *cluster finalize*
-	Completes an upgrade, and enables the features whose data the previous release cannot read. Run it on release 0.6,
-	with every member up, before a rolling upgrade to 0.7. No member can return to 0.5 afterwards. A new cluster
-	starts finalized, and 0.7 finalizes older data by itself after a full stop.
+	Completes an upgrade, and enables the features whose data the previous release cannot read. This release needs
+	no such step: a new cluster starts finalized, and older data is finalized automatically after a full stop.
 
 *cluster can-stop* [NODE...] [*--zone*=ZONE]... [*--wait*=TIME]
 	Exits with 0 if every shard keeps a majority of healthy, caught-up replicas without these nodes.
@@ -409,7 +408,7 @@ context, which tables label _token_ and options call TOKEN. Colour and progress 
 	Replicas differ briefly during writes and repair, so the command retries until they are equal or
 	*--wait* (default 2 seconds) has passed. Unconfirmed writes are those that a replica does not
 	yet know to be on every owner; an idle cluster has none. The exit code is 3 if replicas differ, are
-	incomplete, have corrupt keys or are unreachable, or if a fallback node (_stand-in_) still holds
+	incomplete, have corrupt keys or are unreachable, or if a fallback node still holds
 	writes for hinted handoff.
 
 *cluster export*
@@ -555,7 +554,7 @@ _local_ (a majority in one region; see *--region*) or, for writes, _each_ (a maj
 The output shows the number that it resolved to. With _local_, *--pr* and *--pw* count the region's owners.
 In a cluster without regions, _local_ means _quorum_.
 
-*--r*=LEVEL, *--w*=LEVEL
+*-r*, *--r*=LEVEL; *-w*, *--w*=LEVEL
 	The replicas that must answer a read, and the replicas that must have a write on stable storage
 	before it is acknowledged. The default is the bucket's level, or quorum.
 

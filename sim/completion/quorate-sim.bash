@@ -70,7 +70,7 @@ _quorate_sim() {
     --reads) words='primary spread' ;;
     --table) words='planner successive' ;;
     --bound-on) words='load keys' ;;
-    --r | --w) words='one quorum all' ;;
+    -r | -w | --r | --w) words='one quorum all' ;;
     --trace | --owners | --script | --csv | --table-csv | --each | --report)
         mapfile -t COMPREPLY < <(compgen -f -- "$current")
         return

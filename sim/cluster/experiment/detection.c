@@ -176,6 +176,10 @@ int detection_main(int argc, char **argv)
             "the pool takes to detect a crash, and how often it declares a running member dead."
             "\vA LIST is comma-separated numbers. Exit status: 0 success; 2 usage error; 8 a file "
             "could not be written.",
+        .examples = "quorate-sim gossip -n 8,16 --loss 0,0.25",
+        .outline = "nodes loss seconds profile\n"
+                   "Run: repetitions seed threads\n"
+                   "Output: *",
         .tables = {{.rows = rows, .into = &setup, .noted = &setup.shared.command},
                    {.rows = sim_run_options, .into = &setup.shared}}};
     int code;

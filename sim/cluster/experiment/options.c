@@ -83,7 +83,7 @@ static const char *const routes[] = {"owner", "first", "any", NULL};
 static const char *const levels[] = {"quorum", "local", "each", NULL};
 
 static const struct option_row rows[] = {
-    {.text = "Placement (a LIST is comma-separated numbers, such as 5,10k,1M,1e6)"},
+    {.text = "Placement:"},
     {"scheme", "NAMES", "static, ring, modulo, ring-equal, ring-token-equal, jump, rendezvous",
      .read = choose_schemes, .fallback = "static,ring", .letter = 's', .repeat = OPTION_WARN},
     {"nodes", "LIST", "Number of nodes, up to 128", take_wholes, AT(shared.nodes), "10", 1,
@@ -102,7 +102,7 @@ static const struct option_row rows[] = {
     {"owners", "FILE",
      "Also compare your own placement: a line of owners for each shard, such as n1 n4 n7",
      option_text, AT(shared.owners_path), .later = true, .repeat = OPTION_WARN},
-    {.text = "Workload"},
+    {.text = "Workload:"},
     {"workload", "NAMES", "uniform, zipf, zipf-scrambled, hotspot, latest, trace",
      .read = choose_workloads, .fallback = "zipf", .repeat = OPTION_WARN},
     {"theta", "LIST", "Zipf exponent, from 0 (uniform) to 2", take_decimals, AT(shared.theta),
@@ -121,7 +121,7 @@ static const struct option_row rows[] = {
      take_decimal, AT(setup.drift_ms), "0", 0, 1e9, .later = true, .repeat = OPTION_LAST},
     {"empty", NULL, "Start with no data instead of preloading every key", option_on,
      AT(setup.empty)},
-    {.text = "Requests"},
+    {.text = "Requests:"},
     {"rate", "LIST", "Open loop: operations offered per second (20k)", take_decimals, AT(rate),
      NULL, 1, 1e8, .repeat = OPTION_LAST},
     {"clients", "LIST", "Closed loop: number of clients, each with one request in flight",
@@ -144,7 +144,7 @@ static const struct option_row rows[] = {
      option_word, AT(setup.route), "owner", .words = routes, .repeat = OPTION_LAST},
     {"strict", NULL, "Use strict quorums: fallback nodes do not count", option_on,
      AT(setup.strict)},
-    {.text = "Network and nodes"},
+    {.text = "Network and nodes:"},
     {"latency", "NAMES",
      "Latency model: lnkd-ssd, lnkd-disk, ymmr, or one DELAY for all legs, such as exp:2ms",
      .read = choose_legs, .fallback = "lnkd-ssd", .alias = "legs", .repeat = OPTION_LAST},
@@ -169,17 +169,17 @@ static const struct option_row rows[] = {
     {"partition", "NODES@FROM[..TO]",
      "Partition these nodes from the rest between FROM and TO; repeatable", add_event, AT(setup),
      .repeat = OPTION_EACH},
-    {.text = "Staleness"},
+    {.text = "Staleness:"},
     {"t", "LIST", "Delays between a probe's write and its read, in milliseconds", take_ascending,
      AT(setup.times), "0,1,2,5,10,20", 0, 1e5, .repeat = OPTION_LAST},
     {"probes", "COUNT", "Staleness probes per value of --t; each writes and reads its own key once",
      take_whole, AT(setup.probes), "100", 0, 1e6, .repeat = OPTION_LAST},
-    {.text = "Time series"},
+    {.text = "Time series:"},
     {"script", "FILE", "Run a fault script and output a time series", option_text, AT(script_path),
      .later = true, .repeat = OPTION_WARN},
     {"every", "TIME", "Interval between rows of the series, such as 100ms or 1s", option_ms,
      AT(every_ms), "100ms", 1, 1e9, .later = true, .repeat = OPTION_LAST},
-    {.text = "Run"},
+    {.text = "Run:"},
     {"repetitions", "COUNT", "Repetitions of each experiment, with different seeds", take_whole,
      AT(shared.repetitions), "5", 1, 1e6, .alias = "seeds", .repeat = OPTION_LAST},
     {0},
@@ -242,9 +242,13 @@ static unsigned read_line(struct cluster_options *options, int argc, char **argv
         .text = "Runs quorate-node's code as a cluster in virtual time, with a given workload, "
                 "placement, latency "
                 "model and faults. Reports latency, throughput, staleness, load per node and "
-                "traffic.\vEach "
+                "traffic. A LIST is comma-separated numbers, such as 5,10k,1M,1e6.\vEach "
                 "combination of the given values is one experiment. " HELP_DELAY
                 "\n\nExit status: 0 success; 2 usage error; 8 a file could not be written.",
+        .examples = "quorate-sim cluster -s static -n 5 --rate 2k -r 1,2,3   # compare quorums\n"
+                    "quorate-sim cluster -s static -n 5 --rate 2k --kill n3@0.5",
+        .outline = "scheme nodes replicas r w rate theta kill format report *\n"
+                   "Output: csv table-csv each charts details no-color no-progress",
         .tables = {
             {.rows = rows, .into = options, .marks = &marks, .noted = &options->shared.command},
             {.rows = sim_run_options, .into = &options->shared},

@@ -177,6 +177,12 @@ static void check_options_read(struct check_options *options, int argc, char **a
                 "and DynamoDB APIs. Knobs that cannot be combined are a usage error.\n\n"
                 "Exit status: 0 all guarantees held; 2 usage error; 8 a guarantee was violated, or "
                 "a checker is below --min-sensitivity.",
+        .examples = "quorate-sim check --seeds 3\n"
+                    "quorate-sim check --replay 2 --faults kill   # one run, with its trace",
+        .outline = "seeds replay nodes faults set knobs\n"
+                   "Failing runs: failures keep no-trace shrink no-shrink\n"
+                   "Checkers: exemptions no-exempt min-sensitivity\n"
+                   "Run: *",
         .tables = {{.rows = rows, .into = options}}};
     struct knobs_set *set = &options->setup.trial.set;
     struct buffer why = {0};

@@ -192,6 +192,7 @@ int explore_main(int argc, char **argv)
                 "It also compares placement schemes."
                 "\vExit status: 2 usage error; 8 the port could not be opened, or a file could not "
                 "be written.",
+        .examples = "quorate-sim explore --port 8000   # then open http://127.0.0.1:8000",
         .tables = {{.rows = rows, .into = &options}}};
 
     option_defaults(rows, &options);

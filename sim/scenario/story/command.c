@@ -62,6 +62,8 @@ int story_main(int argc, char **argv)
                 "PREFIX/share/quorate/lessons.\vA FILE of - is standard input. Exit status: 0 "
                 "success; 2 invalid scenario or usage error; 8 standard output could not be "
                 "written.",
+        .examples =
+            "printf 'cluster\\nput via=n1 key=k value=red\\n' | quorate-sim story --trace -",
         .tables = {{.rows = rows, .into = &options}}};
     int count = option_read_line(&line, argc, argv);
     int code = 0;

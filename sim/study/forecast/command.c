@@ -60,6 +60,7 @@ static void wanted_read(struct wanted *wanted, int argc, char **argv)
             "changes, during outages and on a consistent-hashing ring, and the staleness of "
             "reads at each level.\vExit status: 0 success; 2 usage error, invalid file or "
             "impossible plan; 8 a file could not be read or written.",
+        .examples = "quorate cluster export | quorate-sim forecast - --add 2",
         .tables = {{.rows = rows, .into = wanted, .noted = &wanted->command},
                    {.rows = output_rows, .into = wanted}}};
     struct buffer why = {0};

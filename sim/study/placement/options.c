@@ -88,7 +88,7 @@ static const char *const coordinators[] = {"apart", "replica", NULL};
 static const char *const formats[] = {"table", "csv", "json", NULL};
 
 static const struct option_row rows[] = {
-    {.text = "Schemes (a LIST is comma-separated numbers, such as 5,10k,1M,1e6)"},
+    {.text = "Schemes:"},
     {"scheme", "NAMES", "all, or any of the schemes listed below", .read = choose_schemes,
      .fallback = "static,ring", .letter = 's', .repeat = OPTION_WARN},
     {"nodes", "LIST", "Number of nodes", take_wholes, AT(nodes), "10", 1, SCHEME_NODES_MAX,
@@ -123,7 +123,7 @@ static const struct option_row rows[] = {
     {"owners", "FILE",
      "Also compare your own placement: a line of owners for each shard, such as n1 n4 n7",
      option_text, AT(owners_path), .later = true, .repeat = OPTION_WARN},
-    {.text = "Workload"},
+    {.text = "Workload:"},
     {"workload", "NAMES", "uniform, zipf, zipf-scrambled, hotspot, latest, trace",
      .read = choose_workloads, .fallback = "zipf", .alias = "distribution", .repeat = OPTION_WARN},
     {"theta", "LIST", "Zipf exponent, from 0 (uniform) to 2", take_decimals, AT(theta), "0,0.99", 0,
@@ -140,14 +140,14 @@ static const struct option_row rows[] = {
      AT(hot_operations), "0.9", 0, 1, .repeat = OPTION_LAST},
     {"hot-keys", "SHARE", "hotspot: fraction of keys that are hot", take_decimal, AT(hot_keys),
      "0.1", 1e-9, 1, .repeat = OPTION_LAST},
-    {.text = "movement"},
+    {.text = "movement:"},
     {"event", "LIST",
      "add[:K], remove[:K], fail[:K], reweigh[:FACTOR], double, to:NODES (add,remove where there "
      "are enough nodes); repeatable",
      .read = choose_events, .repeat = OPTION_EACH},
     {"to", "LIST", "The same as --event to:NODES", .read = add_targets, .min = 1,
      .max = SCHEME_NODES_MAX, .repeat = OPTION_EACH},
-    {.text = "growth"},
+    {.text = "growth:"},
     {"steps", "STEPS",
      "Steps separated by semicolons: nodes N, add [K], remove [K], double, hot SHARE, drift SHARE, "
      "boost; "
@@ -156,18 +156,18 @@ static const struct option_row rows[] = {
      .repeat = OPTION_WARN},
     {"move", "RATE", "Bandwidth per node, in each direction, for moving data", take_rate,
      AT(growth.bytes_second), "100MB/s", 1, 1e15, .later = true, .repeat = OPTION_LAST},
-    {.text = "drift (alone, it defaults to -s static,static-balanced --theta 1.2 --keys 100k)"},
+    {.text = "drift (alone, it uses -s static,static-balanced --theta 1.2 --keys 100k):"},
     {"changes", "LIST", "Changes of the hot keys per interval of the balancing timer",
      take_ascending, AT(drifting), "0.05,0.1,0.2,0.5,1,2", 0.001, 100, .later = true,
      .repeat = OPTION_LAST},
-    {.text = "ranges (alone, it defaults to -s static,ring,key-ranges,key-split)"},
+    {.text = "ranges (alone, it uses -s static,ring,key-ranges,key-split):"},
     {"scan", "KEYS", "Number of consecutive keys that a range scan reads", take_whole,
      AT(scan_keys), "100", 1, 1e9, .later = true, .repeat = OPTION_LAST},
 
-    {.text = "loss"},
+    {.text = "loss:"},
     {"outage", "SHARE", "Fraction of the nodes that fail at once; at least N nodes do",
      take_decimal, AT(outage), "0.01", 0, 1, .later = true, .repeat = OPTION_LAST},
-    {.text = "latency"},
+    {.text = "latency:"},
     {"load", "LIST", "Offered load, as fractions of cluster capacity", take_some, AT(latency.loads),
      "0.3,0.5,0.7,0.8,0.9", 0.0001, 10, .repeat = OPTION_LAST},
     {"service", "DELAY", "Time to serve a request at a node", option_text, AT(service_text),
@@ -182,7 +182,7 @@ static const struct option_row rows[] = {
      .letter = 'r', .repeat = OPTION_LAST},
     {"w", "LIST", "Write quorum", choose_levels, AT(w), "quorum", .letter = 'w',
      .repeat = OPTION_LAST},
-    {.text = "staleness"},
+    {.text = "staleness:"},
     {"legs", "NAMES",
      "Latency model: lnkd-ssd, lnkd-disk, ymmr, or one DELAY for all legs, such as exp:1",
      .read = choose_legs, .fallback = "lnkd-ssd", .repeat = OPTION_LAST},
@@ -204,7 +204,7 @@ static const struct option_row rows[] = {
      AT(staleness.probabilities), "0.5,0.9,0.99,0.999", 0, 1, .repeat = OPTION_LAST},
     {"trials", "COUNT", "Writes and reads per repetition", take_whole, AT(staleness.trials), "200k",
      100, STALENESS_TRIALS_MAX, .repeat = OPTION_LAST},
-    {.text = "Run"},
+    {.text = "Run:"},
     {"repetitions", "COUNT",
      "Repetitions of each experiment, with different seeds (balance: 50, others: 10)", take_whole,
      AT(repetitions), NULL, 1, 1e6, .repeat = OPTION_LAST},
@@ -215,7 +215,7 @@ static const struct option_row rows[] = {
 };
 
 const struct option_row sim_trace_options[] = {
-    {.text = "Request trace"},
+    {.text = "Request trace:"},
     {"trace", "FILE",
      "File with one key or record per line, optionally compressed; - for standard input",
      .read = read_trace, .repeat = OPTION_WARN},
@@ -276,14 +276,14 @@ static void add_entry(struct buffer *out, const char *name, const char *text)
 }
 
 // A terminated text for struct option_line: what it says of questions and schemes comes from their
-// tables. argp folds the lines of a paragraph anew, but leaves lines alone that are short enough.
+// tables. The help wraps only lines that are too long.
 static void help_write(struct buffer *out)
 {
     buffer_add_format(
         out,
         "Compares placement schemes: how evenly they spread keys and load, how much data moves "
-        "when "
-        "the cluster grows, how long requests queue, and how stale reads can be.\vQuestions (the "
+        "when the cluster grows, how long requests queue, and how stale reads can be. A LIST is "
+        "comma-separated numbers, such as 5,10k,1M,1e6.\vQuestions (the "
         "default is balance; all selects every question except drift, loss and ranges):\n");
     for (size_t i = 0; questions[i].name; i++)
         add_entry(out, questions[i].name, questions[i].text);
@@ -339,6 +339,10 @@ void sim_options_read(struct options *options, int argc, char **argv)
     struct option_line line = {
         .program = PROGRAM,
         .arguments = "[QUESTION...]",
+        .examples = "quorate-sim placement -s static,ring --theta 0,1.2 --keys 10k\n"
+                    "quorate-sim placement movement -s modulo,ring -n 4 --to 5 --keys 10k",
+        .outline = "scheme nodes replicas theta keys trace format report *\n"
+                   "Output: csv table-csv each charts details no-color no-progress",
         .tables = {
             {.rows = rows, .into = options, .marks = &options->given, .noted = &options->command},
             {.rows = sim_run_options, .into = options},

@@ -66,6 +66,7 @@ static void wanted_read(struct wanted *wanted, int argc, char **argv)
                                        "reproduced or is known to differ; 2 usage error; 8 a "
                                        "number was not reproduced, or a file could not "
                                        "be written.",
+                               .examples = "quorate-sim reproduce dynamo --quick",
                                .tables = {{.rows = rows, .into = wanted, .noted = &wanted->command},
                                           {.rows = run_options, .into = wanted}}};
 

@@ -101,7 +101,7 @@ run() {
 # declare how it repeats.
 mapfile -t commands < <(
     sed -n '/ commands\[\] = {/,/^};/s/^    {"\([a-z -]*\)",.*/quorate \1/p' client/quorate_main.c
-    "$QUORATE_BIN/quorate-sim" --help | sed -n 's/^  \([a-z][a-z-]*\) .*/quorate-sim \1/p'
+    "$QUORATE_BIN/quorate-sim" --help | sed -n 's/^  \([a-z]\+\) .*/quorate-sim \1/p'
 )
 [[ ${commands[*]} == *'quorate cluster can-stop'*'quorate-sim check'* ]] || fail "commands: ${commands[*]}"
 for command in "${commands[@]}" quorate-node quorate-members; do
