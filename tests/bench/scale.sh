@@ -10,6 +10,8 @@
 # KEYS, SIZES, SHARDS, NODES, VALUES, DURATION (seconds of a
 # measurement) and OVERLOAD (seconds) change what a part does; BENCH_DIR is where data goes.
 # IDLE, AFTER and CHECKPOINT are the seconds of those phases, and MEMORY sets --memory.
+# FACTOR is the overload as a multiple of the peak rate, and ONLY a regular expression that selects its rows.
+# With SHARED=1, its generator shares all cores with the nodes, as in the other steps.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/bench/lib.sh
@@ -29,22 +31,30 @@ wanted() { [[ " $parts " == *" $1 "* ]]; }
 
 # ---- what is measured ---------------------------------------------------------------------------
 
+# generate --workload NAME OPTION...: becomes the generator of that workload.
+generate() {
+    local pid=$BASHPID
+    [ -z "${generator_core:-}" ] || taskset -pc "$generator_core" "$pid" >/dev/null
+    case $2 in
+    script) exec python3 -B tests/bench/overload.py --endpoint "$(addresses redis)" "$@" ;;
+    put-item) exec python3 -B tests/bench/overload.py --endpoint "$(addresses http)" "$@" ;;
+    set) exec "$bench_bin/quorate" bench write --protocol redis --endpoint "$(addresses redis)" --format json "${@:3}" ;;
+    esac
+    exec "$bench_bin/quorate" bench --endpoint "$cluster_endpoints" --watch "$cluster_watch" --format json "$@"
+}
+
+addresses() { sed -n "s/^$1=//p" "$cluster_dir"/n?.ports | paste -sd ,; }
+
 # bench NAME OPTION...: one run; what it said is kept under the name.
 bench() {
-    local name=$1
-    shift
-    "$bench_bin/quorate" bench --endpoint "$cluster_endpoints" --watch "$cluster_watch" \
-        --format json "$@" >"$bench_dir/$name.json" 2>"$bench_dir/$name.err" ||
-        bench_fail "$name: $*" "$bench_dir/$name.err"
-    awk -f tests/bench/flat.awk "$bench_dir/$name.json" >"$bench_dir/$name.flat"
+    local aside
+    bench_aside "$@"
+    bench_wait "$1"
 }
 
 # The same beside what else goes on; bench_wait NAME takes its result.
 bench_aside() {
-    local name=$1
-    shift
-    "$bench_bin/quorate" bench --endpoint "$cluster_endpoints" --watch "$cluster_watch" \
-        --format json "$@" >"$bench_dir/$name.json" 2>"$bench_dir/$name.err" </dev/null &
+    generate "${@:2}" >"$bench_dir/$1.json" 2>"$bench_dir/$1.err" </dev/null &
     aside=$!
     bench_pids+=("$aside")
 }
@@ -403,7 +413,7 @@ part_beside() {
 # ---- overload -----------------------------------------------------------------------------------
 
 overload_seconds=${OVERLOAD:-${full:+60}}
-overload_seconds=${overload_seconds:-6}
+overload_seconds=${overload_seconds:-10} overload_factor=${FACTOR:-3}
 
 # How often the nodes' logs say so of another.
 said_of_members() {
@@ -413,6 +423,11 @@ said_of_members() {
 errors_of() {
     awk '$1 ~ /^errors\./ { sub(/^errors\./, "", $1); printf "%s%s %d", sep, $1, $2; sep = ", " }
          END { if (!sep) printf "none" }' "$bench_dir/$1.flat"
+}
+
+# The mean successes per second, without the replies that arrive after the load has ended.
+goodput() {
+    awk '$1 ~ /^seconds\.[0-9]+\.operations$/ { sum += $2; count++ } END { printf "%.0f", sum / count }' "$bench_dir/$1.flat"
 }
 
 # usual FIELD NAME: its median over the seconds of a run.
@@ -434,18 +449,22 @@ normal_after() {
 
 overload_row() {
     local work=$1 peak modest normal dead suspected most=0 now
+    local light=(--connections 64 --depth 16) heavy=(--connections 1024 --depth 128)
+    [[ $work =~ ${ONLY:-.} ]] || return 0
     shift
-    bench peak --workload "$@" --keys "$keys" "${small[@]}" --depth 16 --duration "$((duration * 2))"
+    # HTTP clients do not pipeline, and a node accepts 1,024 of them.
+    [ "$1" != put-item ] || light=(--connections 512) heavy=(--connections 3000)
+    bench peak --workload "$@" --keys "$keys" "${light[@]}" --duration "$((duration * 2))"
     peak=$(got peak rate)
     modest=$(calc "$peak / 5" %.0f)
     bench_await tree_is_calm
-    bench calm --workload "$@" --keys "$keys" "${small[@]}" --depth 16 --rate "$modest" \
+    bench calm --workload "$@" --keys "$keys" "${light[@]}" --rate "$modest" \
         --duration "$((duration * 2 + 1))"
     normal=$(usual p99_us calm)
     dead=$(said_of_members 'is dead') suspected=$(said_of_members 'does not answer')
     progress "$work: overload"
-    bench_aside over --workload "$@" --keys "$keys" --value-size 100 --connections 1024 --depth 128 \
-        --rate "$(calc "$peak * 10" %.0f)" --warm-up 0 --duration "$overload_seconds" --timeout 2s
+    bench_aside over --workload "$@" --keys "$keys" "${heavy[@]}" \
+        --rate "$(calc "$peak * $overload_factor" %.0f)" --warm-up 2 --duration "$overload_seconds"
     while kill -0 "$aside" 2>/dev/null; do
         now=$(anonymous)
         most=$(calc "($now > $most ? $now : $most)" %.0f)
@@ -453,23 +472,40 @@ overload_row() {
     done
     bench_wait over
     progress "$work: after it"
-    bench after --workload "$@" --keys "$keys" "${small[@]}" --depth 16 --rate "$modest" \
+    bench after --workload "$@" --keys "$keys" "${light[@]}" --rate "$modest" \
         --warm-up 0 --duration "${AFTER:-10}"
-    row "$work" "$(calc "$peak" %.0f)" "$(calc "$(got over rate)" %.0f)" \
-        "$(calc "$(got over rate) / $peak")" "$(errors_of over)" \
+    row "$work" "$(calc "$peak" %.0f)" "$(goodput over)" \
+        "$(calc "$(goodput over) / $peak")" "$(errors_of over)" \
         "$(calc "$normal / 1000")" "$(calc "$(got after seconds.0.p99_us) / 1000")" \
         "$(normal_after "$normal")" "$most" \
         "$(($(said_of_members 'is dead') - dead)), $((
             $(said_of_members 'does not answer') - suspected))"
 }
 
+# Sending three times as many requests would otherwise take a quarter of the nodes' CPU time.
+reserve_generator_core() {
+    local pid last=$(($(nproc) - 1))
+    [ "$last" != 0 ] && [ -z "${SHARED:-}" ] || return 0
+    for pid in "${cluster_pids[@]}"; do
+        taskset -apc "0-$((last - 1))" "$pid" >/dev/null || bench_fail 'cannot reserve a core; set SHARED=1'
+    done
+    generator_core=$last
+}
+
 part_overload() {
-    begin 3 256
+    local generator_core=''
+    ulimit -n "$(ulimit -Hn)"
+    begin 3 256 --redis 127.0.0.1:0 --http 127.0.0.1:0
+    bench_await curl -f "$(addresses http | cut -d , -f 1)" -H 'X-Amz-Target: DynamoDB_20120810.CreateTable' \
+        -d '{"TableName": "items", "KeySchema": [{"AttributeName": "k", "KeyType": "HASH"}], "BillingMode": "PAY_PER_REQUEST",
+             "AttributeDefinitions": [{"AttributeName": "k", "AttributeType": "S"}]}' || bench_fail 'cannot create a table'
     fill "$keys" 100 "${bulk[@]}"
-    say "**Overload** (3 nodes, $keys keys of 100 B): ten times the rate of the closed loop for"
-    say "$overload_seconds s, over 1,024 connections with up to 128 requests each. p99 is measured"
+    reserve_generator_core
+    say "**Overload** (3 nodes, $keys keys of 100 B): $overload_factor times the rate of the closed loop for"
+    say "$overload_seconds s, over 1,024 connections with up to 128 requests each (HTTP: 3,000 with one). p99 is measured"
     say 'per second at a fifth of the peak rate, before and after the overload. It is normal again when'
     say 'it is below three times the earlier median and no request fails.'
+    [ -z "$generator_core" ] || say 'The generator has one core, and the nodes share the others.'
     say
     head_row work 'peak /s' 'goodput /s' ratio refusals 'p99 ms before' 'in the 1st s after' \
         'normal after s' 'MiB at most' 'taken for dead, suspected'
@@ -477,6 +513,9 @@ part_overload() {
     overload_row 'GET r=2' read --r 2
     overload_row 'PUT w=2' write --w 2
     overload_row 'Conditional PUT' write --conditional
+    overload_row 'Redis SET' set
+    overload_row 'Redis script' script
+    overload_row 'DynamoDB PutItem' put-item
     say
     cluster_stop
 }
