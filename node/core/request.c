@@ -47,12 +47,14 @@
 
 #include <inttypes.h>
 
-// Feeds that wait for events are in flight, but no load.
-static uint32_t busy_count(const struct node *node)
+// Feeds that wait for events are in flight, but no load. An overloaded node is always at its limit,
+// so forwarded requests get twice the room: refusing them would waste the work of their first node.
+static uint32_t busy_count(const struct node *node, const struct origin *origin)
 {
     uint32_t waiting = node->counts.feed_waiting;
+    uint32_t count = node->client_ops > waiting ? node->client_ops - waiting : 0;
 
-    return node->client_ops > waiting ? node->client_ops - waiting : 0;
+    return origin->kind == ORIGIN_PEER ? count / 2 : count;
 }
 
 // Light flows may exceed the node's limits a little, so that a heavy one cannot lock them out.
@@ -88,7 +90,7 @@ int admission_refusal(struct node *node, const struct origin *origin, const stru
                                node->client_ops, node->memory);
         return ERR_OVERLOADED;
     }
-    if (!pace_allows(&node->pace, busy_count(node), request->timeout_ms) &&
+    if (!pace_allows(&node->pace, node->now_us, busy_count(node, origin), request->timeout_ms) &&
         !request->is_continued && !share_is_light(node, origin, request)) {
         *out_text = "this node has more requests in flight than it can answer in time: nothing was "
                     "done; retry with backoff"; // nothing to format: this must cost little

@@ -344,8 +344,11 @@ void resp_simple(struct resp_out out, const char *text)
 void resp_error(struct resp_out out, struct slice text)
 {
     buffer_add_u8(out.to, '-');
-    for (size_t i = 0; i < text.size; i++)
-        buffer_add_u8(out.to, text.data[i] == '\r' || text.data[i] == '\n' ? ' ' : text.data[i]);
+    buffer_add_slice(out.to, text);
+    for (uint8_t *end = out.to->data + out.to->size, *at = end - text.size; at < end; at++) {
+        if (*at == '\r' || *at == '\n')
+            *at = ' ';
+    }
     add_end(out.to);
 }
 

@@ -76,15 +76,18 @@ void say_null(struct task *task)
 
 void say_error(struct task *task, const char *format, ...)
 {
+    enum { USUAL_SIZE = 256 };
     struct buffer text = {0};
     va_list values;
     int size;
 
     va_start(values, format);
-    size = vsnprintf(NULL, 0, format, values);
+    size = vsnprintf((char *)buffer_reserve(&text, USUAL_SIZE), USUAL_SIZE, format, values);
     va_end(values);
     va_start(values, format);
-    vsnprintf((char *)buffer_reserve(&text, (size_t)size + 1), (size_t)size + 1, format, values);
+    if (size >= USUAL_SIZE)
+        vsnprintf((char *)buffer_reserve(&text, (size_t)size + 1), (size_t)size + 1, format,
+                  values);
     va_end(values);
     resp_error(task_out(task), slice_of(text.data, (size_t)size));
     buffer_done(&text);

@@ -38,10 +38,22 @@ static uint64_t pause_us(int err)
     return err == ERR_AGAIN || err == ERR_STALE ? SOON_US : ROOM_US;
 }
 
+// Under overload every answer is late, and repeating the questions would multiply the load.
+static uint64_t silent_us(const struct node *node)
+{
+    return ROUND_SILENT_US + UINT64_C(1000) * node->pace.queue_ms;
+}
+
+// Only half of the queue counts, so that the delay cannot sustain itself while an owner is silent.
+uint64_t round_hedge_us(const struct node *node)
+{
+    return node->now_us + node->get_hedge.delay_us + UINT64_C(500) * node->pace.queue_ms;
+}
+
 static uint64_t patience_us(const struct node *node, const struct answer *answer)
 {
     return answer->busy ? pause_us(answer->err)
-                        : ROUND_SILENT_US + peer_distance_us(node, answer->node);
+                        : silent_us(node) + peer_distance_us(node, answer->node);
 }
 
 static bool is_due(const struct node *node, const struct answer *answer)
@@ -79,7 +91,7 @@ void round_ask(struct node *node, struct poll *poll, const struct message *messa
         count -= 1;
     }
     if (!poll->op.look.item.place)
-        op_look_at(node, &poll->op, node->now_us + ROUND_SILENT_US);
+        op_look_at(node, &poll->op, node->now_us + silent_us(node));
 }
 
 bool round_lacks(const struct poll *poll)

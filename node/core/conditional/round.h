@@ -15,6 +15,9 @@ void round_begin(struct node *node, struct poll *poll);
 // `op` and `generation` of the round. The next look is set.
 void round_ask(struct node *node, struct poll *poll, const struct message *message, uint32_t count);
 
+// The time at which a read that begins now asks the remaining owners too.
+uint64_t round_hedge_us(const struct node *node);
+
 // Whether so many have failed, or are busy, that too few of those asked can still answer.
 bool round_lacks(const struct poll *poll);
 

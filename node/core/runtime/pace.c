@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/core/runtime/pace.h"
 
-enum { LEARN_SHIFT = 2, SECOND_US = 1000000, SECOND_MS = 1000 };
+#include <sys/param.h>
+
+enum { LEARN_SHIFT = 2, QUEUE_MS_MAX = 500, SECOND_US = 1000000, SECOND_MS = 1000 };
 
 void pace_init(struct pace *pace, uint64_t now_us)
 {
@@ -27,18 +29,30 @@ void pace_turn(struct pace *pace, uint64_t now_us)
     else if (pace->pressed)
         pace->per_s -= (pace->per_s - per_s) >> LEARN_SHIFT;
     pace->mean_us = pace->answered ? pace->sum_us / pace->answered : UINT64_MAX;
+    pace->queue_ms = pace->pressed ? (uint16_t)MIN(pace->mean_us / 1000, QUEUE_MS_MAX) : 0;
     pace->since_us = now_us;
     pace->sum_us = 0;
     pace->answered = 0;
     pace->pressed = false;
 }
 
-bool pace_allows(struct pace *pace, uint32_t in_flight, uint32_t timeout_ms)
+// The last window says nothing about a flood that has begun since. If that keeps the node too busy
+// to end the current window on time, the replies of the current one must be quick too.
+static bool is_quick(const struct pace *pace, uint64_t now_us, uint64_t quick_us)
+{
+    return pace->mean_us < quick_us &&
+           (now_us < pace->since_us + PACE_WINDOW_US || pace->sum_us < pace->answered * quick_us);
+}
+
+bool pace_allows(struct pace *pace, uint64_t now_us, uint32_t in_flight, uint32_t timeout_ms)
 {
     if (in_flight < PACE_FREE)
         return true;
     pace->pressed = true;
-    if (pace->mean_us < (uint64_t)timeout_ms * 1000 / PACE_QUICK)
+    if (is_quick(pace, now_us, (uint64_t)timeout_ms * 1000 / PACE_QUICK))
         return true;
+    // Replies come in bursts under overload, which inflates the rate. Their latency corrects that.
+    if (pace->mean_us != UINT64_MAX && pace->mean_us > (uint64_t)timeout_ms * 1000 / PACE_SHARE)
+        timeout_ms /= 2;
     return (uint64_t)in_flight * SECOND_MS * PACE_SHARE < pace->per_s * timeout_ms;
 }

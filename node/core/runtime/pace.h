@@ -28,6 +28,7 @@ struct pace {
     uint64_t sum_us;   // in the window
     uint32_t answered; // in the window, of those that were in flight before
     bool pressed;      // in the window more than PACE_FREE were in flight when a request came
+    uint16_t queue_ms; // the latency in the last window if that was pressed, up to half a second
 };
 
 void pace_init(struct pace *pace, uint64_t now_us);
@@ -40,6 +41,6 @@ void pace_answered(struct pace *pace, uint64_t took_us);
 void pace_turn(struct pace *pace, uint64_t now_us);
 
 // Whether one more request, which has so much time, may join those in flight.
-bool pace_allows(struct pace *pace, uint32_t in_flight, uint32_t timeout_ms);
+bool pace_allows(struct pace *pace, uint64_t now_us, uint32_t in_flight, uint32_t timeout_ms);
 
 #endif

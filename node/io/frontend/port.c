@@ -14,7 +14,8 @@ enum {
     PERIOD_MS = 128,
     HEAVY_BYTES = 16 << 10,
     PIECE_BYTES = 512,
-    COOL_MS = 50
+    COOL_MS = 50,
+    RESUMED_MAX = 32 // connections whose pause ends in one turn of the loop
 };
 
 // ---- requests and logins ------------------------------------------------------------------------
@@ -196,13 +197,16 @@ static void cooling_arm(struct port *port)
                    first->cool_until_ms > now_ms ? first->cool_until_ms - now_ms : 1, 0);
 }
 
+// An admitted request needs several turns of the loop. If each turn also refused the backlog of every
+// connection, the turns would become so long that all admitted requests time out.
 static void on_cooling_timer(uv_timer_t *timer)
 {
     struct port *port = timer->data;
     uint64_t now_ms = loop_now_us() / 1000;
     struct port_conn *conn;
+    int left = RESUMED_MAX;
 
-    while ((conn = TAILQ_FIRST(&port->cooling)) && conn->cool_until_ms <= now_ms) {
+    while (left-- && (conn = TAILQ_FIRST(&port->cooling)) && conn->cool_until_ms <= now_ms) {
         cooling_end(conn);
         port->protocol->cooled(conn);
     }

@@ -23,7 +23,7 @@ struct cached {
 
 struct script_cache {
     struct table by_id;
-    TAILQ_HEAD(, cached) by_age; // the least recently used first
+    TAILQ_HEAD(cached_list, cached) by_age; // the least recently used first
     size_t bytes;
 };
 
@@ -140,6 +140,19 @@ void scripts_done(struct sessions *all)
     all->scripts = NULL;
 }
 
+// Applications repeat a few scripts, and comparing a text costs much less than its SHA-1.
+static struct digest digest_recall(struct script_cache *cache, struct slice text)
+{
+    enum { RECENT = 8 };
+    struct cached *at = cache ? TAILQ_LAST(&cache->by_age, cached_list) : NULL;
+
+    for (int i = 0; at && i < RECENT; i++, at = TAILQ_PREV(at, cached_list, entry)) {
+        if (slice_equal(slice_of(at->bytes + at->user_size, at->text_size), text))
+            return at->digest;
+    }
+    return digest_of(text);
+}
+
 bool cache_resolve(const struct session *session, bool is_digest, struct slice *text_or_digest)
 {
     struct slice given = *text_or_digest;
@@ -152,7 +165,7 @@ bool cache_resolve(const struct session *session, bool is_digest, struct slice *
     }
     if (given.size > SCRIPT_SIZE_MAX)
         return false;
-    digest = digest_of(given);
+    digest = digest_recall(session->all->scripts, given);
     if (!cache_find(session, &digest).data)
         cache_add(session, &digest, given);
     return true;

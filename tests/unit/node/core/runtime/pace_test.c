@@ -32,7 +32,8 @@ static void pass(uint64_t ms, uint32_t arrivals, uint32_t answers)
 {
     for (uint64_t until_ms = server.now_ms + ms; server.now_ms < until_ms; server.now_ms++) {
         for (uint32_t i = 0; i < arrivals; i++) {
-            if (pace_allows(&server.pace, server.last - server.first, TIMEOUT_MS))
+            if (pace_allows(&server.pace, server.now_ms * 1000, server.last - server.first,
+                            TIMEOUT_MS))
                 server.came_ms[server.last++ % QUEUE_MAX] = server.now_ms;
             else
                 server.refused++;
@@ -117,7 +118,7 @@ static void who_is_stuck_holds_nobody_up(void **state)
         pace_answered(&pace, 900);
         if (ms % LOOK_MS == 0)
             pace_turn(&pace, ms * 1000);
-        refused += !pace_allows(&pace, ms < 1000 ? 1 : 1000, TIMEOUT_MS);
+        refused += !pace_allows(&pace, ms * 1000, ms < 1000 ? 1 : 1000, TIMEOUT_MS);
     }
     assert_int_equal(refused, 0);
     // When those left take long as well it is a queue.
@@ -126,7 +127,23 @@ static void who_is_stuck_holds_nobody_up(void **state)
         if (ms % LOOK_MS == 0)
             pace_turn(&pace, ms * 1000);
     }
-    assert_false(pace_allows(&pace, 1000, TIMEOUT_MS));
+    assert_false(pace_allows(&pace, 40000000, 1000, TIMEOUT_MS));
+}
+
+static void a_flood_in_one_long_turn_is_refused(void **state)
+{
+    struct pace pace;
+
+    (void)state;
+    pace_init(&pace, 0);
+    pace_answered(&pace, 900);
+    pace_turn(&pace, 200000);
+    assert_int_equal(pace.queue_ms, 0);
+    assert_true(pace_allows(&pace, 300000, 10000, TIMEOUT_MS));
+    assert_false(pace_allows(&pace, 500000, 10000, TIMEOUT_MS));
+    pace_answered(&pace, 300000);
+    pace_turn(&pace, 600000);
+    assert_int_equal(pace.queue_ms, 300);
 }
 
 int main(void)
@@ -134,6 +151,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_fits_is_let_in),
         cmocka_unit_test(overload_leaves_the_goodput),
+        cmocka_unit_test(a_flood_in_one_long_turn_is_refused),
         cmocka_unit_test(a_stall_is_forgotten),
         cmocka_unit_test(a_few_are_always_let_in),
         cmocka_unit_test(who_is_stuck_holds_nobody_up),
