@@ -84,7 +84,8 @@ for state in backup dump; do
     case $state in
     backup)
         says 0 restore "$TMPDIR/encrypted" --key-file "$TMPDIR/backup.key"
-        has 'not known to have only whole commits'
+        [[ $out == *'not known to have only whole commits'* ]] && whole=no || whole=yes
+        [ "$whole" = "${WHOLE_COMMITS:-no}" ] || fail "the warning about partial commits is wrong: $out"
         ;;
     dump) says 0 load "$TMPDIR/dump.jsonl" ;;
     esac

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+// A program written against the C headers of release 0.7. It uses what that release added.
+#include <quorate.h>
+#include <quorate_tls.h>
+
+#include <assert.h>
+#include <signal.h>
+#include <string.h>
+
+int main(int argc, char **argv)
+{
+    struct quorate_client_options options = {.timeout_ms = 30000};
+    struct quorate_key key = {quorate_text("default"), quorate_text("claim")};
+    struct quorate_result *result; // left for the exit to free
+    struct quorate_client *client;
+    const char *why;
+
+    signal(SIGPIPE, SIG_IGN);
+    assert(argc == 2 && quorate_open(argv[1], &options, &client) == 0);
+    assert(quorate_use_secrets(client, "absent", &why) == QUORATE_INVALID && strstr(why, "ca.crt"));
+    assert(quorate_get(client, key, NULL, &result) == 0 && !result->fallback_only);
+    assert(quorate_status(client, NULL, 0, &result) == 0);
+    assert(strcmp(result->status->lagging_pass, "none") == 0);
+    assert(result->status->certificate_end_ms == 0); // the last member of the struct
+    quorate_close(client);
+    return 0;
+}
