@@ -39,7 +39,7 @@ linters='clang clang-format clang-tidy shellcheck eslint node-typescript flake8 
 golang-go checkstyle'
 extra='libclang-rt-dev xz-utils curl openssl valgrind iproute2 libfaketime npm prometheus
 redis-server rclone git python3-pip python3-yaml python3-venv python3-setuptools python3-wheel python3-build
-nginx libnginx-mod-stream haproxy python3-gevent python3-redis python3-boto3'
+nginx libnginx-mod-stream haproxy python3-gevent python3-eventlet python3-redis python3-boto3'
 # Release 0.1 is built with the first two.
 release='libinih-dev uthash-dev debhelper lintian debootstrap serf
 gcc-aarch64-linux-gnu libc6-dev-arm64-cross qemu-user

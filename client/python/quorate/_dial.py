@@ -35,18 +35,19 @@ async def resolve(host: str, port: int, known: dict[tuple[str, int], Addresses])
     """Uses its own thread, because the loop's executor would delay the end of the program."""
     loop, getaddrinfo = asyncio.get_running_loop(), unpatched("socket", "getaddrinfo")
     ended: asyncio.Future[Exception | None] = loop.create_future()
+    query = host, port, socket.AF_UNSPEC, socket.SOCK_STREAM  # eventlet uses other keywords
 
     def look_up() -> None:
         failure = None
         try:
-            known[host, port] = getaddrinfo(host, port, type=socket.SOCK_STREAM)
+            known[host, port] = getaddrinfo(*query)
         except (OSError, ValueError) as error:
             failure = error if isinstance(error, OSError) else OSError(str(error))
         with contextlib.suppress(RuntimeError):  # the loop has ended
             loop.call_soon_threadsafe(ended.set_result, failure)
 
     with contextlib.suppress(OSError, ValueError):
-        return list(getaddrinfo(host, port, type=socket.SOCK_STREAM, flags=socket.AI_NUMERICHOST))
+        return list(getaddrinfo(*query, 0, socket.AI_NUMERICHOST))
     unpatched("_thread", "start_new_thread")(look_up, ())
     await asyncio.wait([ended], timeout=LOOKUP_PATIENCE if (host, port) in known else None)
     if ended.done() and (failure := ended.result()):

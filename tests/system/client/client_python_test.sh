@@ -35,11 +35,13 @@ says 0 put -b outlived k loser --w all
 says 0 put -b outlived k winner --ttl 1h --w all
 says 0 bucket set outlived --conflict lww
 runs use
-if /usr/bin/python3 -c 'import gevent' 2>/dev/null; then
-    PATH=/usr/bin:$PATH runs gevent
-else
-    echo 'skipped: python3-gevent is not installed, so the client is not tested under gevent'
-fi
+for library in gevent eventlet; do
+    if /usr/bin/python3 -c "import $library" 2>/dev/null; then
+        PATH=/usr/bin:$PATH runs $library
+    else
+        echo "skipped: python3-$library is not installed, so the client is not tested under it"
+    fi
+done
 
 runs shorten "$("$QUORATE_BIN/../tests/system/free_port_main")" "${node_pids[3]}"
 [ "$failures" = 0 ]
