@@ -11,6 +11,7 @@ import sys
 import threading
 import time
 from collections import Counter
+from pathlib import Path
 
 PIDS = [int(pid) for pid in sys.argv[1].split()]
 HTTP, REDIS = ([int(port) for port in sys.argv[first::2]] for first in (2, 3))
@@ -58,6 +59,14 @@ def long_context(port, path):
         web(port, "GET", path, None, {"Accept": "application/json"})[1])["context"][:8])[:5]
     actors = b"".join(actor.to_bytes(8, "little") + b"\1\0" for actor in range(1, 301))
     return base64.urlsafe_b64encode(head + b"\xac\2" + actors).rstrip(b"=")
+
+
+def pinged():
+    """Returns a Redis connection through HAProxy that a node has answered."""
+    link = socket.create_connection(("127.0.0.1", REDIS[1]), 90)
+    link.sendall(b"PING\r\n")
+    assert link.recv(16) == b"+PONG\r\n"
+    return link
 
 
 def block_send(port, key, amount=1):
@@ -150,10 +159,10 @@ for name, front in zip(NAMES, HTTP + REDIS):
     print(f"note: {name}: {dict(seen)}", file=sys.stderr)
 
 # n1 stays up but is cut off, so HAProxy must close the connections to all three nodes.
-links = []
-while len(links) < 6:
-    links.append(socket.create_connection(("127.0.0.1", REDIS[1]), 90))
-    links[-1].sendall(b"PING\r\n")
-    assert links[-1].recv(16) == b"+PONG\r\n"
-with paused([int(pid) for pid in step.split()[1:]]):
-    assert not any(block_result(link) for link in links)
+# Before that, new connections already avoid n2.
+links, (n2, n3) = [pinged() for _ in range(6)], map(int, step.split()[1:])
+with paused([n2]):
+    until(lambda: Path("haproxy.log").read_text().split("Server http/n2 is ")[-1][:4] == "DOWN")
+    links += [pinged() for _ in range(6)]
+    with paused([n3]):
+        assert not any(block_result(link) for link in links)
