@@ -72,12 +72,23 @@ static void open_sealed(struct stream *stream, struct slice sealed, bool is_late
         stream_take_end(stream, UV_EOF);
 }
 
+// A client that has closed its connection after its hello cannot finish the handshake. Under
+// overload, answering such clients would keep the others waiting until they give up too.
+static bool close_if_abandoned(struct stream *stream)
+{
+    if (tls_is_new(stream->tls) && stream_remote(stream) != REMOTE_OPEN)
+        stream_close(stream, UV_EOF);
+    return stream->closing;
+}
+
 // Takes what the socket brought of a connection with TLS, and offers what it says. A handshake that
 // has no room in this turn waits for the next, and is not read from until then.
 void stream_take_sealed(struct stream *stream, struct slice bytes)
 {
     struct hub *hub = stream->hub;
 
+    if (!stream->tls->is_open && close_if_abandoned(stream))
+        return;
     if (stream->tls->is_open || !hub->shakes_max || hub->shakes++ < hub->shakes_max) {
         open_sealed(stream, bytes, false);
         return;
@@ -100,9 +111,9 @@ void hub_shake_hands(struct hub *hub)
     while (hub->shakes < hub->shakes_max && (stream = TAILQ_FIRST(&hub->shaking))) {
         TAILQ_REMOVE(&hub->shaking, stream, shaking);
         stream->is_shaking = false;
-        hub->shakes++;
-        if (stream->closing)
+        if (close_if_abandoned(stream))
             continue;
+        hub->shakes++;
         open_sealed(stream, buffer_slice(&stream->late), true);
         buffer_done(&stream->late);
         if (stream->stale_input) // it has counted the encrypted bytes

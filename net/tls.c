@@ -288,3 +288,8 @@ bool tls_is_revoked(const struct tls *tls, const struct tls_context *context)
         is_revoked |= tls_context_revokes(context, sk_X509_value(chain, i));
     return is_revoked;
 }
+
+bool tls_is_new(const struct tls *tls)
+{
+    return SSL_in_before(tls->ssl);
+}

@@ -72,4 +72,7 @@ bool tls_is_server(const struct tls *tls);
 // Whether a context that is newer than the connection revokes it.
 bool tls_is_revoked(const struct tls *tls, const struct tls_context *context);
 
+// Whether the handshake has not begun.
+bool tls_is_new(const struct tls *tls);
+
 #endif

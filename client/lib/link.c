@@ -484,13 +484,14 @@ void link_forget(struct question *question)
         link_fail(link, ERR_CLOSED, "the node stopped responding");
 }
 
+// A handshake outlives a short timeout, because the next call would only have to repeat it.
 void link_doubt(const struct question *question)
 {
     struct link *link = question->link;
-    bool is_after_lookup = link->state != LINK_UP && link->resolved_ms > question->asked_ms &&
-                           client_now_ms(link->client) < link->resolved_ms + CLIENT_CONNECT_MS;
+    bool is_young = link->state != LINK_UP &&
+                    client_now_ms(link->client) < link->resolved_ms + CLIENT_CONNECT_MS;
 
-    if (link_deaf(question) && link->state != LINK_RESOLVING && !is_after_lookup) {
+    if (link_deaf(question) && link->state != LINK_RESOLVING && !is_young) {
         link->left = true;
         site_leave(link);
     }

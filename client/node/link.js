@@ -158,11 +158,13 @@ class Link {
 
     // The answer is no longer wanted. `isDoubted`: it did not come in time. Where nothing at all
     // has come since the question the other end may be gone without a word: the link is asked
-    // nothing more, and closes with its last question.
+    // nothing more, and closes with its last question. But a handshake outlives a short timeout,
+    // because the next call would only have to repeat it.
     forget(operation, isDoubted = false) {
+        const isYoung = !this.isUp && !this.socket.connecting && performance.now() < this.until;
         this.questions.delete(operation.id);
         this.isOwing = this.isOwing || operation.isSent && operation.heard === this.heard;
-        if (isDoubted && operation.heard === this.heard && this.site.link === this) {
+        if (isDoubted && !isYoung && operation.heard === this.heard && this.site.link === this) {
             this.site.link = null;
             this.site.failed();
         }
@@ -343,16 +345,18 @@ function tlsOfFiles(...names) {
     const paths = names.map((name) => name && resolve(name));
     const read = () => paths.map((path) => (path ? fs.readFileSync(path) : undefined));
     const contextOf = ([ca, cert, key = cert]) => tls.createSecureContext({ ca, cert, key });
+    let loaded = read();
     return {
-        secureContext: contextOf(read()),
+        secureContext: contextOf(loaded),
         reload() {
             try {
                 // A pipe can be read only once, and a context accepts a CA without a certificate.
                 if (paths.some((path) => path && !fs.statSync(path).isFile()))
                     return;
                 const files = read();
-                if (!files[0] || new X509Certificate(files[0]))
-                    this.secureContext = contextOf(files);
+                const isNew = files.some((file, i) => file && !file.equals(loaded[i]));
+                if (isNew && (!files[0] || new X509Certificate(files[0])))
+                    [this.secureContext, loaded] = [contextOf(files), files];
             } catch (error) {
                 // The next connection tries again.
             }

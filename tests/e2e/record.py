@@ -53,8 +53,6 @@ class Load:
             text = await eventually(self.cluster.command, "user key admin")
             api_key = re.findall(r"(?m)^(?:access key id|secret access key) +(\S+)", text)
         for timeout in TIMEOUTS:
-            if secrets:  # Impatient clients would fill the processors with their handshakes.
-                timeout = max(timeout, 0.9)
             for client in clients.available():
                 if client.name in ("c", "go"):
                     client.program = [Path(OPTIONS.adapters, client.name)]

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Connections with TLS and without at one port: what a stream promises stays true with TLS.
 #include "base/check.h"
-#include "net/stream.h"
+#include "net/stream_private.h"
 #include "tests/lib/papers.h"
 #include "tests/lib/wait.h"
 
@@ -368,6 +368,31 @@ static void a_request_ages_in_the_handshake_queue(void **state)
     place_done(&place);
 }
 
+static void abandoned_handshakes_take_no_turn(void **state)
+{
+    struct place place;
+
+    (void)state;
+    place_init(&place);
+    place.hub.shakes_max = 1;
+    for (struct pair *pair = place.pairs; pair < place.pairs + PAIRS; pair++) {
+        open_pair(&place, pair, "127.0.0.1");
+        while (!pair->b.stream.is_shaking) {
+            place.hub.shakes = place.hub.shakes_max;
+            uv_run(&place.loop, UV_RUN_NOWAIT);
+            if (pair->a.stream.reading)
+                stream_flush(&pair->a.stream);
+        }
+        stream_close(&pair->a.stream, 0);
+        while (stream_remote(&pair->b.stream) == REMOTE_OPEN)
+            uv_sleep(1);
+    }
+    turn(&place);
+    assert_true(TAILQ_EMPTY(&place.hub.shaking));
+    assert_int_equal(place.hub.shakes, 0);
+    place_done(&place);
+}
+
 static int group_begin(void **state)
 {
     (void)state;
@@ -393,6 +418,7 @@ int main(void)
         cmocka_unit_test(last_words_wait_for_the_first_byte),
         cmocka_unit_test(who_does_not_speak_is_cut),
         cmocka_unit_test(handshakes_take_turns),
+        cmocka_unit_test(abandoned_handshakes_take_no_turn),
         cmocka_unit_test(a_request_ages_in_the_handshake_queue),
     };
 

@@ -11,7 +11,7 @@ import calls
 from clients import Adapter
 from cluster import BIN, IS_ISOLATED, WORK, Node, Proxy, eventually, free_port, run, spawn
 from guide import guide
-from network import network
+from network import network, slow_handshake
 from table import Table, skip
 
 
@@ -252,6 +252,7 @@ async def credentials(clients):
     await secure.check("no_login", [node], secrets="secrets/s1")
     await secure.check("wrong_password", [node], secrets="secrets/s1", password="a-wrong-password")
     await renewal(secure)
+    await slow_handshake(secure)
     if shutil.which("openssl"):
         await run("sh", "-ec", """cd secrets; mkdir expired; cp admin/ca.crt expired
             openssl req -new -key admin/admin.pem -subj /CN=admin | openssl x509 -req -days 0 \\

@@ -48,6 +48,23 @@ class SlowLink(Proxy):
                                  return_exceptions=True)
 
 
+class SlowStart(Proxy):
+    async def relay(self, *ends):
+        await asyncio.sleep(0.5)
+        await super().relay(*ends)
+
+
+async def slow_handshake(table):
+    async def until_ok(ask, call, key):
+        for _ in range(40):
+            if (answer := await ask()) == "ok":
+                break
+        return answer
+
+    await table.check("slow_handshake", [await SlowStart().start(table.nodes[0])], until_ok,
+                      timeout=250, discover=0, secrets="secrets/admin", keys=1, without="cli go")
+
+
 async def names(table):
     async def until_ok(ask, call, key):
         first = await ask()
