@@ -92,9 +92,22 @@ void link_close(struct link *link)
 
 // ---- greeting -----------------------------------------------------------------------------------
 
+// Whether the node may yet decline an earlier write of the same key.
+static bool follows_offer(const struct link *link, const struct question *question)
+{
+    const struct question *other = TAILQ_FIRST(&link->questions);
+
+    for (; other != question; other = TAILQ_NEXT(other, entry)) {
+        if (other->owners == OWNERS_FIRST && method_writes(other->request->method) &&
+            slice_equal(other->request->key, question->request->key))
+            return true;
+    }
+    return false;
+}
+
 // A declined write is sent again, and must still meet its deadline. So a large value is not offered
-// but preceded by a check, and only when the cluster shows signs of a fault. Frequent reads also
-// wait for those signs, because the option keeps them off the node's fastest path.
+// but preceded by a check, and only in doubt. Frequent reads also wait for signs of a fault,
+// because the option keeps them off the node's fastest path.
 static enum owners_rule owners_rule_of(const struct link *link, const struct question *question,
                                        uint32_t left_ms)
 {
@@ -106,7 +119,8 @@ static enum owners_rule owners_rule_of(const struct link *link, const struct que
         (speed_is_known(speed) && speed_round_trip_us(speed) / 1000 > left_ms / 3))
         return OWNERS_ANY;
     if (request_write(question->request)->value.size > LARGE_VALUE)
-        return client->is_degraded ? OWNERS_CHECK : OWNERS_ANY;
+        return client->is_degraded || was_idle || follows_offer(link, question) ? OWNERS_CHECK
+                                                                                : OWNERS_ANY;
     return client->is_degraded || was_idle || method_writes(question->request->method)
                ? OWNERS_FIRST
                : OWNERS_ANY;

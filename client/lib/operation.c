@@ -33,6 +33,7 @@
 
 enum { SURVEYS_MAX = 3 };
 
+static void attempt_undo(struct operation *operation);
 static void kept_reply_take(struct operation *operation);
 
 static void enter(struct operation *operation, enum operation_state state, uint64_t due_ms)
@@ -163,17 +164,21 @@ static bool order_holds(struct operation *operation)
     return operation->is_in_line;
 }
 
-// The node that has declined this request will probably decline the key's later ones too, so they
-// keep their place until it has answered them.
+// The node that has declined this request declines the key's later writes too, so they keep their
+// place until it has answered them. It may serve the reads behind a write, so those start again.
 static void order_reserve(struct operation *operation)
 {
     struct operation *next = operation;
 
     order_extend(operation);
     while (!operation->is_in_line && (next = TAILQ_NEXT(next, entry))) {
-        if (next->question->link && next->question->site == operation->question->site &&
-            next->question->owners && has_same_key(operation, next))
-            next->is_in_line = true;
+        if (!next->question->link || next->question->site != operation->question->site ||
+            !has_same_key(operation, next))
+            continue;
+        if (method_writes(operation->request.method) && !method_writes(next->request.method) &&
+            next->goal == GOAL_ANSWER)
+            attempt_undo(next);
+        next->is_in_line |= !next->question->link || next->question->owners;
     }
 }
 
@@ -803,8 +808,10 @@ void operation_start(struct operation *operation, const char *address)
     }
     operation->wish.address = address ? operation->address : NULL;
     operation->may_search = operation->wish.has_key && !address && !client->options.no_retry;
-    operation->may_survey = operation->may_search && !request->strict && !request_is_led(request) &&
-                            !(client->options.no_routing && client->site_count == 1);
+    operation->may_survey =
+        operation->may_search &&
+        (method_writes(request->method) || (!request->strict && !request_is_led(request))) &&
+        !(client->options.no_routing && client->site_count == 1);
     retry_budget_earn(&client->budget);
     attempt_start(operation);
 }

@@ -119,7 +119,7 @@ class Operation {
         this.timeout = timeoutOf(options);
         this.bytes = pack(method, params, options, this.isTimed, cluster.valueMax);
         this.optionsAt = lastOptionsAt();
-        this.seeksOwners = Boolean(this.route) && !only && !options.if &&
+        this.seeksOwners = Boolean(this.route) && !only &&
             (cluster.discovery.isOn || cluster.directory.endpoints.length > 1);
         this.mayDecline = false; // the node that has the request now
         this.hasSurveyed = false;
@@ -217,10 +217,10 @@ class Operation {
     // A node that reaches too few owners declines, and reports how many it reaches. A read allows
     // that only in doubt, because a node serves plain reads in batches.
     bytesFor({ hello, isPinging }) {
-        const isDegraded = hello.degraded || this.cluster.directory.topology?.down.size;
+        const isInDoubt = hello.degraded || isPinging || this.cluster.directory.topology?.down.size;
         const isSmall = this.bytes.length <= RESEND_MAX;
         this.mayDecline = this.seeksOwners && !this.firstReply && hello.owners_option &&
-            (isDegraded || (this.isRead ? isPinging : isSmall));
+            (isInDoubt || !this.isRead && (isSmall || KeyOrder.followsOffer(this)));
         if (this.mayDecline && !isSmall)
             this.cluster.order.join(this);
         else
@@ -403,7 +403,8 @@ class Operation {
         const lacksOwners = error ? error.startsWith('UNAVAILABLE ') && !result.acks
             : result.fallback_only;
         if (result.owners_needed && this.seeksOwners) {
-            link.hello.degraded = true;
+            if (result.owners_reachable !== result.owners_needed)
+                link.hello.degraded = true;
             this.cluster.order.reserve(this, link);
             this.declined(link.site, result);
         } else if (lacksOwners && this.route && !this.hasSearched) {

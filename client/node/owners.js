@@ -64,12 +64,23 @@ class KeyOrder {
         return operation.keyId;
     }
 
-    // The node that has declined an operation will probably decline the key's later ones too, so
-    // they keep their place.
+    // Whether the node may yet decline an earlier call of the same key.
+    static followsOffer(operation) {
+        return [...operation.link.questions.values()].some((other) => other.isSent &&
+            other.mayDecline && KeyOrder.keyOf(other) === KeyOrder.keyOf(operation));
+    }
+
+    // The node that has declined an operation declines the key's later writes too, so they keep
+    // their place. It may serve the reads behind a write, so those are taken back.
     reserve(operation, link) {
-        for (const other of operation.keyLine ? [] : link.questions.values()) {
-            if (other.mayDecline && other.number > operation.number &&
-                KeyOrder.keyOf(other) === KeyOrder.keyOf(operation))
+        const others = operation.keyLine ? [] : link.questions.values();
+        const { key } = this.join(operation);
+        for (const other of others) {
+            if (!other.route || other.number < operation.number || KeyOrder.keyOf(other) !== key)
+                continue;
+            if (other.isRead && !operation.isRead)
+                other.hold(performance.now());
+            else if (other.mayDecline)
                 this.join(other);
         }
     }

@@ -274,7 +274,8 @@ static void data_request(struct node *node, const struct origin *origin,
         err = request_locate(node, request, &key);
         text = err ? key_refusal(node, request) : NULL;
     }
-    if (!err && request->owners && !owners_first_admit(node, origin, request, key.shard))
+    if (!err && (request->owners || method_writes(request->method)) &&
+        !owners_first_admit(node, origin, request, &key))
         return;
     if (!err && node->counts.avoid == AVOID_CUT_OFF && node->uncounted)
         err = unheard_refusal(node, request, key.shard, &text);

@@ -64,6 +64,7 @@ class Ask:
         self.searched: list[Node] = []  # the node that caused a search, and those that it asked
         self.owners = ""  # the protocol's option, for nodes that have it: "first" or "check"
         self.has_surveyed = False
+        self.has_overtaken = False  # a read that was sent behind a declined write
         self.surveys_left = SURVEYS_MAX
         self.number = 0  # later requests have higher numbers
         self.hedges = 0
@@ -158,7 +159,7 @@ class Cluster:
         self.slots = asyncio.Semaphore(IN_FLIGHT_MAX)
         self.numbers = itertools.count()
         self.lines = Lines()
-        self.offered: set[Ask] = set()  # sent, and may yet be declined
+        self.offered: set[Ask] = set()  # sent, and may yet be declined or follow a declined write
         self.answered_at = 0.0  # when a node last answered a request
         self.closer: AsyncIterator[None] | None = None
         self.is_closed = False
@@ -318,40 +319,36 @@ class Cluster:
     # Owners first: see "Routing" in client/README.md.
 
     async def _attempt_owners_first(self, ask: Ask, node: Node) -> Outcome:
-        """A node that reaches too few owners declines, and reports how many it reaches. A read
-        allows that only in doubt, because a node serves plain reads in batches."""
+        """A node that reaches too few owners declines, and reports how many it reaches."""
         if self.lines and ask.method in KEYED and not ask.only and ask.key in self.lines:
             node, follows = await self._wait_in_line(ask, node)
             if follows:
                 return await self._attempt(ask, node)
-        if (ask.method not in KEYED or not ask.surveys_left or "if" in ask.params[-1]
+        if (ask.method not in KEYED or not ask.surveys_left
                 or ask.has_surveyed and asyncio.get_running_loop().time() >= ask.half_time
                 or not self.settings.discover and len(ask.nodes) == 1):
             return await self._attempt(ask, node)
         assert node.link
-        topology = self.directory.topology
-        is_degraded = topology and topology.down or node.link.hello.get("degraded")
-        if ask.is_read and not is_degraded and not node.link.is_pinging:
-            outcome = await self._attempt(ask, node)
-            return not outcome[0] and await self._read_from_owners(ask, outcome[1]) or outcome
-        if ask.method != "put" or len(ask.params[2]) <= RESEND_MAX:
-            ask.owners = "first"
-        elif is_degraded:
-            ask.owners = "check"
-            if "owners_option" in node.link.hello:
-                self.lines.join(ask.key, ask.number)
+        ask.owners = rule = self._owners_rule(ask, node.link)
+        if rule == "check":
+            self.lines.join(ask.key, ask.number)
         self.offered.add(ask)
         try:
-            outcome = _, report, _ = await self._attempt(ask, node)
+            outcome = error, report, _ = await self._attempt(ask, node)
         finally:
             self.offered.remove(ask)
         ask.owners = ""
+        if ask.has_overtaken:
+            ask.has_overtaken = False
+            return await self._attempt_owners_first(ask, node)
+        if ask.is_read and not rule and not error:
+            return await self._read_from_owners(ask, report) or outcome
         if not count_of(report, "owners_needed"):
             return outcome
-        ask.link.hello["degraded"] = True
         line = self._reserve_line(ask)
         best: Node | None = node
         if (reached := count_of(report, "owners_reachable")) < report["owners_needed"]:
+            ask.link.hello["degraded"] = True
             best = await self._survey(ask, node, reached, report.get("region"))
         if line.node in (None, node):
             line.node = best or node
@@ -361,13 +358,25 @@ class Cluster:
         node, _ = await self._wait_in_line(ask, node)
         return await self._attempt(ask, node)
 
+    def _owners_rule(self, ask: Ask, link: Link) -> str:
+        """A read allows a decline only in doubt, because a node serves plain reads in batches."""
+        topology = self.directory.topology
+        is_in_doubt = topology and topology.down or link.hello.get("degraded") or link.is_pinging
+        if ask.method != "put" or len(ask.params[2]) <= RESEND_MAX:
+            return "first" if is_in_doubt or not ask.is_read else ""
+        follows_offer = any(other.owners and other.key == ask.key for other in self.offered)
+        return "check" if (is_in_doubt or follows_offer) and "owners_option" in link.hello else ""
+
     def _reserve_line(self, ask: Ask) -> Line:
-        """The node will probably decline the key's later calls too, so they keep their place."""
+        """The node declines the key's later writes too, so they keep their place. It may serve the
+        reads behind a write, so those are repeated."""
         key, line = ask.key, self.lines.get(ask.key)
         for other in self.offered if not line or ask.number not in line.numbers else ():
-            if (other.params[1] == key[1] and other.params[0] == key[0] and other.owners
+            if (other.params[1] == key[1] and other.params[0] == key[0]
                     and other.link is ask.link and other.number > ask.number):
-                self.lines.join(key, other.number)
+                other.has_overtaken |= other.is_read and not ask.is_read
+                if other.owners or other.has_overtaken:
+                    self.lines.join(key, other.number)
         return self.lines.join(key, ask.number)
 
     async def _wait_in_line(self, ask: Ask, node: Node) -> tuple[Node, bool]:

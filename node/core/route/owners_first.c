@@ -3,9 +3,11 @@
 // admitted request is an ordinary one, and uses fallback nodes if owners fail later.
 #include "node/core/route/owners_first.h"
 
+#include "base/rng.h"
 #include "node/core/bucket/bucket.h"
 #include "node/core/quorum/guest.h"
 #include "node/core/quorum/levels.h"
+#include "node/core/route/state.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/park.h"
 #include "node/core/runtime/peers.h"
@@ -51,10 +53,10 @@ static struct owner_counts owners_count(const struct node *node, uint32_t shard,
     return counts;
 }
 
-bool owners_first_admit(struct node *node, const struct origin *origin,
-                        const struct request *request, uint32_t shard)
+// With `must_report`, the request gets a report even if the owners suffice.
+static bool offer_admit(struct node *node, const struct origin *origin,
+                        const struct request *request, uint32_t shard, bool must_report)
 {
-    bool is_check = request->owners == OWNERS_CHECK;
     bool is_deaf = owners_unheard(node, shard); // even a strict request would then time out
     struct bucket_properties bucket;
     struct owner_counts counts;
@@ -62,22 +64,22 @@ bool owners_first_admit(struct node *node, const struct origin *origin,
     uint64_t waits_for;
     int level;
 
-    if (!is_check && !is_deaf &&
+    if (!must_report && !is_deaf &&
         (!guests_allowed(node, request->strict) || request_is_led(request) ||
          owners_reachable(node, shard) == replicas_count(node)))
         return true;
     // The bucket's level may be `local`. Other requests wait in locality_admit, and return here.
     if (cluster_has_regions(node) &&
         bucket_lookup(node, request->bucket, &bucket, &waits_for) == ERR_AGAIN) {
-        if (is_check)
+        if (must_report)
             park_request(node, origin, request, waits_for);
-        return !is_check;
+        return !must_report;
     }
     bucket = *bucket_last_known(node, request->bucket);
     level = method_writes(request->method) ? level_pick(request->w, bucket.w, LEVEL_QUORUM)
                                            : level_pick(request->r, bucket.r, LEVEL_QUORUM);
     counts = owners_count(node, shard, level);
-    if (!is_check && ((bucket.strict && !is_deaf) || counts.reachable == counts.needed))
+    if (!must_report && ((bucket.strict && !is_deaf) || counts.reachable == counts.needed))
         return true;
     reply = reply_new(node, request->method);
     reply->err = ERR_UNAVAILABLE;
@@ -89,6 +91,31 @@ bool owners_first_admit(struct node *node, const struct origin *origin,
         "%s: %s reaches %" PRIu32 " of the %" PRIu32 " owners that are needed: nothing was done",
         method_title(request->method), node->settings.self.name, counts.reachable, counts.needed));
     reply_send(node, origin, reply);
+    return false;
+}
+
+// A client may have pipelined further writes of the key before it learns of a decline. They are
+// declined too, whatever their level, until the client sends one without the option.
+bool owners_first_admit(struct node *node, const struct origin *origin,
+                        const struct request *request, const struct key *key)
+{
+    enum { REMEMBER_US = 2000000 };
+    struct declined_writes *declined = &node->route->declined;
+    bool is_check = request->owners == OWNERS_CHECK, follows;
+    uint64_t hash = rng_mix(key->low + origin->client_port);
+    uint32_t *slot = &declined->tags[hash % DECLINED_SLOTS], tag = (uint32_t)(hash >> 32) | 1;
+
+    if (is_check || !method_writes(request->method))
+        return offer_admit(node, origin, request, key->shard, is_check);
+    follows = node->now_us < declined->until_us && *slot == tag && origin->kind == ORIGIN_CLIENT;
+    if (follows)
+        *slot = 0;
+    if (!request->owners || offer_admit(node, origin, request, key->shard, follows))
+        return true;
+    if (node->now_us >= declined->until_us)
+        *declined = (struct declined_writes){0};
+    declined->until_us = node->now_us + REMEMBER_US;
+    *slot = tag;
     return false;
 }
 

@@ -7,11 +7,12 @@
 
 // Returns whether a client's request with this option is to be executed. If not, it has been
 // answered with the number of reachable owners, or waits for its bucket's properties.
+// It must also see the writes without the option, which it always admits.
 bool owners_first_admit(struct node *node, const struct origin *origin,
-                        const struct request *request, uint32_t shard);
+                        const struct request *request, const struct key *key);
 
-// Conditional requests come without the option. A node that hears from no other owner refuses them
-// at once, which leaves the client time to ask another node.
+// A node that hears from no other owner refuses conditional requests that lack the option at
+// once, which leaves the client time to ask another node.
 int unheard_refusal(struct node *node, const struct request *request, uint32_t shard,
                     const char **out_text);
 

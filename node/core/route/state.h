@@ -28,6 +28,14 @@ struct hold {
     uint64_t trail_until_us[HOLD_TRAILS]; // see hold_follows_write
 };
 
+enum { DECLINED_SLOTS = 1024 };
+
+// The writes that this node has declined, and that their clients have not sent again.
+struct declined_writes {
+    uint64_t until_us;             // all are forgotten then
+    uint32_t tags[DECLINED_SLOTS]; // hashes of the key and the connection; 0: none
+};
+
 struct route_state {
     uint64_t unlinked_until_us; // until when a member without a link counts as running
     bool knows_phase;           // its peers have had the time to say that they avoid it
@@ -45,6 +53,7 @@ struct route_state {
     uint64_t work, busy_until_us; // the replicas' reads and writes; when the node counts as idle
     uint64_t log_end;             // at the last upkeep
     struct table region_locks;    // by the ticket of their program, plus one
+    struct declined_writes declined;
 };
 
 #endif

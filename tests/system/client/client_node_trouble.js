@@ -500,9 +500,9 @@ withNodes('a partly deleted hash is an unknown outcome', [
 
 // A node that reaches so many owners, and logs the calls that it serves. Clients that are connected
 // to both sides prefer the wrong one.
-function reaching(owners, overloads = 0) {
+function reaching(owners, overloads = 0, degraded = true) {
     const node = answering(async (method, params, { say }) => {
-        const rule = params.at(-1).owners;
+        const rule = method === 'put' && params.at(-1).owners;
         if (rule === 'check')
             await node.onCheck?.();
         if (rule && owners < 2 && params[2].length === 2) // This decline arrives late.
@@ -515,7 +515,7 @@ function reaching(owners, overloads = 0) {
             say('OVERLOADED busy', null);
         else if (node.served.push(method === 'put' ? params[2].length : method))
             say(null, method === 'put' ? written : found('1'));
-    }, () => ({ cluster: CLUSTER, owners_option: true, degraded: true, avoid: owners - 1 }));
+    }, () => ({ cluster: CLUSTER, owners_option: true, degraded, avoid: owners - 1 }));
     return Object.assign(node, { overloads, served: [] });
 }
 
@@ -548,6 +548,23 @@ withNodes('a survey of owners is not overtaken', [
     await Promise.all([client.put('k', '1'), client.put('k', '22')]);
     await Promise.all(later);
     assert.deepStrictEqual(node.served, [1, 2, 3, 4, 5, 6, 7, 8]);
+}, { timeout: 20000 });
+
+withNodes('calls that were sent follow a write that seeks owners', [
+    reaching(1, 0, false),
+], async (client, [node]) => {
+    await Promise.all([client.put('k', '1'), client.get('k'),
+        client.put('k', '333', { if: 'present' }), client.put('k', Buffer.alloc(100000))]);
+    assert.deepStrictEqual(node.served, ['get', 1, 'get', 3, 100000]);
+}, { timeout: 20000 });
+
+withNodes('an idle client checks the owners before a large put', [
+    reaching(1, 0, false), reaching(2, 0, false),
+], async (client, nodes) => {
+    await connect(client, nodes);
+    await new Promise((resolve) => { setTimeout(resolve, 1100); });
+    await client.put('k', Buffer.alloc(100000));
+    assert.deepStrictEqual(nodes.map(({ served }) => served), [[], [100000]]);
 }, { timeout: 20000 });
 
 // ---- arguments ----------------------------------------------------------------------------------

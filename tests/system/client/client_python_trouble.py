@@ -235,12 +235,13 @@ class Trouble(unittest.TestCase):
                 time.sleep(0.2)
             self.assertEqual(avoided.asked, [])
 
-    def sides(self, *reached: int, refusals: int = 0) -> tuple[list[Fake], list[Any]]:
+    def sides(self, *reached: int, refusals: int = 0,
+              degraded: bool = True) -> tuple[list[Fake], list[Any]]:
         """Nodes that reach so many owners, and a log of the calls that they serve."""
         def handler(fake: Fake, guest: socket.socket, number: int, method: str) -> None:
             nonlocal refusals
             owners, rule = reached[fakes.index(fake)], fake.params[-1].get("owners")
-            if rule == "check" or rule and owners < 2:
+            if rule == "check" or rule and owners < 2 and method == "put":
                 time.sleep(0.1 if rule == "check" else 0.3 if fake.params[2] == b"22" else 0)
                 answer(guest, number, "UNAVAILABLE declined",
                        {"owners_reachable": owners, "owners_needed": 2})
@@ -257,7 +258,7 @@ class Trouble(unittest.TestCase):
                 while owners > reached[0] and not fakes[0].asked:  # so that it is asked second
                     time.sleep(0.01)
                 answer(guest, number, None,
-                       {"cluster": "c1", "owners_option": True, "degraded": True})
+                       {"cluster": "c1", "owners_option": True, "degraded": degraded})
             fake.greet = greet
         return fakes, served
 
@@ -288,6 +289,25 @@ class Trouble(unittest.TestCase):
         fakes, served = self.sides(1, 2)
         asyncio.run(calls())
         self.assertEqual(served, [(2, n) for n in range(1, 20)])
+
+    def test_owners_decline_is_not_overtaken_by_sent_calls(self) -> None:
+        async def calls() -> None:
+            async with quorate.AsyncClient(fakes[0].address, timeout=20) as client:
+                await asyncio.gather(client.put("k", "1"), client.get("k"),
+                                     client.put("k", "333", only_if="present"),
+                                     client.put("k", bytes(100000)))
+
+        fakes, served = self.sides(1, degraded=False)
+        asyncio.run(calls())
+        self.assertEqual([call for _, call in served], ["get", 1, "get", 3, 100000])
+
+    def test_owners_are_checked_before_an_idle_large_put(self) -> None:
+        fakes, _ = self.sides(2, degraded=False)
+        client = self.client(fakes, timeout=20)
+        client.get("k")
+        time.sleep(1.1)
+        client.put("k", bytes(100000))
+        self.assertEqual(fakes[0].asked, ["get", "put", "put"])
 
     def test_cancelled_calls_leave_the_lock_free(self) -> None:
         def store(fake: Fake, guest: socket.socket, number: int, method: str) -> None:

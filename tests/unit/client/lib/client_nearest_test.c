@@ -293,6 +293,41 @@ static void a_call_follows_a_declined_put(void **state)
     asker_close(&asker);
 }
 
+static void greet_healthy(struct guest *guest, const struct wire_request *wire)
+{
+    struct status status = {0};
+
+    guest_reply(guest, wire->id,
+                &(struct reply){.method = METHOD_PING, .owners_option = true, .status = &status});
+}
+
+static void sent_calls_follow_a_declined_put(void **state)
+{
+    static const char *const cases[][2] = {{"sg", "gsg"}, {"sL", "sL"}};
+    struct asker asker;
+
+    (void)state;
+    for (int i = 0; i < 2; i++) {
+        asker_open(&asker, answer_declining);
+        asker.fakes[0].greet = greet_healthy;
+        pipeline_check(&asker, cases[i][0], cases[i][1]);
+        asker_close(&asker);
+    }
+}
+
+static void an_idle_client_checks_before_a_large_put(void **state)
+{
+    struct asker asker;
+
+    (void)state;
+    asker_open(&asker, answer_degraded);
+    asker.fakes[0].greet = greet_healthy;
+    pipeline_check(&asker, "L", "L");
+    uv_sleep(600);
+    pipeline_check(&asker, "L", "cL");
+    asker_close(&asker);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -302,6 +337,8 @@ int main(void)
         cmocka_unit_test(a_large_put_is_not_overtaken_during_its_check),
         cmocka_unit_test(held_calls_keep_their_order),
         cmocka_unit_test(a_call_follows_a_declined_put),
+        cmocka_unit_test(sent_calls_follow_a_declined_put),
+        cmocka_unit_test(an_idle_client_checks_before_a_large_put),
         cmocka_unit_test(an_owner_is_avoided_while_it_asks_for_that),
         cmocka_unit_test(an_owner_that_waits_for_another_node_is_still_used),
     };
