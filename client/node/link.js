@@ -158,13 +158,11 @@ class Link {
 
     // The answer is no longer wanted. `isDoubted`: it did not come in time. Where nothing at all
     // has come since the question the other end may be gone without a word: the link is asked
-    // nothing more, and closes with its last question. But a handshake outlives a short timeout,
-    // because the next call would only have to repeat it.
+    // nothing more, and closes with its last question.
     forget(operation, isDoubted = false) {
-        const isYoung = !this.isUp && !this.socket.connecting && performance.now() < this.until;
         this.questions.delete(operation.id);
         this.isOwing = this.isOwing || operation.isSent && operation.heard === this.heard;
-        if (isDoubted && !isYoung && operation.heard === this.heard && this.site.link === this) {
+        if (isDoubted && operation.heard === this.heard && this.site.link === this) {
             this.site.link = null;
             this.site.failed();
         }
