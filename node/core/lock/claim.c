@@ -273,30 +273,32 @@ static void claim_export(const struct node *node, const struct claim *claim, str
 }
 
 // The shards may have doubled since the claim was made.
-static bool moves_with(const struct node *node, const struct claim *claim, uint32_t shard)
+void claim_list_for_export(struct node *node, const struct claim *claim)
 {
     const struct key_lock *lock = claim->member_count ? claim->members[0].lock : claim->lock;
+    struct transition *transition =
+        lock ? transition_find(node, (uint32_t)(lock->group % node->topology->shards)) : NULL;
 
-    return claim->is_portable && lock && lock->group % node->topology->shards == shard;
+    if (transition && claim->is_portable)
+        buffer_add(&transition->claims, &claim->op.id, sizeof claim->op.id);
 }
 
-void claims_export(struct node *node, uint32_t shard, struct buffer *out)
+void claims_export(struct node *node, struct buffer *list, struct buffer *out)
 {
-    size_t count = 0;
-    const uint64_t *ids = node->locks->keys.count ? ops_of(node, OP_LOCK, &count) : NULL;
+    uint64_t *ids = (void *)list->data;
+    size_t count = list->size / sizeof *ids;
 
+    if (count)
+        ids_sort(ids, count, sizeof *ids);
     for (size_t i = 0; i < count; i++) {
         const struct claim *claim = (struct claim *)op_find(node, ids[i]);
 
-        if (moves_with(node, claim, shard) && is_held(claim))
+        if (is_held(claim))
             claim_export(node, claim, out);
     }
-    for (size_t i = 0; i < count; i++) { // only now, because each end grants other claims
-        struct claim *claim = (struct claim *)op_find(node, ids[i]);
-
-        if (moves_with(node, claim, shard))
-            op_end(node, &claim->op);
-    }
+    for (size_t i = 0; i < count; i++) // only now, because each end grants other claims
+        op_end(node, op_find(node, ids[i]));
+    list->size = 0;
 }
 
 static uint64_t key_import(struct reader *reader, struct lock_time *out_time)

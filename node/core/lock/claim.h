@@ -68,9 +68,12 @@ void claim_enqueue(struct node *node, struct claim *claim, uint64_t group);
 void set_reserve(struct node *node, struct claim *set, uint32_t key_count);
 void member_enqueue(struct node *node, struct claim *set, uint64_t name, uint64_t group);
 
-// Ends the shard's portable claims, so their parked requests restart. Appends those that commands
-// hold to `out`, from which the next leader imports them.
-void claims_export(struct node *node, uint32_t shard, struct buffer *out);
+// Adds a portable claim to `claims` in its shard's transition. The list is valid for this step.
+void claim_list_for_export(struct node *node, const struct claim *claim);
+
+// Ends the listed claims, so their parked requests restart. Appends those that commands hold to
+// `out`, from which the next leader imports them.
+void claims_export(struct node *node, struct buffer *list, struct buffer *out);
 void claims_import(struct node *node, uint32_t shard, struct slice exported);
 
 // Whether any command holds a claim that the next leader has yet to import.

@@ -211,6 +211,7 @@ static void transition_free(struct transition *transition)
 {
     clock_done(&transition->inherited);
     buffer_done(&transition->locks);
+    buffer_done(&transition->claims);
     free(transition);
 }
 

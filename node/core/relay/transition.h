@@ -59,6 +59,7 @@ struct transition {
     uint64_t locks_version, locks_us;
     bool is_strict;       // a slow node has caused it
     uint64_t parked_keys; // if so, a bit for the key of each parked request
+    struct buffer claims; // see claim_list_for_export
 };
 
 struct transition *transition_find(const struct node *node, uint32_t shard); // or NULL

@@ -112,23 +112,37 @@ static const struct request *write_under_way(const struct node *node, const stru
     return request->lock.id || request_is_led(request) ? NULL : request;
 }
 
+static void strays_mark(struct node *node)
+{
+    struct op *op;
+
+    for (size_t at = 0; (op = table_next(&node->ops, &at));) {
+        if (op->origin.is_stray || !write_under_way(node, op))
+            continue;
+        op->origin.is_stray = true;
+        queue_append(&node->strays,
+                     op->form->kind == OP_FORWARD ? &((struct forward *)op)->by_lock
+                                                  : &((struct parked *)op)->by_lock,
+                     op);
+    }
+}
+
 // Returns whether the filter of the strays has changed.
-static bool strays_find(struct node *node, bool marks_all)
+static bool strays_review(struct node *node)
 {
     struct hold *hold = &node->route->hold;
     struct hold_filter before = hold->strays;
-    struct op *op;
 
     hold->strays = (struct hold_filter){0};
     hold->has_strays = false;
-    for (size_t at = 0; (op = table_next(&node->ops, &at));) {
+    for (const struct waiter *at = node->strays.first; at; at = at->next) {
+        const struct op *op = at->op;
         const struct request *request = write_under_way(node, op);
         struct key key;
 
-        if (!request || !(marks_all || op->origin.is_stray) ||
-            key_locate(node, request->bucket, request->key, &key))
+        if (!request || key_locate(node, request->bucket, request->key, &key))
             continue;
-        op->origin.is_stray = hold->has_strays = true;
+        hold->has_strays = true;
         filter_add(&hold->strays, &op->origin, &key);
         filter_add(&hold->all, &op->origin, &key);
     }
@@ -147,7 +161,8 @@ static void restart_all(struct node *node)
 
 void hold_leaders_changed(struct node *node)
 {
-    (void)strays_find(node, true);
+    strays_mark(node);
+    (void)strays_review(node);
     node->route->hold.has_changed = true;
     node->hold_due_us = node->now_us;
 }
@@ -166,7 +181,7 @@ void hold_review(struct node *node)
 
     if (node->now_us >= node->hold_due_us) {
         node->hold_due_us = node->now_us + REVIEW_US;
-        hold->has_changed |= hold->has_strays && strays_find(node, false);
+        hold->has_changed |= hold->has_strays && strays_review(node);
     }
     if (hold->leader && peer_is_stuck(node, hold->leader)) // it may still start what it was sent
         hold_leaders_changed(node);

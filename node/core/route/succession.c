@@ -42,6 +42,7 @@
 
 enum {
     TICK_US = 2000,
+    SCAN_SLOTS = 4096, // of the table of operations, per TICK_US
     REPEAT_US = 100000,
     PATIENCE_US = 1000000, // with a rival that answers probes
     WRITES_US = 500000,    // after the last grant; writes that take longer have been lost
@@ -225,7 +226,7 @@ static void grant_send(struct node *node, struct transition *transition, struct 
 
     check(!transition->is_busy && transition->tenure != TENURE_LEADS);
     out->size = 0;
-    claims_export(node, transition->shard, out);
+    claims_export(node, &transition->claims, out);
     if (transition->has_led || out->size) {
         transition->has_led = false;
         transition->locks_version = ticket_next(node);
@@ -461,9 +462,13 @@ void succession_topology(struct node *node)
 
 uint64_t succession_deadline(const struct node *node)
 {
-    return node->route->succession_due_us ? node->route->succession_due_us : UINT64_MAX;
+    uint64_t due_us = node->route->succession_due_us ? node->route->succession_due_us : UINT64_MAX;
+
+    return due_us > node->route->next_scan_us ? due_us : node->route->next_scan_us;
 }
 
+// One scan of the operations serves all shards and rivals. The pause after it grows with the table,
+// so scans take a small, fixed share of the CPU however many requests for the lead arrive.
 void succession_tick(struct node *node)
 {
     struct transition *transition;
@@ -472,14 +477,18 @@ void succession_tick(struct node *node)
 
     if (node->now_us < succession_deadline(node))
         return;
+    node->route->next_scan_us = node->now_us + node->ops.capacity / SCAN_SLOTS * TICK_US;
     for (size_t at = 0; (op = table_next(&node->ops, &at));) {
         if (is_in_flight(op))
             busy_note(node, ((const struct poll *)op)->key.shard, op->origin.since_us);
+        else if (op->form->kind == OP_LOCK)
+            claim_list_for_export(node, (const struct claim *)op);
     }
     behind_visit(node, busy_note);
     for (size_t at = 0; (transition = table_next(&node->transitions, &at));) {
         waits |= rivals_answer(node, transition);
         transition->is_busy = false;
+        transition->claims.size = 0;
         if (transition->is_strict)
             parked_prolong(node, transition);
         if (transition->tenure == TENURE_ASKS)

@@ -362,6 +362,7 @@ struct node {
 
     struct table ops_by_origin; // the ids of operations (operation.c)
     uint64_t indexed_op;        // the first id that it does not cover
+    struct wait_queue strays;   // the parked and forwarded requests with origin.is_stray
 };
 
 enum {

@@ -20,12 +20,15 @@ static inline struct wait_queue *requests_of_lock(struct node *node, uint64_t id
     return &node->by_lock[id % (sizeof node->by_lock / sizeof *node->by_lock)];
 }
 
-// Enters an operation there if its request is one of those.
+// Enters an operation there if its request is one of those. A stray uses no lock, so the same
+// entry puts it in node->strays.
 static inline void requests_of_lock_add(struct node *node, const struct request *request,
                                         struct waiter *entry, struct op *op)
 {
     if (request->lock.id && !request->lock.releases && op->origin.kind == ORIGIN_CLIENT)
         queue_append(requests_of_lock(node, request->lock.id), entry, op);
+    else if (op->origin.is_stray)
+        queue_append(&node->strays, entry, op);
 }
 
 // Begins anew when the operation has ended. 0: there is none, and the request is refused.
