@@ -238,9 +238,11 @@ void locks_done(struct node *node)
 
 // ---- a change of leader -------------------------------------------------------------------------
 
-// An exported claim has the holder's node and the name (u64), whether it is exclusive (u8), and the
-// rest of its lease and its number of members (varints). Its key follows, or the name and key of
-// each member. A key is its group (u64) and its lock_time (varints).
+// An exported claim has the holder's node and the name (u64), its kind (u8), and the rest of its
+// lease and its number of members (varints). Its key follows, or the name and key of each member.
+// A key is its group (u64) and its lock_time (varints).
+
+enum { EXPORTED_JOINT = 2 }; // 0 is shared and 1 exclusive; release 0.7 takes this for exclusive
 
 static bool is_held(const struct claim *claim)
 {
@@ -261,7 +263,7 @@ static void claim_export(const struct node *node, const struct claim *claim, str
 {
     buffer_add_u64(out, claim->peer ? claim->peer : node->settings.self.id);
     buffer_add_u64(out, claim->name);
-    buffer_add_u8(out, claim->is_exclusive);
+    buffer_add_u8(out, claim->is_for_program ? EXPORTED_JOINT : claim->is_exclusive);
     buffer_add_varint(out, claim->lease_us > node->now_us ? claim->lease_us - node->now_us : 0);
     buffer_add_varint(out, claim->member_count);
     if (!claim->members)
@@ -333,7 +335,7 @@ static bool claim_import(struct node *node, uint32_t shard, struct reader *reade
 {
     uint64_t holder = reader_u64(reader);
     uint64_t name = reader_u64(reader);
-    bool is_exclusive = reader_u8(reader);
+    uint8_t kind = reader_u8(reader);
     uint64_t lease_us = reader_varint(reader);
     uint64_t count = reader_varint(reader);
     struct claim *claim;
@@ -344,7 +346,8 @@ static bool claim_import(struct node *node, uint32_t shard, struct reader *reade
     claim->peer = holder == node->settings.self.id ? 0 : holder;
     claim->ranks = RANKS_ALL;
     claim->is_portable = true;
-    claim->is_exclusive = is_exclusive;
+    claim->is_exclusive = kind;
+    claim->is_for_program = kind == EXPORTED_JOINT;
     claim->lease_us = node->now_us + (uint32_t)lease_us;
     if (count)
         set_reserve(node, claim, (uint32_t)count);

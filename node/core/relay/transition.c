@@ -9,6 +9,7 @@
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/queue.h"
 #include "node/core/runtime/send.h"
+#include "node/core/shard/first.h"
 #include "node/data/program.h"
 
 #include <stdlib.h>
@@ -42,13 +43,22 @@ static bool request_reads_one(const struct node *node, const struct request *req
     return level_resolve(level, replicas_count(node)) == 1;
 }
 
+// The usual leader is also the first owner of its region, whose `local` commands meet all scripts at
+// its locks. While a verdict divides these roles, those commands therefore need the lead. A list of
+// ranks selects the leader regardless of verdicts (shard/first.c).
 bool transition_concerns(const struct node *node, const struct request *request, uint32_t shard)
 {
-    return method_has_key(request->method) && bucket_class_of(request->bucket)->is_lockable &&
-           (method_writes(request->method) || request->lock.mode || request_is_program(request) ||
-            ((node->is_aside || transition_is_strict(node, shard)) &&
-             request_reads_one(node, request))) &&
-           !request_is_regional(node, request, shard);
+    bool is_strict = node->is_aside || transition_is_strict(node, shard), is_ordered;
+
+    if (!method_has_key(request->method) || !bucket_class_of(request->bucket)->is_lockable)
+        return false;
+    is_ordered =
+        method_writes(request->method) || request->lock.mode || request_is_program(request);
+    if (!request_is_regional(node, request, shard))
+        return is_ordered || (is_strict && request_reads_one(node, request));
+    if (!is_strict || request_is_led(request))
+        return is_strict && is_ordered;
+    return leader_among(node, shard, (1U << replicas_count(node)) - 1) == node->settings.self.id;
 }
 
 struct transition *transition_begin(struct node *node, uint32_t shard, uint64_t end_ms)

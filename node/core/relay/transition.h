@@ -65,7 +65,7 @@ struct transition {
 struct transition *transition_find(const struct node *node, uint32_t shard); // or NULL
 bool transition_is_strict(const struct node *node, uint32_t shard);
 
-// Whether each region has its own leader for the request, which must not wait for another region.
+// Whether each region has its own leader for the request.
 bool request_is_regional(const struct node *node, const struct request *request, uint32_t shard);
 
 // Whether the request's result depends on the shard having only one leader.

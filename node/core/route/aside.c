@@ -10,7 +10,7 @@
 // enough, the leader stays:
 //
 //   - while a peer runs release 0.7, which would ignore the report;
-//   - while it may order `local` commands, which must keep meeting scripts at one lock;
+//   - while it may order `local` commands, which would have to borrow the lead across regions;
 //   - while it commits a program in parts, which a new term would interrupt.
 #include "node/core/route/aside.h"
 

@@ -293,12 +293,18 @@ static bool must_ask(const struct node *node, const struct transition *transitio
 }
 
 // The sender has probably heard of the new leader by now. If it keeps asking, it cannot reach it.
+// Plain writes that were sent back could be reordered, and `local` commands have no other node to go
+// to, so in a strict transition this node borrows the lead for them.
 static bool is_misdirected(const struct node *node, const struct transition *transition,
-                           const struct origin *origin)
+                           const struct origin *origin, const struct request *request)
 {
-    return origin->kind == ORIGIN_PEER && transition->tenure == TENURE_NONE &&
-           transition->granted_us && origin->since_us < transition->granted_us + REFUSE_US &&
-           leader_is_another(node, transition->shard, RANKS_ALL);
+    if (origin->kind != ORIGIN_PEER || !leader_is_another(node, transition->shard, RANKS_ALL))
+        return false;
+    if (transition->is_strict && !request_is_led(request) &&
+        (!request->lock.mode || request_is_regional(node, request, transition->shard)))
+        return false;
+    return transition->tenure == TENURE_NONE && transition->granted_us &&
+           origin->since_us < transition->granted_us + REFUSE_US;
 }
 
 void succession_redirect(struct node *node, const struct origin *origin,
@@ -359,9 +365,7 @@ bool succession_admit(struct node *node, const struct origin *origin, const stru
         park_in(node, origin, request, &transition->parked);
         return false;
     }
-    // Plain writes that were sent back could be reordered, so this node borrows the lead for them.
-    if (is_misdirected(node, transition, origin) &&
-        !(transition->is_strict && !request->lock.mode && !request_is_led(request))) {
+    if (is_misdirected(node, transition, origin, request)) {
         succession_redirect(node, origin, request, shard);
         reply_error(node, origin, request->method, ERR_NOT_SERVING,
                     "another owner now leads the shard: nothing was done; retry");
