@@ -172,4 +172,9 @@ enum {
     RUN_OVERSIZED_US = 400000 // of a script that uses thousands of entries within RUN_LONG_US
 };
 
+static inline bool program_is_in_parts(const struct request *request)
+{
+    return request_is_program(request) && program_of(request).retry & RETRY_IN_PARTS;
+}
+
 #endif

@@ -109,7 +109,7 @@ static void claim_enter(struct node *node, struct claim *claim, struct origin *o
     claim->open += 1;
     if (claim->members && !claim->is_joint && (!request->lock.is_bare || claim->is_for_program))
         claim->busy_until_us = node->now_us + PROGRESS_US;
-    if (request_is_program(request) && program_of(request).retry & RETRY_IN_PARTS)
+    if (program_is_in_parts(request))
         claim->busy_until_us = due_us;
     if (claim->members && !claim->is_joint)
         claim->is_released |= request->lock.is_set && request->lock.releases;

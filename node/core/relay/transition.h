@@ -20,7 +20,8 @@ enum succession_step {
     SUCCESSION_PULSE, // this and the next name no shard; see route/delays.c
     SUCCESSION_ECHO,
     SUCCESSION_SLOW, // the same; see route/aside.c
-    SUCCESSION_STAY,
+    SUCCESSION_PREPARE,
+    SUCCESSION_READY,
     SUCCESSION_STRICT = 0x80 // a flag of the first three steps
 };
 

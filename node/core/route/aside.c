@@ -2,11 +2,14 @@
 // A node judges its own speed (delays.c) and tells all peers, so that they choose the same new
 // leaders (shard/first.c). If each peer judged alone, a shard would have two.
 //
-//     report    u8 SUCCESSION_SLOW, varints: is slow, is aside, the end of the transitions
-//     veto      u8 SUCCESSION_STAY
+//     announcement    u8 SUCCESSION_PREPARE, varints: the sender's time, its next standing
+//     answer          u8 SUCCESSION_READY, varints: that time, whether the sender must stay aside
+//     report          u8 SUCCESSION_SLOW, varints: is avoided, is aside, the end of the transitions
 //
-// The verdict can be wrong, so it must change no result. Each change of leader is a strict
-// transition (succession.c), and hold.c keeps pipelined requests in order. Where that is not
+// The verdict can be wrong, so it must change no result. A node announces each change, and reports
+// it once its peers have answered. Links keep their order, so a plain key's next coordinator then
+// has all earlier writes, and later ones wait for it (put_lingers). Each change of leader is a
+// strict transition (succession.c), and hold.c keeps pipelined requests in order. Where that is not
 // enough, the leader stays:
 //
 //   - while a peer runs release 0.7, which would ignore the report;
@@ -24,8 +27,11 @@
 #include "node/core/runtime/action.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
+#include "node/core/runtime/park.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/shard/first.h"
+#include "node/core/shard/silence.h"
+#include "node/data/program.h"
 
 #include <inttypes.h>
 
@@ -33,6 +39,8 @@ enum {
     SECOND_US = 1000000,
     REPORT_US = 30 * SECOND_US, // for which a peer believes a report; a lossy link delays the next
     PINNED_S = 3600,            // after a `local` command
+    ANSWER_US = SECOND_US,      // for which an announcement waits for a silent peer
+    REROUTE_US = 5 * SECOND_US, // within which the libraries notice a recovery
     // A throttled node recovers as soon as it has stepped aside, so each relapse doubles the time
     // for which it must keep up.
     PROBATION_US_MIN = 10 * SECOND_US,
@@ -74,6 +82,21 @@ void aside_note_request(struct node *node, const struct request *request, uint32
     if (node->is_aside && (!transition || transition->end_ms < node->wall_ms + TRANSITION_MS / 3) &&
         transition_concerns(node, request, shard) && leader_is_another(node, shard, RANKS_ALL))
         succession_begin_strict(node, shard, node->wall_ms + TRANSITION_MS);
+}
+
+bool aside_defers(struct node *node, const struct origin *origin, const struct request *request)
+{
+    const struct peer *peer;
+
+    if (origin->claim || !program_is_in_parts(request))
+        return false;
+    for (size_t at = 0; (peer = table_next(&node->peers, &at));) {
+        if (peer->is_aside && node->now_us < peer->returns_by_us) {
+            park_for(node, origin, request, FORWARD_LOOK_US);
+            return true;
+        }
+    }
+    return false;
 }
 
 // Only such a program keeps its lock busy for long (claim_enter).
@@ -168,12 +191,22 @@ enum slow_reason node_slow_reason(const struct node *node)
 
 // ---- reports ------------------------------------------------------------------------------------
 
-static void report_send(struct node *node, uint64_t to, bool is_aside)
+static void report_send(struct node *node, uint64_t to)
 {
     const struct slow_verdict *verdict = &node->route->verdict;
 
     succession_send(node, to, SUCCESSION_SLOW,
-                    (uint64_t[]){verdict->reason != SLOW_NOT, is_aside, verdict->end_ms}, 3);
+                    (uint64_t[]){verdict->standing != STANDING_NORMAL,
+                                 verdict->standing == STANDING_ASIDE, verdict->end_ms},
+                    3);
+}
+
+static void report_to_all(struct node *node)
+{
+    const struct peer *peer;
+
+    for (size_t at = 0; (peer = table_next(&node->peers, &at));)
+        report_send(node, peer->id);
 }
 
 static void report_take(struct node *node, struct peer *peer, struct reader *reader)
@@ -181,10 +214,10 @@ static void report_take(struct node *node, struct peer *peer, struct reader *rea
     bool is_slow = reader_varint(reader);
     bool is_aside = reader_varint(reader);
 
-    if ((is_slow || is_aside) != (peer->slow_until_us != 0)) // plain writes take another route too
+    if (is_slow != (peer->slow_until_us != 0)) // plain writes take another route too
         hold_leaders_changed(node);
     node->avoided_until_us = node->now_us + REPORT_US;
-    peer->slow_until_us = is_slow || is_aside ? node->now_us + REPORT_US : 0;
+    peer->slow_until_us = is_slow ? node->now_us + REPORT_US : 0;
     if (is_aside != peer->is_aside)
         aside_toggle(node, &peer->is_aside, reader_varint(reader));
 }
@@ -198,57 +231,120 @@ static void report_forget(struct node *node, struct peer *peer)
         aside_toggle(node, &peer->is_aside, 0);
 }
 
+void aside_linked(struct node *node, struct peer *peer, bool has_restarted)
+{
+    if (has_restarted)
+        report_forget(node, peer);
+    if (node->counts.slow_verdicts)
+        report_send(node, peer->id);
+}
+
+// ---- announcements ------------------------------------------------------------------------------
+
+static void announcement_take(struct node *node, struct peer *peer, struct reader *reader)
+{
+    uint64_t time_us = reader_varint(reader);
+    uint64_t next = reader_varint(reader);
+    bool vetoes = peer->is_aside && commits_in_parts(node);
+
+    if (next == STANDING_NORMAL) {
+        node->rerouted_until_us = node->now_us + REROUTE_US;
+        node->recovered_peer = peer->id;
+    } else if (node->recovered_peer == peer->id) {
+        node->recovered_peer = 0;
+    }
+    peer->returns_by_us =
+        next == STANDING_ASIDE || vetoes ? 0 : node->now_us + UINT64_C(2) * ANSWER_US;
+    succession_send(node, peer->id, SUCCESSION_READY, (uint64_t[]){time_us, vetoes}, 2);
+}
+
+// Iterates over the peers that have yet to answer the announcement.
+static const struct peer *unready_next(const struct node *node, size_t *at)
+{
+    const struct peer *peer;
+
+    while ((peer = table_next(&node->peers, at))) {
+        if (peer->ready_for_us != node->route->verdict.announced_us &&
+            peer_has(node, peer->id, FEATURE_0_8) && node_reachable(node, peer->id))
+            break;
+    }
+    return peer;
+}
+
+// The reports precede this node's requests for the lead.
+static void standing_review(struct node *node)
+{
+    struct slow_verdict *verdict = &node->route->verdict;
+    enum standing next = verdict->reason ? STANDING_AVOIDED : STANDING_NORMAL;
+    const struct peer *peer;
+    bool waits = false;
+
+    if (should_be_aside(node))
+        next = STANDING_ASIDE;
+    if (next != verdict->announced)
+        verdict->announced_us = node->now_us;
+    verdict->announced = next;
+    node->rerouted_until_us = node->now_us + REROUTE_US;
+    if (next == verdict->standing)
+        return;
+    for (size_t at = 0; (peer = unready_next(node, &at)); waits = true)
+        succession_send(node, peer->id, SUCCESSION_PREPARE,
+                        (uint64_t[]){verdict->announced_us, next}, 2);
+    if (waits && node->now_us < verdict->announced_us + ANSWER_US)
+        return;
+    verdict->standing = next;
+    verdict->changed_us = node->now_us;
+    verdict->end_ms = node->wall_ms + TRANSITION_MS;
+    report_to_all(node);
+    if (node->is_aside != (next == STANDING_ASIDE))
+        aside_toggle(node, &node->is_aside, verdict->end_ms);
+}
+
+static void ready_take(struct node *node, struct peer *peer, struct reader *reader)
+{
+    peer->ready_for_us = reader_varint(reader);
+    if (reader_varint(reader))
+        node->route->verdict.vetoed_until_us = node->now_us + SECOND_US;
+    if (!unready_next(node, &(size_t){0}))
+        standing_review(node);
+}
+
+// ---- events -------------------------------------------------------------------------------------
+
 bool aside_message(struct node *node, uint64_t from, struct slice payload)
 {
     struct reader reader = reader_of(payload);
     struct peer *peer = peer_find(node, from);
     uint8_t step = reader_u8(&reader);
 
-    if (step < SUCCESSION_PULSE || step > SUCCESSION_STAY)
+    if (step < SUCCESSION_PULSE || step > SUCCESSION_READY)
         return false;
     if (!peer || !node->topology)
         return true;
     if (step == SUCCESSION_SLOW)
         report_take(node, peer, &reader);
-    else if (step == SUCCESSION_STAY)
-        node->route->verdict.vetoed_until_us = node->now_us + SECOND_US;
+    else if (step == SUCCESSION_PREPARE)
+        announcement_take(node, peer, &reader);
+    else if (step == SUCCESSION_READY)
+        ready_take(node, peer, &reader);
     else
         delays_message(node, from, step, &reader);
     return true;
 }
 
-void aside_linked(struct node *node, struct peer *peer, bool has_restarted)
-{
-    if (has_restarted)
-        report_forget(node, peer);
-    if (node->counts.slow_verdicts)
-        report_send(node, peer->id, node->is_aside);
-}
-
-// The reports precede this node's requests for the lead.
 static void verdict_publish(struct node *node, enum slow_reason reason)
 {
     struct slow_verdict *verdict = &node->route->verdict;
-    bool has_changed = !reason != !verdict->reason, is_aside;
-    const struct peer *peer;
 
-    if (has_changed && !reason)
+    if (verdict->reason && !reason)
         node_log(node, LOG_INFO, "this node no longer counts as slow");
-    node->counts.slow_verdicts += has_changed && reason;
+    node->counts.slow_verdicts += reason && !verdict->reason;
     node->counts.slow_cause = slice_of_text(slow_reason_words[reason]);
     verdict->reason = reason;
-    is_aside = should_be_aside(node);
-    if (has_changed || is_aside != node->is_aside) {
-        verdict->changed_us = node->now_us;
-        verdict->end_ms = node->wall_ms + TRANSITION_MS;
-    }
     if (node_once_in(node, &verdict->reported_us, SECOND_US) ||
-        node->now_us - verdict->changed_us < SECOND_US) {
-        for (size_t at = 0; (peer = table_next(&node->peers, &at));)
-            report_send(node, peer->id, is_aside);
-    }
-    if (is_aside != node->is_aside)
-        aside_toggle(node, &node->is_aside, verdict->end_ms);
+        node->now_us - verdict->changed_us < SECOND_US)
+        report_to_all(node);
+    standing_review(node);
 }
 
 void aside_upkeep(struct node *node)
@@ -259,19 +355,17 @@ void aside_upkeep(struct node *node)
 
     if (node->now_us < verdict->until_us)
         delays_suspect(node);
-    if (reason || verdict->reason || node->is_aside ||
+    if (reason || verdict->reason || verdict->standing ||
         (verdict->changed_us && node->now_us - verdict->changed_us < SECOND_US))
         verdict_publish(node, reason);
     for (size_t at = 0; (peer = table_next(&node->peers, &at));) {
         peer_note_trip(peer, speed_round_trip_us(&peer->speed));
         if (peer->slow_until_us <= node->now_us)
             report_forget(node, peer);
-        else if (peer->is_aside && commits_in_parts(node))
-            succession_send(node, peer->id, SUCCESSION_STAY, NULL, 0);
     }
     if (node_is_cut_off(node))
         node->counts.avoid = AVOID_CUT_OFF;
-    else if (reason || (node_disk_is_stalled(node) && !node_peers_are_stalled(node)))
+    else if (verdict->standing || (node_disk_is_stalled(node) && !node_peers_are_stalled(node)))
         node->counts.avoid = AVOID_SLOW;
     else
         node->counts.avoid = AVOID_NONE;

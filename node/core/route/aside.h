@@ -11,6 +11,9 @@ void aside_upkeep(struct node *node);
 // This node is about to coordinate the request.
 void aside_note_request(struct node *node, const struct request *request, uint32_t shard);
 
+// Parks a commit in parts if this node has agreed to a peer's return. Returns whether it has.
+bool aside_defers(struct node *node, const struct origin *origin, const struct request *request);
+
 // Handles the payload of MESSAGE_SUCCESSION if it concerns slow nodes. Returns false otherwise.
 bool aside_message(struct node *node, uint64_t from, struct slice payload);
 

@@ -115,6 +115,7 @@ void request_coordinate(struct node *node, const struct origin *origin,
     if (node->settings.steps_aside)
         aside_note_request(node, request, key->shard);
     if (shutdown_holds(node, origin, request, key->shard) ||
+        (node->aside_changed_us && aside_defers(node, origin, request)) ||
         (node->transitions.count && !succession_admit(node, origin, request, key->shard)))
         return;
     if (lock_applies(node, request))

@@ -5,6 +5,9 @@
 
 #include "node/core/runtime/machine.h"
 
+// How other nodes and clients treat this node. One that is aside is avoided too.
+enum standing { STANDING_NORMAL, STANDING_AVOIDED, STANDING_ASIDE };
+
 // Whether this node is slow (aside.c).
 struct slow_verdict {
     enum slow_reason reason;
@@ -12,6 +15,8 @@ struct slow_verdict {
     uint64_t changed_us, reported_us;
     uint64_t end_ms; // of the transitions that the last change has begun
     uint64_t pinned_until_us, vetoed_until_us, forced_until_us;
+    enum standing standing, announced;
+    uint64_t announced_us;
 };
 
 enum { HOLD_FILTER_BITS = 4096, HOLD_TRAILS = 512 };

@@ -39,6 +39,7 @@
 #include "node/core/runtime/reply.h"
 #include "node/core/shard/first.h"
 #include "node/data/hash.h"
+#include "node/data/program.h"
 
 enum {
     TICK_US = 2000,
@@ -303,6 +304,8 @@ static bool is_misdirected(const struct node *node, const struct transition *tra
     if (transition->is_strict && !request_is_led(request) &&
         (!request->lock.mode || request_is_regional(node, request, transition->shard)))
         return false;
+    if (transition->is_strict && !origin->claim && program_is_in_parts(request))
+        return true; // the leader's next term would interrupt it
     return transition->tenure == TENURE_NONE && transition->granted_us &&
            origin->since_us < transition->granted_us + REFUSE_US;
 }

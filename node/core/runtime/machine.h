@@ -101,6 +101,8 @@ struct peer {
     uint64_t slow_until_us;    // when its report that it is slow expires; 0: it is not slow
     uint64_t shortest_trip_us; // since this process started; 0: not measured
     bool is_aside;             // other owners lead in its place
+    uint64_t ready_for_us;     // the time of this node's last announcement that it has answered
+    uint64_t returns_by_us;    // it has announced that it will lead again by then
 };
 
 // ---- operations (operation.c) -------------------------------------------------------------------
@@ -363,6 +365,9 @@ struct node {
     struct table ops_by_origin; // the ids of operations (operation.c)
     uint64_t indexed_op;        // the first id that it does not cover
     struct wait_queue strays;   // the parked and forwarded requests with origin.is_stray
+    // Set by route/aside.c for put_lingers.
+    uint64_t rerouted_until_us; // a verdict may move this node's clients to other coordinators
+    uint64_t recovered_peer;    // the last that has announced the end of its verdict, or 0
 };
 
 enum {

@@ -293,13 +293,21 @@ static void put_settle(struct node *node, struct op *op)
     case QUORUM_MET:
         if (deadline_is_suspect(node, &op->origin, put->expires_ms)) // the machine was suspended
             put_fail(node, put, ERR_TIMEOUT, clocks_suspect_text);
-        else
+        else if (!(node->rerouted_until_us || node->avoided_until_us) || !put_lingers(node, put))
             put_succeed(node, put);
         break;
     case QUORUM_IMPOSSIBLE:
         put_give_up(node, op);
         break;
     }
+}
+
+static void put_timer(struct node *node, struct op *op)
+{
+    if (quorum_verdict(&((struct poll *)op)->quorum) == QUORUM_MET) // see put_lingers
+        put_settle(node, op);
+    else
+        put_look(node, op);
 }
 
 static const struct op_form put_form = {
@@ -311,7 +319,7 @@ static const struct op_form put_form = {
     .durable = put_durable,
     .peer_gone = poll_peer_gone, // fails that replica, and calls `settle`
     .settle = put_settle,
-    .look = put_look, // the timer: retries busy replicas, and gives late ones a fallback node
+    .look = put_timer, // retries busy replicas, and gives late ones a fallback node
     .renewed = put_owners_changed,
     .timed_out = put_give_up,
 };

@@ -35,6 +35,7 @@ enum {
     OFFER_US_MAX = 80000, // at most,
     OFFER_BYTES_US = 16,  // and a microsecond for so many bytes
     RELAY_SHARE = 4,      // of a write's timeout, for the second hop and two disks
+    LINGER_SHARE = 8,     // of a write's timeout
     RELAY_US_MIN = 100000,
     RELAY_US_MAX = 500000
 };
@@ -338,4 +339,30 @@ bool put_retry_later(struct node *node, struct put *put, uint32_t rank, int err)
     busy_replace(node, put, rank, &(struct message){0});
     look_by(node, put, offer_due_us(node, put, answer));
     return true;
+}
+
+static bool may_coordinate_next(const struct node *node, uint64_t id)
+{
+    return id != node->settings.self.id && !member_is_remote(node, id) &&
+           (!peer_is_slow(node, id) || id == node->recovered_peer) && !disk_is_stalled(node, id) &&
+           !peer_is_overdue(node, id, COORDINATOR_LATE_US);
+}
+
+// The probes show whether an owner is silent, so that later writes do not wait for it.
+bool put_lingers(struct node *node, struct put *put)
+{
+    struct poll *poll = &put->poll;
+    uint64_t due_us = poll->op.started_us + op_time_us(&poll->op) / LINGER_SHARE;
+
+    if ((node->now_us >= node->rerouted_until_us && !peer_is_slow(node, poll->op.origin.peer)) ||
+        node->now_us >= due_us || bucket_is_typed(poll->key.bucket))
+        return false;
+    for (const struct answer *at = poll->answers; at < poll->answers + poll->owner_count; at++) {
+        if (at->state == ANSWER_WAITING && !at->busy && may_coordinate_next(node, at->node)) {
+            coordinator_probe(node, at->node);
+            op_look_at(node, &poll->op, due_us);
+            return true;
+        }
+    }
+    return false;
 }

@@ -344,7 +344,7 @@ static void successor_waits(int level, uint32_t ms)
     play.level = level;
     repeat(put, play.leader, 10, 10);
     node_force_slow(node_at(play.leader), UINT64_C(5000) * MS);
-    while (!node_avoid(node_at(play.leader)))
+    while (!node_at(play.leader)->is_aside)
         pass(1);
     pass(5);
     replies = play.replies;
