@@ -374,6 +374,19 @@ static void recovered_finish(struct node *node, struct batch *batch)
     batch_finish(node, batch);
 }
 
+// A node that remains a working owner can still meet the levels of a decided batch.
+static void moved_finish(struct node *node, struct batch *batch)
+{
+    uint32_t shard = batch->poll.key.shard;
+
+    if (!batch->dot.counter)
+        batch_move(node, batch);
+    else if (node_serves(node, shard) && !node->draining && !self_steps_aside(node, shard))
+        recovered_finish(node, batch);
+    else
+        batch_finish(node, batch);
+}
+
 static void diff_end(struct node *node, struct batch *batch)
 {
     enum evaluation_stop stop;
@@ -595,7 +608,7 @@ static void batch_answered(struct node *node, struct op *op, uint64_t from,
     int rank = poll_rank(&batch->poll, from);
 
     if (batch->state == BATCH_MOVED && moved_answered(node, batch, from, message)) {
-        batch_move(node, batch);
+        moved_finish(node, batch);
         return;
     }
     if (!is_awaited(node, batch, message) || rank < 0)

@@ -111,9 +111,7 @@ bool moved_answered(struct node *node, struct batch *batch, uint64_t from,
     }
     if (batch->dot.actor <= clock_folded(&seen))
         return false; // a compacted clock contains every old dot, so the request times out
-    if (clock_contains(&seen, batch->dot))
-        batch_commit(node, batch);
-    else
+    if (!clock_contains(&seen, batch->dot))
         batch_void(batch);
     return true;
 }

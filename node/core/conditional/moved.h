@@ -18,7 +18,7 @@ void moved_ask(struct node *node, struct batch *batch);
 // The batch's term has ended, and owners may have accepted its proposal. Asks the present owners.
 void moved_begin(struct node *node, struct batch *batch);
 
-// Returns true once the outcome is known. The batch has then been committed or made void.
+// Returns true once the outcome is known. The batch keeps its dot only if it was decided.
 bool moved_answered(struct node *node, struct batch *batch, uint64_t from,
                     const struct message *message);
 

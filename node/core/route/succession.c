@@ -325,16 +325,13 @@ static uint64_t key_bit(const struct request *request)
     return UINT64_C(1) << hash_64(request->key) % 64;
 }
 
-// Whether a request that needs no grant waits too. A new term would interrupt the old leader's
-// programs, and a read must not overtake a parked write. A deposed leader grants only after it has
-// learned the outcome of its open writes (moved_ask), so that read never waits.
+// A read that needs no grant must still not overtake a parked write. A deposed leader grants only
+// after it has learned the outcome of its open writes (moved_ask), so that read never waits.
 static bool waits_too(const struct node *node, const struct transition *transition,
                       const struct request *request)
 {
     if (!transition->is_strict || (request->lock.is_urgent && !request->lock.mode))
         return false;
-    if (request_is_led(request) && transition->tenure == TENURE_ASKS)
-        return true;
     return transition->parked.first && transition->parked_keys & key_bit(request) &&
            bucket_class_of(request->bucket)->is_lockable &&
            !request_is_regional(node, request, transition->shard);
