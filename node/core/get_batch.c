@@ -20,6 +20,7 @@
 #include "node/core/read/get.h"
 #include "node/core/relay/transition.h"
 #include "node/core/request.h"
+#include "node/core/route/aside.h"
 #include "node/core/route/forward.h"
 #include "node/core/route/hold.h"
 #include "node/core/route/read.h"
@@ -158,9 +159,9 @@ static bool may_overtake(const struct node *node, const struct batch *batch, con
     const struct requester *requester = batch->event->requester;
     uint16_t port = requester ? requester->port : 0;
 
-    if (batch->is_typed &&
-        (node->is_aside || (node->avoided_until_us && hold_follows_write(node, port, key)) ||
-         (node->transitions.count && transition_is_strict(node, key->shard))))
+    if (batch->is_typed && (node->is_aside || aside_is_changing(node) ||
+                            (node->avoided_until_us && hold_follows_write(node, port, key)) ||
+                            (node->transitions.count && transition_is_strict(node, key->shard))))
         return true;
     return behind_has_line(node, key) || (node->hold_due_us && hold_covers(node, port, key));
 }

@@ -253,6 +253,8 @@ static void announcement_take(struct node *node, struct peer *peer, struct reade
     } else if (node->recovered_peer == peer->id) {
         node->recovered_peer = 0;
     }
+    if (peer->is_aside != (next == STANDING_ASIDE))
+        node->aside_changed_us = node->now_us; // other nodes may get the report first
     peer->returns_by_us =
         next == STANDING_ASIDE || vetoes ? 0 : node->now_us + UINT64_C(2) * ANSWER_US;
     succession_send(node, peer->id, SUCCESSION_READY, (uint64_t[]){time_us, vetoes}, 2);

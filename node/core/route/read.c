@@ -6,7 +6,7 @@
 #include "node/core/quorum/answer.h"
 #include "node/core/quorum/levels.h"
 #include "node/core/read/get.h"
-#include "node/core/relay/transition.h"
+#include "node/core/route/aside.h"
 #include "node/core/runtime/memory.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/park.h"
@@ -46,12 +46,17 @@ void read_start(struct node *node, const struct origin *origin, const struct req
     struct get_options options = {properties,
                                   .ranks = locality_of(node, request, key->shard).allowed};
     const char *wrong = read_levels(node, request, properties, key->shard, options.wanted);
+    struct request raised;
 
     // Writes of tables need no grant, so a new leader's replica may lack the last ones.
     if (options.wanted[0] == 1 && options.ranks == RANKS_ALL &&
-        bucket_class_of(key->bucket)->is_led && transition_is_strict(node, key->shard) &&
-        owners_reachable(node, key->shard) > replicas_count(node) / 2)
+        bucket_class_of(key->bucket)->is_led && aside_is_changing(node) &&
+        owners_reachable(node, key->shard) > replicas_count(node) / 2) {
         options.wanted[0] = replicas_count(node) / 2 + 1;
+        raised = *request; // a get resolves its levels again if two replicas differ
+        raised.r = LEVEL_QUORUM;
+        request = &raised;
+    }
     if (wrong)
         reply_error(node, origin, request->method, ERR_INVALID, wrong);
     else if (memory_step_is_full(node) || memory_is_overdrawn(node)) // many reads woke at once
