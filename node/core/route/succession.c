@@ -345,8 +345,7 @@ static void parked_prolong(struct node *node, const struct transition *transitio
     for (const struct waiter *at = transition->parked.first; at; at = at->next) {
         const struct request *request = &((struct parked *)at->op)->request;
 
-        if (op_left_us(node, at->op) < LEFT_US && bucket_class_of(request->bucket)->is_lockable &&
-            at->op->origin.lease_end_us)
+        if (op_left_us(node, at->op) < LEFT_US && bucket_class_of(request->bucket)->is_lockable)
             wait_prolong(node, at->op, request);
     }
 }
