@@ -9,10 +9,12 @@ static void on_reply(void *data, uint64_t ticket, const struct reply *reply)
 {
     struct redis_cluster *cluster = data;
 
-    if (ticket & SIM_TICKET_LOCAL)
+    if (ticket & SIM_TICKET_LOCAL) {
         frontend_reply(cluster->ports.frontend, ticket, reply);
-    else
+    } else {
         cluster->is_asking = false;
+        cluster->failures += reply->err != 0;
+    }
 }
 
 static bool on_resume(void *data, uint32_t node)

@@ -10,6 +10,7 @@ struct redis_cluster {
     struct redis_ports ports;
     uint64_t requests; // of redis_cluster_ask
     bool is_asking;    // the last one has no reply yet
+    uint32_t failures; // among their replies
 };
 
 // Creates the world, but starts no node. The cluster becomes the data of settings->calls.

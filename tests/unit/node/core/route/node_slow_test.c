@@ -22,7 +22,8 @@ static struct play {
     uint32_t deaf;          // a bit for each node that receives no message
     uint32_t apart_us[NODES_MAX * NODES_MAX];
     uint64_t requests, replies, failures, unknown, stale, pulses, forwards;
-    int level;
+    const char *bucket;
+    int level, read_level;
     bool wants_owners;
     bool loses_applies; // those of the first leader
     bool is_busy;       // nodes spend all their time on the CPU
@@ -41,6 +42,7 @@ static void on_reply(void *data, uint64_t ticket, const struct reply *reply)
         const struct slice *value = reply->kv.version_count ? &reply->kv.versions[0].value : NULL;
 
         play.stale += !value || bytes_u64(value->data + value->size - 8) < number - 1;
+        play.stale += reply->kv.version_count > 1;
     }
 }
 
@@ -78,7 +80,7 @@ static void pass(uint64_t ms)
 static int set_up(void **state)
 {
     (void)state;
-    play = (struct play){.level = LEVEL_DEFAULT};
+    play = (struct play){.bucket = "$redis.0", .level = LEVEL_DEFAULT, .read_level = LEVEL_DEFAULT};
     sim_settings_init(&play.settings);
     play.settings.segment_bytes = play.settings.memtable_bytes = 8 << 20;
     play.settings.apart_us = play.apart_us;
@@ -115,7 +117,8 @@ static void ask(uint32_t node, enum method method, uint64_t key)
     typed_write_text(slice_of(number, sizeof number), &value);
     group_encode(slice_of(&key, sizeof key), (struct slice){0}, &record);
     request_init(&request, method);
-    request.bucket = slice_of_text("$redis.0");
+    request.bucket = slice_of_text(play.bucket);
+    request.r = play.read_level;
     request.key = buffer_slice(&record);
     if (method == METHOD_PUT) {
         request.w = play.level;
@@ -314,16 +317,28 @@ static void a_false_verdict_keeps_a_pipeline_in_order(void **state)
     assert_int_equal(play.stale, 0);
 }
 
-static void a_pipeline_does_not_overtake_writes_to_the_old_leader(void **state)
+// Returns a node that owns nothing. `play.other` becomes the leader's substitute.
+static uint32_t begin_with_non_owner(void)
 {
     uint32_t entry = 0;
 
-    (void)state;
     play.settings.nodes = 4;
     begin();
     while (owner_is_self(node_at(entry), 0))
         entry += 1;
-    play.apart_us[entry * 4 + play.leader] = 15 * MS;
+    while (owner_rank(node_at(entry), 0, host_member(play.sim, play.other)->id) != 1)
+        play.other = (play.other + 1) % 4;
+    return entry;
+}
+
+static void a_pipeline_does_not_overtake_writes_to_the_old_leader(void **state)
+{
+    uint32_t entry = begin_with_non_owner();
+
+    (void)state;
+    for (uint32_t i = 0; i < 4; i++) // all round trips are equal
+        play.apart_us[i == play.leader ? entry * 4 + i : i * 4 + entry] = 15 * MS;
+    pass(200000); // until the node has measured them
     repeat(pipeline, entry, 1, 300);
     node_force_slow(node_at(play.leader), UINT64_C(500) * MS);
     repeat(pipeline, entry, 1, 1000);
@@ -331,6 +346,82 @@ static void a_pipeline_does_not_overtake_writes_to_the_old_leader(void **state)
     assert_int_equal(play.replies, play.requests);
     assert_int_equal(play.failures, 0);
     assert_int_equal(play.stale, 0);
+}
+
+static void a_plain_pipeline_stays_in_order_although_the_leader_stays(void **state)
+{
+    play.bucket = "plain";
+    play.settings.old_nodes = 1;
+    a_pipeline_does_not_overtake_writes_to_the_old_leader(state);
+    assert_int_equal(node_at(play.leader)->counts.slow_verdicts, 1);
+    assert_int_equal(node_at(play.leader)->aside_changed_us, 0);
+}
+
+static void get(void *data, uint64_t node)
+{
+    (void)data;
+    ask((uint32_t)node, METHOD_GET, 0);
+}
+
+// One client overwrites a key and reads it at R=1, while the leader steps aside and returns. Writes
+// are late on the link between the leader and its substitute. A library chooses the owner itself.
+static void client_sees_its_writes(const char *bucket, int level, bool is_library)
+{
+    uint32_t entry = begin_with_non_owner();
+    struct node *leader = node_at(play.leader);
+
+    play.bucket = bucket;
+    play.level = level;
+    play.read_level = 1;
+    play.apart_us[play.leader * 4 + play.other] = 8 * MS;
+    play.apart_us[play.other * 4 + play.leader] = 8 * MS;
+    for (int verdict = 0; verdict < 4; verdict++) {
+        uint64_t end_us = sim_now_us(play.sim) + UINT64_C(900) * MS;
+
+        node_force_slow(leader, UINT64_C(400) * MS);
+        while (sim_now_us(play.sim) < end_us) {
+            if (is_library)
+                entry = node_avoid(leader) ? play.other : play.leader;
+            repeat(play.requests % 2 ? get : put, entry, 1, 1);
+            while (play.replies < play.requests)
+                pass(1);
+        }
+        pass(7000);
+    }
+    assert_int_equal(leader->counts.slow_verdicts, 4);
+    assert_int_equal(play.failures, 0);
+    assert_int_equal(play.stale, 0);
+}
+
+static void a_new_coordinator_has_the_forwarded_writes(void **state)
+{
+    (void)state;
+    client_sees_its_writes("plain", 1, false);
+}
+
+static void a_library_that_moves_finds_its_writes(void **state)
+{
+    (void)state;
+    client_sees_its_writes("plain", LEVEL_DEFAULT, true);
+}
+
+static void a_new_leader_shows_the_last_write_of_a_table(void **state)
+{
+    (void)state;
+    client_sees_its_writes("$table.t", LEVEL_DEFAULT, false);
+}
+
+static void writes_do_not_keep_waiting_for_a_node_that_relapses(void **state)
+{
+    (void)state;
+    play.bucket = "plain";
+    begin();
+    node_force_slow(node_at(play.leader), UINT64_C(500) * MS);
+    load(1000);
+    host_pause(play.sim, play.leader);
+    load(600);
+    assert_int_equal(play.replies, play.requests);
+    assert_int_equal(play.failures, 0);
 }
 
 // The old leader's write reaches no other owner. The next write must then wait for this long.
@@ -432,20 +523,26 @@ static void a_node_that_hears_nothing_is_cut_off(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {TEST(a_paused_node_steps_aside_and_returns),
-                                       TEST(long_work_is_not_slowness),
-                                       TEST(a_slow_disk_stays_named_until_the_setting_changes),
-                                       TEST(distance_between_zones_is_not_slowness),
-                                       TEST(processes_do_not_vouch_for_each_other),
-                                       TEST(the_leader_stays_for_local_commands),
-                                       TEST(the_leader_stays_during_an_upgrade),
-                                       TEST(a_false_verdict_keeps_a_pipeline_in_order),
-                                       TEST(a_pipeline_does_not_overtake_writes_to_the_old_leader),
-                                       TEST(a_successor_waits_for_a_long_request),
-                                       TEST(a_successor_waits_for_acknowledged_writes),
-                                       TEST(writes_wait_for_an_overdue_leader),
-                                       TEST(a_write_is_not_held_after_its_client_has_left),
-                                       TEST(a_node_that_hears_nothing_is_cut_off)};
+    const struct CMUnitTest tests[] = {
+        TEST(a_paused_node_steps_aside_and_returns),
+        TEST(long_work_is_not_slowness),
+        TEST(a_slow_disk_stays_named_until_the_setting_changes),
+        TEST(distance_between_zones_is_not_slowness),
+        TEST(processes_do_not_vouch_for_each_other),
+        TEST(the_leader_stays_for_local_commands),
+        TEST(the_leader_stays_during_an_upgrade),
+        TEST(a_false_verdict_keeps_a_pipeline_in_order),
+        TEST(a_pipeline_does_not_overtake_writes_to_the_old_leader),
+        TEST(a_plain_pipeline_stays_in_order_although_the_leader_stays),
+        TEST(a_new_coordinator_has_the_forwarded_writes),
+        TEST(a_library_that_moves_finds_its_writes),
+        TEST(a_new_leader_shows_the_last_write_of_a_table),
+        TEST(writes_do_not_keep_waiting_for_a_node_that_relapses),
+        TEST(a_successor_waits_for_a_long_request),
+        TEST(a_successor_waits_for_acknowledged_writes),
+        TEST(writes_wait_for_an_overdue_leader),
+        TEST(a_write_is_not_held_after_its_client_has_left),
+        TEST(a_node_that_hears_nothing_is_cut_off)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
