@@ -43,7 +43,7 @@ static bool request_reads_one(const struct node *node, const struct request *req
     return level_resolve(level, replicas_count(node)) == 1;
 }
 
-// The usual leader is also the first owner of its region, whose `local` commands meet all scripts at
+// The usual leader is also the first owner of its region, whose `local` commands meet scripts at
 // its locks. While a verdict divides these roles, those commands therefore need the lead. A list of
 // ranks selects the leader regardless of verdicts (shard/first.c).
 bool transition_concerns(const struct node *node, const struct request *request, uint32_t shard)

@@ -59,7 +59,7 @@ struct route_state {
     uint64_t log_end;             // at the last upkeep
     struct table region_locks;    // by the ticket of their program, plus one
     struct declined_writes declined;
-    uint64_t next_scan_us;        // see succession_tick
+    uint64_t next_scan_us; // see succession_tick
 };
 
 #endif

@@ -294,8 +294,8 @@ static bool must_ask(const struct node *node, const struct transition *transitio
 }
 
 // The sender has probably heard of the new leader by now. If it keeps asking, it cannot reach it.
-// Plain writes that were sent back could be reordered, and `local` commands have no other node to go
-// to, so in a strict transition this node borrows the lead for them.
+// Plain writes that were sent back could be reordered, and `local` commands can run nowhere else,
+// so in a strict transition this node borrows the lead for them.
 static bool is_misdirected(const struct node *node, const struct transition *transition,
                            const struct origin *origin, const struct request *request)
 {
