@@ -59,14 +59,24 @@ address() {
     sed -n "s/^$2=//p" "$1.ports"
 }
 
-# members_say TEXT [OPTION...]
+# members_say PATTERN: whether the output begins with a match.
 members_say() {
-    [[ $(quorate-members "${@:2}" "$gossip") == *"$1"* ]]
+    [[ $("$bin/quorate-members" --all "$gossip") =~ ^$1 ]]
 }
 
 # Prints what a terminal would get, without the causal contexts, dots and timestamps.
 quorate() {
     "$bin/quorate" --format text "$@" | sed -E '/^(token| +written) /d; s/, dot [0-9a-f:]+//'
+}
+
+# In a pipe or a log, the tool appends its whole summary to the fault. The table and the impact
+# lines give those details, so the tour keeps only the fault, as on a terminal.
+quorate-members() {
+    if [ -t 1 ]; then
+        "$bin/quorate-members" "$@"
+    else
+        "$bin/quorate-members" "$@" 2>&1 | sed '/^degraded: /s/; [0-9].*//'
+    fi
 }
 
 is_healthy() {
@@ -102,8 +112,9 @@ part_crash() {
     inject 'kill n5'
     note 'n5 was killed with SIGKILL. Every key still has a quorum, so all of them can be rewritten.'
     show "seq 1000 | sed 's/.*/user:&\\tnew profile &/' | quorate load - --blind overwrite"
-    wait_for 'the crash to be detected' members_say '4 alive'
-    show "quorate-members $gossip" 3
+    wait_for 'the crash to be detected' members_say 'degraded: n5 is down;.*4 alive'
+    note 'Its machine refuses connections, so this is a crash and not a network fault.'
+    show "quorate-members --all $gossip" 3
     inject 'start n5'
     wait_for 'n5 to return' is_healthy
     note 'n5 has restarted. Hinted handoff and anti-entropy bring it the writes that it missed.'
@@ -114,7 +125,7 @@ part_partition() {
     chapter 'The network splits'
     inject 'cut n1,n2'
     inject wait
-    wait_for 'the partition to be detected' members_say 'partitioned: n1, n2 | n3, n4, n5' --all
+    wait_for 'the partition to be detected' members_say 'degraded: partitioned: n1, n2 [|] n3, n4, n5; [0-9]'
     show "quorate-members --all $gossip" 3
     note 'Both sides accept a write to the same key. Fallback nodes replace the unreachable replicas.'
     note 'A client that reaches both sides prefers the owners, so these two are each kept to one node.'
@@ -131,7 +142,7 @@ part_siblings() {
     note 'Vector clocks show that the writes were concurrent, so both are kept as siblings.'
     show 'quorate get cart'
     [[ $(quorate get cart 2>&1) == *'2 siblings'* ]] || fail 'expected two siblings'
-    note 'Each read returns a token, its causal context. A write with that token replaces what was read.'
+    note 'Each read also returns a causal context, omitted above. A write with it replaces what was read.'
     context=$("$bin/quorate" get cart --format json | sed 's/.*"context":"\([^"]*\)".*/\1/')
     show "quorate put cart 'book, lamp' --context $context"
     show 'quorate get cart'

@@ -173,6 +173,8 @@ int nodes_start(struct nodes *nodes, uint32_t node, struct buffer *why)
     struct process_start start = {.program = nodes->program, .group = nodes->group};
     pid_t pid;
 
+    if (relay_node_resume(nodes->relay, node, why))
+        return ERR_CONNECT;
     arguments_of(nodes, node, &arguments);
     start.arguments = arguments.items;
     start.output = arena_text(&arguments.arena, "%s/n%u.log", nodes->folder, node + 1);
@@ -229,7 +231,7 @@ void nodes_end(struct nodes *nodes, uint32_t node, int signal)
         while (!has_ended(&ending))
             (void)usleep(1000);
     }
-    nodes->relay->pids[node] = 0;
+    relay_node_ended(nodes->relay, node);
 }
 
 bool nodes_lost(struct nodes *nodes, struct buffer *why)
@@ -240,7 +242,7 @@ bool nodes_lost(struct nodes *nodes, struct buffer *why)
     for (uint32_t i = 0; i < nodes->relay->count; i++) {
         if (!nodes_run(nodes, i) || !process_ended(nodes->relay->pids[i], &code))
             continue;
-        nodes->relay->pids[i] = 0;
+        relay_node_ended(nodes->relay, i);
         (void)snprintf(path, sizeof path, "%s/n%u.log", nodes->folder, i + 1);
         buffer_add_format(why, "n%u exited unexpectedly (%d): ", i + 1, code);
         if (!line_find(path, "", why))

@@ -219,13 +219,16 @@ static void on_connection(uv_stream_t *listener, int status)
     struct relay_node *node = listener->data;
     struct relay *relay = node->relay;
     uint32_t called = (uint32_t)(node - relay->nodes);
-    enum relay_port port = (enum relay_port)((uv_tcp_t *)listener - node->listeners);
-    struct sockaddr_in public = relay_public(relay, called, port);
+    enum relay_port port = RELAY_CLIENTS;
+    struct sockaddr_in public;
     struct sockaddr_storage from;
     struct talk *talk;
 
     if (status)
         return;
+    while (node->listeners[port] != (uv_tcp_t *)listener)
+        port++;
+    public = relay_public(relay, called, port);
     talk = talk_new(relay, called, port);
     half_open(&talk->caller);
     if (stream_accept(&talk->caller.stream, listener))
@@ -366,6 +369,32 @@ static bool sockets_open(const struct relay *relay, int files[NODES_MAX][SOCKETS
     return opened == count;
 }
 
+static void listener_free(uv_handle_t *listener)
+{
+    free(listener);
+}
+
+static void port_close(struct relay_node *node, int port)
+{
+    uv_close((uv_handle_t *)node->listeners[port], listener_free);
+    node->listeners[port] = NULL;
+}
+
+static int port_listen(struct relay_node *node, int port, int file)
+{
+    uv_tcp_t *listener = node->listeners[port] = memory_new(sizeof *listener);
+    int err;
+
+    check(uv_tcp_init(node->udp.loop, listener) == 0);
+    listener->data = node;
+    err = uv_tcp_open(listener, file);
+    if (!err)
+        err = uv_listen((uv_stream_t *)listener, BACKLOG, on_connection);
+    if (err)
+        port_close(node, port);
+    return err;
+}
+
 static int node_listen(struct relay_node *node, uv_loop_t *loop, const int files[SOCKETS])
 {
     int err = uv_udp_init(loop, &node->udp);
@@ -375,17 +404,31 @@ static int node_listen(struct relay_node *node, uv_loop_t *loop, const int files
         err = uv_udp_open(&node->udp, files[0]);
     if (!err)
         err = uv_udp_recv_start(&node->udp, on_alloc, on_datagram);
-    for (int port = 0; port < RELAY_PORTS && !err; port++) {
-        uv_tcp_t *listener = &node->listeners[port];
-
-        err = uv_tcp_init(loop, listener);
-        listener->data = node;
-        if (!err)
-            err = uv_tcp_open(listener, files[UDP - port]);
-        if (!err)
-            err = uv_listen((uv_stream_t *)listener, BACKLOG, on_connection);
-    }
+    for (int port = 0; port < RELAY_PORTS && !err; port++)
+        err = port_listen(node, port, files[UDP - port]);
     return err;
+}
+
+void relay_node_ended(struct relay *relay, uint32_t node)
+{
+    relay->pids[node] = 0;
+    for (int port = 0; port < RELAY_PORTS; port++)
+        port_close(&relay->nodes[node], port);
+}
+
+int relay_node_resume(struct relay *relay, uint32_t node, struct buffer *why)
+{
+    for (int port = 0; port < RELAY_PORTS; port++) {
+        int file, err;
+
+        if (relay->nodes[node].listeners[port])
+            continue;
+        file = socket_open(relay, node, port);
+        err = file < 0 ? -errno : port_listen(&relay->nodes[node], port, file);
+        if (err)
+            return buffer_add_format(why, "cannot listen: %s", uv_strerror(err)), ERR_CONNECT;
+    }
+    return 0;
 }
 
 static void on_ended(struct turn *turn)

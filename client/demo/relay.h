@@ -26,7 +26,7 @@ TAILQ_HEAD(talk_list, talk);
 
 struct relay_node {
     struct relay *relay;
-    uv_tcp_t listeners[RELAY_PORTS];
+    uv_tcp_t *listeners[RELAY_PORTS]; // NULL while the node is down
     uv_udp_t udp;
     uint32_t side;    // it talks with those that have the same
     uint64_t late_ms; // all that it says and hears
@@ -44,6 +44,13 @@ struct relay {
 // Takes the first addresses that are free: demos do not meet. `relay` is zeroed and stays where it
 // is. ERR_CONNECT: `why` gets a sentence.
 int relay_open(struct relay *relay, uv_loop_t *loop, uint32_t count, struct buffer *why);
+
+// Records that the node's process has ended. Its addresses then refuse connections, as its machine
+// would, which lets the tools tell a crash from a partition.
+void relay_node_ended(struct relay *relay, uint32_t node);
+
+// Accepts connections for the node again. ERR_CONNECT: `why` gets a sentence.
+int relay_node_resume(struct relay *relay, uint32_t node, struct buffer *why);
 
 // Where a node is to listen, and where others and clients find it.
 struct sockaddr_in relay_own(const struct relay *relay, uint32_t node, enum relay_port port);

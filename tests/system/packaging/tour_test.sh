@@ -12,8 +12,8 @@ cd "$TMPDIR"
 
 env -u QUORATE_BIN "${image[@]}" PATH="$PWD/bin:$PATH" TMPDIR="$PWD/tmp" quorate-tour | tee output
 set -x
-grep -q '^degraded: n5 ' output
-grep -q '^degraded: partitioned: n1, n2 | n3, n4, n5' output
+grep -qx 'degraded: n5 is down' output
+grep -qx 'degraded: partitioned: n1, n2 | n3, n4, n5' output
 grep -q '^docker run ' output
 grep -q '^Zipfian load' output
 [ "$(wc -l <output)" -le 135 ]
