@@ -246,7 +246,7 @@ static unsigned read_line(struct cluster_options *options, int argc, char **argv
                 "combination of the given values is one experiment. " HELP_DELAY
                 "\n\nExit status: 0 success; 2 usage error; 8 a file could not be written.",
         .examples = "quorate-sim cluster -s static -n 5 --rate 2k -r 1,2,3   # compare quorums\n"
-                    "quorate-sim cluster -s static -n 5 --rate 2k --kill n3@0.5",
+                    "quorate-sim cluster -s static -n 5 --rate 2k --kill 3@0.5",
         .outline = "scheme nodes replicas r w rate theta kill format report *\n"
                    "Output: csv table-csv each charts details no-color no-progress",
         .tables = {

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Every --help fits 80 columns, lists all options, and starts with examples that work as printed.
-# They use the default ports, so the test has its own network namespace. The examples that measure
-# or simulate run only with QUORATE_SCALE=full, which tests/release/help_examples_test.sh sets.
+# They use the default ports, so the test has its own network namespace. The examples that need much
+# CPU time run only with QUORATE_SCALE=full, which tests/release/help_examples_test.sh sets.
 set -u
 if [ -z "${HELP_INSIDE:-}" ]; then
     unshare -n ip link set lo up 2>/dev/null || {
@@ -60,7 +60,7 @@ run_example() {
     'quorate watch'*) keeps_running "$1" grep user:1 output ;;
     'quorate-sim explore'*) keeps_running "$1" grep http:// output ;;
     *)
-        [[ ${QUORATE_SCALE:-} = full || ! $1 =~ quorate(\ bench|-sim) ]] || return
+        [[ ${QUORATE_SCALE:-} = full || ! $1 =~ quorate(-sim|\ (bench|demo|user|access)) ]] || return
         [[ $1 != *forecast* ]] || says 0 bench a --keys 100 --rate 200 --duration 1 # it needs a load
         [[ $1 != 'quorate user'* ]] || input=$QUORATE_PASSWORD
         timeout 200 bash -o pipefail -c "$1" >output 2>&1 <<<"$input" ||
