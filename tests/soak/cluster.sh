@@ -3,7 +3,7 @@
 #
 # Five real nodes serve all APIs, three feed consumers and a continuous backup for MINUTES (60), with
 # RATE (50) native requests per second. They start on release 0.7 and are upgraded. One is then down
-# for OUTAGE (300) seconds. Then they are killed, restarted, paused and balanced and their disks hang,
+# for OUTAGE (300) seconds. Then they are killed, restarted, slowed, paused and balanced and their disks hang,
 # while a sixth node joins and leaves. n1 never exits after its upgrade, so that a leak can show. The
 # load includes a session store, a rate limiter, a leaderboard and tagged transfers. It takes about ten
 # minutes to reach a steady state, so a run of under 30 minutes can fail the check for growth.
@@ -38,7 +38,7 @@ declare -A slots=([load]=100 [bench]=101 [web]=102 [redis]=103 [backup]=104 [sam
 declare -A buckets=([web]=web [redis]=\$redis.0 [strict]=\$redis.1) counts=()
 bench=(old/quorate bench mixed=50 --strict --keys 2000 --connections 5 --depth 8 --timeout 10s)
 watch=(new/quorate watch --from snapshot --resync)
-cycle=('plan join n6' crash pause hang 'plan balance' restart crash 'plan leave n6' pause hang)
+cycle=('plan join n6' crash slow pause hang 'plan balance' restart crash 'plan leave n6' pause hang)
 
 # patiently COMMAND...: repeats the command for up to five minutes, until it succeeds.
 patiently() {
@@ -169,6 +169,19 @@ hang() {
     rm "hung$1"
 }
 
+# The node keeps its clients, and is paused repeatedly until some time after it has stepped aside.
+slow() {
+    local left=120
+    patiently new/quorate cluster can-stop "n$1" --wait 5m || return
+    while ((left-- > 0)); do
+        kill -STOP "${node_pids[$1]}" && sleep 0.6 && kill -CONT "${node_pids[$1]}" && sleep 1 || return
+        ((left != 10)) || { fail "n$1 is not reported as slow" && return 1; }
+        if ((left > 10)) && new/quorate cluster status | grep -q "n$1 is slow"; then
+            left=10
+        fi
+    done
+}
+
 plan() {
     patiently new/quorate cluster plan "$@" --timeout 30s && grep -q '^staged' <<<"$out" &&
         says 0 cluster plan commit --wait --timeout 30s
@@ -183,7 +196,7 @@ verdict() {
 
 check_faults() {
     local name
-    for name in upgrade outage crash restart pause hang plan; do
+    for name in upgrade outage crash restart slow pause hang plan; do
         printf '%-14s %8d\n' "$name" "${counts[$name]:-0}"
         [ -n "${counts[$name]:-}" ] || fail "the run had no $name"
     done
@@ -246,7 +259,7 @@ for ((turn = 0; EPOCHSECONDS < began + ${MINUTES:-60} * 60; turn++)); do
     read -ra action <<<"${cycle[turn % ${#cycle[@]}]}"
     case ${action[0]} in
     crash | restart) action+=($((2 + RANDOM % 4))) ;;
-    pause | hang) action+=($((1 + RANDOM % 5))) ;;
+    slow | pause | hang) action+=($((1 + RANDOM % 5))) ;;
     esac
     step "${action[@]}"
 done
