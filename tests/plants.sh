@@ -79,6 +79,7 @@ fault-ms=1000,fault-length-ms=3000,delay-us=200,tail-us=0,think-us=300000,fighte
 fault-ms=3600000,loss=0,corrupt=0,detect-ms=5000,break-ms=10000,delay-us=200,tail-us=0,\
 think-us=300000,fighters=0,counting=0
         ;;
+    aside-*) echo "slow-nodes=4,nodes=3,seconds=1,moves-ms=0,fold-ms=0,$healthy" ;;
     outage-*) echo "outage=1,nodes=3,seconds=1,moves-ms=0,fold-ms=0,$healthy" ;;
     upgrade-*) echo "finalized=0,nodes=3,seconds=1,moves-ms=0,fold-ms=0,$healthy" ;;
     hang-*) echo "hang=1,old=0,nodes=3,replicas=3,w=2,shards=16,fighters=4,fought=5,speed-up=1,\
