@@ -3,6 +3,7 @@
 
 #include "base/arena.h"
 #include "base/check.h"
+#include "base/diagnostic.h"
 #include "base/option_help.h"
 #include "base/text.h"
 #include "base/version.h"
@@ -412,6 +413,6 @@ int option_read_line(const struct option_line *line, int argc, char **argv)
 
 _Noreturn void option_fail(const char *program, const struct buffer *why)
 {
-    (void)fprintf(stderr, "%s: %.*s\n", program, (int)why->size, (const char *)why->data);
+    diagnostic_print("%s: %.*s\n", program, (int)why->size, (const char *)why->data);
     exit(EXIT_USAGE);
 }

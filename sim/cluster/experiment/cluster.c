@@ -103,6 +103,7 @@ static void experiment_fill(struct grid *grid, const struct cluster_options *opt
     setup->client_leg = &options->client_leg;
     out->trial.cluster = setup;
     out->caveat = omissions_of(setup, &grid->texts);
+    grid_add_mean(grid, out, options->client_leg_text, &options->client_leg);
     if (setup->level != CLUSTER_QUORUM) {
         out->labels[LABEL_R] = "local";
         out->labels[LABEL_W] = setup->level == CLUSTER_EACH ? "each" : "local";
@@ -168,7 +169,9 @@ int cluster_main(int argc, char **argv)
     int code;
 
     cluster_options_read(&options, argc, argv);
-    if (options.script_path)
+    if (deliver_check_delay(&options.shared, "quorate-sim cluster", options.client_leg_text))
+        code = err_exit(ERR_INVALID);
+    else if (options.script_path)
         code = timeline_command(&options, argc, argv, cluster_grid_make);
     else
         code = grid_command("quorate-sim cluster", &options.shared, cluster_grid_make);

@@ -2,13 +2,13 @@
 #include "sim/cluster/experiment/timeline.h"
 
 #include "base/check.h"
+#include "base/diagnostic.h"
 #include "base/err.h"
 #include "sim/cluster/experiment/regions.h"
 #include "sim/study/placement/placement.h"
 #include "sim/study/placement/run.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 #define PROGRAM "quorate-sim cluster"
@@ -124,9 +124,9 @@ static void notes_print(const struct timeline *timeline)
         const struct variant *variant = &timeline->variants[i];
 
         for (uint32_t j = 0; j < variant->series.note_count; j++)
-            (void)fprintf(stderr, "%s: %s%sat %.3g s: %s\n", PROGRAM, variant->name,
-                          *variant->name ? ": " : "", variant->series.notes[j].at_s,
-                          variant->series.notes[j].text);
+            diagnostic_print("%s: %s%sat %.3g s: %s\n", PROGRAM, variant->name,
+                             *variant->name ? ": " : "", variant->series.notes[j].at_s,
+                             variant->series.notes[j].text);
     }
 }
 
@@ -185,8 +185,14 @@ int timeline_command(const struct cluster_options *options, int argc, char **arg
         err = variants_make(&timeline, &(struct script_line){&timeline.script, argc, argv}, make,
                             &why);
     if (err) {
-        (void)fprintf(stderr, "%s: %.*s\n", PROGRAM, (int)why.size, (const char *)why.data);
+        diagnostic_print("%s: %.*s\n", PROGRAM, (int)why.size, (const char *)why.data);
         code = err_exit(err);
+    }
+    for (unsigned i = 0; i < timeline.count && !code; i++) { // the script can name further inputs
+        const struct cluster_options *own = &timeline.variants[i].options;
+
+        code = deliver_check_delay(&own->shared, PROGRAM, own->client_leg_text);
+        code = code ? code : deliver_check(&own->shared, PROGRAM);
     }
     if (!code) {
         timeline_play(&timeline, &options->shared);

@@ -283,6 +283,7 @@ static const char *balances_told(const struct timeline *timeline, struct arena *
 struct answer timeline_answer(const struct timeline *timeline, struct arena *arena)
 {
     const struct variant *first = &timeline->variants[0];
+    const char *setup = show_line(arena, options_of(timeline));
     struct answer answer = {
         "What clients observe over the whole run", {.arena = arena}, "", "", ""};
 
@@ -305,11 +306,15 @@ struct answer timeline_answer(const struct timeline *timeline, struct arena *are
     if (has_balance(timeline))
         answer.notes = balances_told(timeline, arena);
     answer_explain_marks(&answer);
-    for (unsigned i = 0; i < timeline->count; i++)
-        answer_note(&answer, timeline->variants[i].grid.list->caveat);
+    for (unsigned i = 0; i < timeline->count; i++) {
+        const struct experiment *experiment = timeline->variants[i].grid.list;
+
+        answer_note(&answer, experiment->caveat);
+        if (experiment->means && !strstr(setup, experiment->means))
+            setup = arena_text(arena, "%s%s", setup, experiment->means);
+    }
     answer.setup = arena_text(arena, "Setup: %" PRIu32 " nodes; %s; a p99 covers %" PRIu64 " ms.",
-                              first->series.nodes, show_line(arena, options_of(timeline)),
-                              first->options.every_ms);
+                              first->series.nodes, setup, first->options.every_ms);
     return answer;
 }
 

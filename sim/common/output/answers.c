@@ -344,8 +344,13 @@ struct answer answer_of(const struct view *view)
             (is_sweep ? quorums_answer : questions[i].make)(view, &answer);
     }
     answer_explain_marks(&answer);
-    for (size_t i = 0; i < view->count; i++)
-        answer_note(&answer, view->cases[i].rows[0]->caveat);
+    for (size_t i = 0; i < view->count; i++) {
+        const struct row *row = view->cases[i].rows[0];
+
+        answer_note(&answer, row->caveat);
+        if (row->means && !strstr(caption, row->means))
+            caption = arena_text(view->arena, "%s%s", caption, row->means + (*caption ? 0 : 2));
+    }
     answer.setup = *caption ? arena_text(view->arena, "Setup: %s.", caption) : "";
     answer.sentence = sentence_finish(view->arena, answer.sentence);
     return answer;

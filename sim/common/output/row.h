@@ -60,6 +60,7 @@ struct row {
     uint32_t repetitions;
     const double *each; // the value of each repetition; NULL unless asked for. Owned by the run
     const char *caveat; // sentences on what the experiment assumes or leaves out; may be NULL
+    const char *means; // of its delays, for the Setup line: "; exp:10 averages 0.1 ms"; may be NULL
 };
 
 struct run_result {

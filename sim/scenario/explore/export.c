@@ -3,12 +3,12 @@
 // body of each query to its answer, and the page offers only the settings that it finds there.
 #include "sim/scenario/explore/export.h"
 
+#include "base/diagnostic.h"
 #include "base/json.h"
 #include "sim/scenario/explore/site.h"
 #include "sim/study/placement/placement.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <sys/stat.h>
 
 // Every combination is exported. The maps include each step of the first lesson (page/map.js).
@@ -92,12 +92,12 @@ int explore_export(const char *program, const char *folder)
     int code = 0;
 
     if (mkdir(folder, 0777) && errno != EEXIST) {
-        (void)fprintf(stderr, "%s: cannot create %s: %s\n", program, folder, strerror(errno));
+        diagnostic_print("%s: cannot create %s: %s\n", program, folder, strerror(errno));
         return err_exit(ERR_IO);
     }
     script_write(&script, &why);
     if (why.size) {
-        (void)fprintf(stderr, "%s: %.*s\n", program, (int)why.size, (const char *)why.data);
+        diagnostic_print("%s: %.*s\n", program, (int)why.size, (const char *)why.data);
         code = err_exit(ERR_IO);
     }
     for (const struct site_file *file = site_files; file->name && !code; file++) {

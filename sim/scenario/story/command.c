@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sim/scenario/story/command.h"
 
+#include "base/diagnostic.h"
 #include "base/err.h"
 #include "base/lines.h"
 #include "base/option.h"
@@ -24,7 +25,7 @@ static const struct option_row rows[] = {
 
 static int complain(struct slice why)
 {
-    (void)fprintf(stderr, PROGRAM ": %.*s\n", (int)why.size, (const char *)why.data);
+    diagnostic_print(PROGRAM ": %.*s\n", (int)why.size, (const char *)why.data);
     return err_exit(ERR_INVALID);
 }
 

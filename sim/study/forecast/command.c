@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sim/study/forecast/command.h"
 
+#include "base/diagnostic.h"
 #include "base/option.h"
 #include "base/text.h"
 #include "base/text_file.h"
 #include "sim/study/forecast/prediction.h"
 #include "sim/study/placement/placement.h"
-
-#include <stdio.h>
 
 #define PROGRAM "quorate-sim forecast"
 
@@ -82,7 +81,7 @@ static void wanted_read(struct wanted *wanted, int argc, char **argv)
 
 static int complain(const char *subject, const char *why, int err)
 {
-    (void)fprintf(stderr, PROGRAM ": %s: %s\n", subject, why);
+    diagnostic_print(PROGRAM ": %s: %s\n", subject, why);
     return err_exit(err);
 }
 

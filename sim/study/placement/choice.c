@@ -233,9 +233,9 @@ int choose_legs(const struct option_row *row, void *into, const char *text, stru
         struct leg_choice *legs = &options->legs[options->leg_count++];
 
         legs->name = words[i];
+        legs->is_model = !strpbrk(words[i], ":0123456789");
         for (unsigned leg = 0; leg < LEGS; leg++)
-            legs->text[leg] =
-                strpbrk(words[i], ":0123456789") ? words[i] : delay_fit(words[i], leg_letters[leg]);
+            legs->text[leg] = legs->is_model ? delay_fit(words[i], leg_letters[leg]) : words[i];
         if (!legs->text[0])
             return option_refuse(why,
                                  "unknown latency model '%s': use lnkd-ssd, lnkd-disk, ymmr, one "

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/plural.h"
 #include "node/data/topology.h"
+#include "sim/common/output/show.h"
 #include "sim/common/workload/order.h"
 #include "sim/study/placement/effect.h"
 #include "sim/study/placement/portrait.h"
@@ -14,6 +15,7 @@
 #include "sim/study/question/replay.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 enum axis {
     AXIS_SCHEME,
@@ -295,6 +297,36 @@ static void label_all(struct grid *grid, struct experiment *experiment,
         experiment->labels[LABEL_W] = number_text(&grid->texts, trial->w, LABEL_DIGITS);
     if (uses & QUESTION_USES_LEGS)
         experiment->labels[LABEL_LEGS] = legs;
+}
+
+void grid_add_mean(struct grid *grid, struct experiment *experiment, const char *text,
+                   const struct delay *delay)
+{
+    const char *before = experiment->means ? experiment->means : "", *mean;
+
+    if (delay->count == 1 && delay->parts[0].shape == DELAY_CONSTANT)
+        return;
+    mean = arena_text(&grid->texts, "; %s averages %s ms", show_line(&grid->texts, text),
+                      number_text(&grid->texts, delay_mean(delay), 3));
+    if (!strstr(before, mean))
+        experiment->means = arena_text(&grid->texts, "%s%s", before, mean);
+}
+
+// The rate in exp:10 is easily mistaken for a mean. The legs of a named model are left out.
+static void means_add(struct grid *grid, struct experiment *experiment,
+                      const struct options *options, const struct leg_choice *legs)
+{
+    experiment->means = NULL;
+    if (strcmp(experiment->question->name, "latency") == 0 && options_given(options, "service"))
+        grid_add_mean(grid, experiment, options->service_text, &options->latency.service);
+    if (!(experiment->question->uses & QUESTION_USES_LEGS))
+        return;
+    for (unsigned leg = 0; leg < LEGS; leg++) {
+        if (options->leg_text[leg] || !legs->is_model)
+            grid_add_mean(grid, experiment, legs->text[leg], &legs->delay[leg]);
+    }
+    for (unsigned i = 0; i < options->pair_count; i++)
+        grid_add_mean(grid, experiment, options->pair_text[i], &options->staleness.pairs[i].delay);
 }
 
 // ---- one combination ---------------------------------------------------------------------------
@@ -619,6 +651,16 @@ static void short_window_warn(struct grid *grid)
                                    : "and the replay measures no other: use a shorter --every");
 }
 
+// The default of --vnodes would cut a small trace into ranges of a few keys, which scatters
+// neighbouring keys as a hash does. A node still needs several ranges for an even share.
+static uint32_t ranges_per_node(const struct grid *grid, const struct trial *trial)
+{
+    enum { RANGE_KEYS = 200, RANGES_MIN = 4 };
+    uint64_t keys = grid->traces.list[0]->keys;
+
+    return (uint32_t)MIN(trial->setup.vnodes, MAX(RANGES_MIN, keys / RANGE_KEYS / trial->nodes));
+}
+
 static int experiment_add(struct grid *grid, const struct options *options,
                           const struct question *question, const struct counter *counter,
                           struct buffer *why)
@@ -636,6 +678,9 @@ static int experiment_add(struct grid *grid, const struct options *options,
         return 0;
     if (question->uses & QUESTION_USES_STEPS)
         experiment->trial.nodes = growth_first(&options->growth, experiment->trial.nodes);
+    if (question->uses & QUESTION_USES_SCAN && workload->trace &&
+        experiment->trial.kind->uses & SCHEME_BY_RANK && !options_given(options, "vnodes"))
+        experiment->trial.setup.vnodes = ranges_per_node(grid, &experiment->trial);
     if (refuses_quorum(experiment, options, why)) {
         if (!sweeps_quorums(options))
             return ERR_INVALID;
@@ -650,6 +695,7 @@ static int experiment_add(struct grid *grid, const struct options *options,
         return 0;
     }
     label_all(grid, experiment, options, options->legs[counter->digit[AXIS_LEGS]].name);
+    means_add(grid, experiment, options, &options->legs[counter->digit[AXIS_LEGS]]);
     experiment->caveat = caveat_of(grid, experiment);
     grid->count += 1;
     return 0;

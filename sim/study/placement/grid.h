@@ -15,6 +15,7 @@ struct experiment {
     struct trial trial;
     const char *labels[LABELS]; // "" where one does not apply
     const char *caveat;         // as in struct row
+    const char *means;          // likewise
 };
 
 struct grid {
@@ -35,5 +36,9 @@ struct grid {
 typedef int grid_maker(struct grid *grid, const struct options *options, struct buffer *why);
 grid_maker grid_make;
 void grid_done(struct grid *grid);
+
+// Adds the mean of a delay to the experiment's means, unless it is constant or already there.
+void grid_add_mean(struct grid *grid, struct experiment *experiment, const char *text,
+                   const struct delay *delay);
 
 #endif

@@ -36,6 +36,7 @@ struct leg_choice {
     const char *name;       // "lnkd-ssd", or "custom"
     const char *text[LEGS]; // notation of each leg
     struct delay delay[LEGS];
+    bool is_model; // such as lnkd-ssd, and not a delay that the user has typed
 };
 
 // Options that were given, where it matters that nobody did.

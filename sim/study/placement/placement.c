@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sim/study/placement/placement.h"
 #include "base/check.h"
+#include "base/diagnostic.h"
 #include "base/file.h"
 #include "sim/common/output/output.h"
 #include "sim/study/placement/effect.h"
@@ -93,7 +94,7 @@ int file_savable(const char *path)
 
 static int complain(const char *program, const char *what, const char *path, int error)
 {
-    fprintf(stderr, "%s: %s %s: %s: choose another path\n", program, what, path, strerror(error));
+    diagnostic_print("%s: %s %s: %s: choose another path\n", program, what, path, strerror(error));
     return err_exit(ERR_IO);
 }
 
@@ -105,8 +106,8 @@ int deliver_spares(const char *program, const char *output, const char *input)
         (strcmp(input, "-") == 0 ? fstat(STDIN_FILENO, &from) : stat(input, &from)) ||
         from.st_dev != to.st_dev || from.st_ino != to.st_ino)
         return 0;
-    fprintf(stderr, "%s: %s is an input, and would be overwritten: choose another path\n", program,
-            output);
+    diagnostic_print("%s: %s is an input, and would be overwritten: choose another path\n", program,
+                     output);
     return err_exit(ERR_INVALID);
 }
 
@@ -114,15 +115,22 @@ int deliver_check_input(const struct options *options, const char *program, cons
 {
     const char *outputs[] = {options->report_path, options->csv_path, options->each_path,
                              options->table_path};
+    const char *extension = input ? strrchr(input, '.') : NULL;
+    struct arena arena = {0};
     int code = 0;
 
+    // The names of the charts depend on the result, so any SVG file in their folder may be one.
+    if (options->charts_path && extension && strcmp(extension, ".svg") == 0)
+        code = deliver_spares(
+            program, arena_text(&arena, "%s/%s", options->charts_path, basename(input)), input);
+    arena_done(&arena);
     for (size_t i = 0; !code && i < sizeof outputs / sizeof *outputs; i++)
         code = deliver_spares(program, outputs[i], input);
     return code;
 }
 
 // In the notation of a delay, a path ends with the text, or at a + if it is part of a mixture.
-static int delay_spare(const struct options *options, const char *program, const char *delay)
+int deliver_check_delay(const struct options *options, const char *program, const char *delay)
 {
     int code = 0;
 
@@ -142,10 +150,15 @@ int deliver_check(const struct options *options, const char *program)
     int err = options->report_path ? file_savable(options->report_path) : 0;
 
     if (deliver_check_input(options, program, options->trace_path) ||
-        deliver_check_input(options, program, options->owners_path))
+        deliver_check_input(options, program, options->owners_path) ||
+        deliver_check_delay(options, program, options->service_text))
         return err_exit(ERR_INVALID);
+    for (unsigned i = 0; i < options->pair_count; i++) {
+        if (deliver_check_delay(options, program, options->pair_text[i]))
+            return err_exit(ERR_INVALID);
+    }
     for (unsigned i = 0; i < options->leg_count * LEGS; i++) {
-        if (delay_spare(options, program, options->legs[i / LEGS].text[i % LEGS]))
+        if (deliver_check_delay(options, program, options->legs[i / LEGS].text[i % LEGS]))
             return err_exit(ERR_INVALID);
     }
     if (err)
@@ -346,12 +359,12 @@ int grid_command(const char *program, const struct options *options, grid_maker 
     int code = deliver_check(options, program);
 
     if (!code && make(&grid, options, &why)) {
-        fprintf(stderr, "%s: %.*s\n", program, (int)why.size, (const char *)why.data);
+        diagnostic_print("%s: %.*s\n", program, (int)why.size, (const char *)why.data);
         code = err_exit(ERR_INVALID);
     }
     if (!code) {
         if (grid.notes.size > 0)
-            fwrite(grid.notes.data, 1, grid.notes.size, stderr);
+            diagnostic_print("%.*s", (int)grid.notes.size, (const char *)grid.notes.data);
         if (grid.left_out.size > 0)
             fwrite(grid.left_out.data, 1, grid.left_out.size, stderr);
         code = grid_run(program, options, &grid);

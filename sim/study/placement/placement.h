@@ -22,6 +22,9 @@ int deliver_check(const struct options *options, const char *program);
 int deliver_spares(const char *program, const char *output, const char *input);
 int deliver_check_input(const struct options *options, const char *program, const char *input);
 
+// The same for the files that the notation of a delay names.
+int deliver_check_delay(const struct options *options, const char *program, const char *delay);
+
 // Writes a file whole or not at all; nothing without a path. `what` begins the complaint: "cannot
 // write the report". The same codes.
 int deliver_file(const char *program, const char *what, const char *path, struct slice bytes);

@@ -57,6 +57,7 @@ static void row_fill(const struct run *run, const struct experiment *experiment,
     row->unit = finding->unit;
     row->note = finding->note;
     row->caveat = experiment->caveat;
+    row->means = experiment->means;
     row->repetitions = run->setup.repetitions;
     for (uint32_t i = 0; i < run->setup.repetitions; i++)
         column[i] = outcome->values[i][number];

@@ -39,6 +39,20 @@ static uint32_t fewest_nodes(const struct options *options)
     return fewest;
 }
 
+// The most replicas that fit before and after each of the given events; 0 if one is impossible.
+static uint32_t replicas_for_moves(const struct options *options)
+{
+    uint32_t nodes = (uint32_t)options->nodes.values[0], replicas = nodes;
+    struct buffer why = {0};
+
+    for (unsigned i = 0; i < options->event_count && !options->events_default; i++) {
+        while (replicas > 0 && !movement_event_fits(options->events[i], nodes, replicas, &why))
+            replicas -= 1;
+    }
+    buffer_done(&why);
+    return replicas;
+}
+
 static void drift_suit(struct options *options)
 {
     if (!options_given(options, "scheme"))
@@ -60,7 +74,7 @@ void steps_suit(struct options *options)
     bool alone = options->asked_count == 1 && options->asked[0]->uses & QUESTION_USES_STEPS;
     bool only_moves = options->asked_count == 1 && options->nodes.count == 1 &&
                       strcmp(options->asked[0]->name, "movement") == 0;
-    uint32_t fewest = only_moves ? (uint32_t)options->nodes.values[0] : fewest_nodes(options);
+    uint32_t fewest = only_moves ? replicas_for_moves(options) : fewest_nodes(options);
 
     if (options->asked_count == 1 && options->asked[0]->uses & QUESTION_USES_CHANGES)
         drift_suit(options);

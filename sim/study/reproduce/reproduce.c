@@ -4,6 +4,7 @@
 #include "sim/study/reproduce/reproduce.h"
 
 #include "base/check.h"
+#include "base/diagnostic.h"
 #include "sim/study/placement/placement.h"
 #include "sim/study/placement/run.h"
 #include "sim/study/reproduce/forms.h"
@@ -187,7 +188,7 @@ static void tables_make(struct wanted *wanted, struct comparisons *out)
 
 static int complain(const char *path, int error)
 {
-    fprintf(stderr, PROGRAM ": cannot write %s: %s: choose another path\n", path, strerror(error));
+    diagnostic_print(PROGRAM ": cannot write %s: %s: choose another path\n", path, strerror(error));
     return err_exit(ERR_IO);
 }
 
