@@ -267,6 +267,12 @@ static void act_ends(void *data, uint64_t number)
         links_cut(play, act, false);
     else
         node_end(play, act, number % SIM_NODES_MAX);
+    if (act->every_us && play->measuring) {
+        uint64_t end_us = sim_now_us(play->sim) + act->every_us;
+
+        sim_call(play->sim, end_us - act->for_us, act_begins, play, number);
+        sim_call(play->sim, end_us, act_ends, play, number);
+    }
 }
 
 static void act_schedule(struct play *play, unsigned which)

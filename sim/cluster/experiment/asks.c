@@ -70,13 +70,13 @@ static const uint16_t *owners_of_key(const struct play *play, uint64_t key)
     return owners_of(&play->owners, workload_key_hash(play->trial->workload, play->key_seed, key));
 }
 
-// The client library finds out by pings, which are not simulated, that a node is starting.
+// The client library finds out by pings, which are not simulated, that a node is starting or slow.
 static bool is_avoided(const struct play *play, uint32_t node)
 {
     const struct node *machine = host_node(play->sim, node);
 
     return play->avoid_until_us[node] > sim_now_us(play->sim) ||
-           (machine && node_is_starting(machine));
+           (machine && (node_is_starting(machine) || node_slow_reason(machine)));
 }
 
 // A client is in the region of the node that it tries first, and stays there.

@@ -14,9 +14,6 @@
 
 // The grid of placement, multiplied by the loads and service times of a cluster.
 
-// Of struct cluster_options.
-grid_maker cluster_grid_make;
-
 static bool refuses_scheme(struct grid *grid, const struct cluster_options *options,
                            const struct scheme_kind *kind, struct buffer *why)
 {
@@ -148,7 +145,7 @@ static int experiments_multiply(struct grid *grid, const struct cluster_options 
     return err;
 }
 
-int cluster_grid_make(struct grid *grid, const struct options *shared, struct buffer *why)
+static int cluster_grid_make(struct grid *grid, const struct options *shared, struct buffer *why)
 {
     const struct cluster_options *options = (const struct cluster_options *)shared;
     size_t loads = options->rate.count ? options->rate.count : options->clients.count;
@@ -177,4 +174,9 @@ int cluster_main(int argc, char **argv)
         code = grid_command("quorate-sim cluster", &options.shared, cluster_grid_make);
     cluster_options_done(&options);
     return code;
+}
+
+bool cluster_script_json(const char *text, struct buffer *out)
+{
+    return timeline_run_text(text, cluster_grid_make, out);
 }

@@ -163,6 +163,8 @@ static const struct option_row rows[] = {
      take_whole, AT(setup.disk_us), "0", 0, 1e7, .repeat = OPTION_LAST},
     {"hedge", "MS", "Minimum delay before a hedged read; none: never hedge; 0: the node's default",
      take_or_none, AT(setup.hedge_ms), "0", 0, 1e6, .repeat = OPTION_LAST},
+    {"step-aside", NULL, "Let a slow node step aside, as real nodes do by default", option_on,
+     AT(setup.steps_aside), .later = 8},
     {"kill", "NODES@FROM[..TO]",
      "Kill these nodes at FROM seconds and restart them at TO; repeatable", add_event, AT(setup),
      .repeat = OPTION_EACH},

@@ -38,6 +38,13 @@ static uint64_t segment_bytes(const struct play *play)
     return size;
 }
 
+static void configure_node(void *data, struct node_settings *settings)
+{
+    const struct play *play = data;
+
+    settings->steps_aside = settings->holds_writes = play->setup->steps_aside;
+}
+
 static void settings_make(struct play *play, struct sim_settings *out)
 {
     const struct cluster_setup *setup = play->setup;
@@ -49,7 +56,8 @@ static void settings_make(struct play *play, struct sim_settings *out)
     out->calls = (struct sim_calls){.reply = ask_replied,
                                     .refused = ask_refused,
                                     .closed = asks_closed,
-                                    .message = gain_message};
+                                    .message = gain_message,
+                                    .configure_node = configure_node};
     out->segment_bytes = segment_bytes(play);
     out->memtable_bytes = MEMTABLE_BYTES;
     out->memtable_keys = MEMTABLE_KEYS;

@@ -280,13 +280,10 @@ static int read_line(struct script *script, uint32_t number, struct slice raw, s
     return 0;
 }
 
-int script_read(const char *path, struct script *out, struct buffer *why)
+int script_parse(struct script *out, struct buffer *why)
 {
-    bool is_input = strcmp(path, "-") == 0;
-    int err;
+    int err = 0;
 
-    *out = (struct script){.path = is_input ? "standard input" : path};
-    err = lines_read_all(path, FILE_SIZE_MAX, &out->source, why);
     for (size_t at = 0, number = 1; !err && at < out->source.size; number++) {
         const char *line = (const char *)out->source.data + at;
         size_t size = strcspn(line, "\n");
@@ -301,6 +298,15 @@ int script_read(const char *path, struct script *out, struct buffer *why)
     }
     buffer_add_u8(&out->source, 0);
     return err;
+}
+
+int script_read(const char *path, struct script *out, struct buffer *why)
+{
+    int err;
+
+    *out = (struct script){.path = strcmp(path, "-") == 0 ? "standard input" : path};
+    err = lines_read_all(path, FILE_SIZE_MAX, &out->source, why);
+    return err ? err : script_parse(out, why);
 }
 
 // ---- does it fit --------------------------------------------------------------------------------

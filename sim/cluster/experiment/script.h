@@ -54,6 +54,7 @@ struct act {
     uint64_t at_us;    // after the measuring began
     uint64_t for_us;   // 0: until another act ends it
     uint64_t apart_us; // the second node's turn comes so much later than the first one's
+    uint64_t every_us; // the period of a pause or stall that repeats until the run ends; 0: none
     uint32_t factor;   // slow
     double rate;
     struct node_set nodes;
@@ -96,6 +97,9 @@ struct script {
 // Reads all of it. ERR_INVALID or ERR_IO; `why` then says where and what is allowed (a sentence
 // without a full stop). The path must outlive the script; "-" is standard input.
 int script_read(const char *path, struct script *out, struct buffer *why);
+
+// The same for a script that has only its path and its source, which ends with a line feed.
+int script_parse(struct script *out, struct buffer *why);
 void script_done(struct script *script);
 
 // "rolling.txt:7: ": before what is wrong there.

@@ -9,7 +9,7 @@
 
 #include <inttypes.h>
 
-enum { FACTOR_MAX = 100000, COPIES_MAX = 9 };
+enum { FACTOR_MAX = 100000, COPIES_MAX = 9, EVERY_US_MIN = 1000 };
 
 // What a word takes besides nodes.
 enum {
@@ -18,7 +18,8 @@ enum {
     TAKES_FACTOR = 4,
     TAKES_SIDES = 8,  // nodes | nodes
     NEEDS_SIDES = 16, // both of them
-    NEEDS_FOR = 32
+    NEEDS_FOR = 32,
+    TAKES_EVERY = 64
 };
 
 static const struct act_word {
@@ -32,10 +33,11 @@ static const struct act_word {
     {"kill", ACT_KILL, TAKES_FOR | TAKES_APART, NULL, "kill n1"},
     {"power", ACT_POWER, TAKES_FOR | TAKES_APART, NULL, "power n1 n2 for=2s"},
     {"start", ACT_START, TAKES_APART, NULL, "start n1"},
-    {"pause", ACT_PAUSE, TAKES_FOR | TAKES_APART, NULL, "pause n1 for=500ms"},
+    {"pause", ACT_PAUSE, TAKES_EVERY | TAKES_FOR | TAKES_APART, NULL, "pause n1 for=500ms"},
     {"resume", ACT_RESUME, 0, NULL, "resume n1"},
     {"slow", ACT_SLOW, TAKES_FOR | TAKES_APART | TAKES_FACTOR, NULL, "slow n1 factor=10 for=2s"},
-    {"stall", ACT_STALL, TAKES_FOR | TAKES_APART | NEEDS_FOR, NULL, "stall n1 for=1s"},
+    {"stall", ACT_STALL, TAKES_EVERY | TAKES_FOR | TAKES_APART | NEEDS_FOR, NULL,
+     "stall n1 for=1s"},
     {"cut", ACT_CUT, TAKES_FOR | TAKES_SIDES, NULL, "cut eu, or cut n1 n2 | n3 for=2s"},
     {"oneway", ACT_ONEWAY, TAKES_FOR | TAKES_SIDES | NEEDS_SIDES, NULL, "oneway n1 | n2 n3"},
 };
@@ -81,12 +83,18 @@ static int read_times(const struct act_word *like, struct phrase *words, struct 
 {
     const char *lasts = like->takes & TAKES_FOR ? phrase_value(words, "for", like->for_text) : NULL;
     const char *apart = like->takes & TAKES_APART ? phrase_value(words, "apart", NULL) : NULL;
+    const char *every = like->takes & TAKES_EVERY ? phrase_value(words, "every", NULL) : NULL;
 
     if (like->takes & NEEDS_FOR && !lasts)
         return option_refuse(why, "%s: missing duration; example: %s", like->name, like->like);
     if ((lasts && script_read_time(lasts, &out->for_us, why)) ||
-        (apart && script_read_time(apart, &out->apart_us, why)))
+        (apart && script_read_time(apart, &out->apart_us, why)) ||
+        (every && script_read_time(every, &out->every_us, why)))
         return ERR_INVALID;
+    if (every && (!out->for_us || out->every_us <= out->for_us || out->every_us < EVERY_US_MIN))
+        return option_refuse(
+            why, "every=%s: give at least 1ms, and a shorter duration; example: %s every=2s", every,
+            like->like);
     return 0;
 }
 

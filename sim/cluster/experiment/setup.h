@@ -73,7 +73,8 @@ struct cluster_setup {
     } times; // t, ms
     struct cluster_event events[CLUSTER_EVENTS_MAX];
     unsigned event_count;
-    double drift_ms; // so often another key becomes the most popular; 0: never
+    double drift_ms;  // so often another key becomes the most popular; 0: never
+    bool steps_aside; // the nodes' setting step-aside
     // Of a script; NULL: there is none
     const struct script *script;
     struct series *series; // what is found, by time; a repetition has its own

@@ -203,3 +203,22 @@ int timeline_command(const struct cluster_options *options, int argc, char **arg
     timeline_done(&timeline);
     return code;
 }
+
+bool timeline_run_text(const char *text, grid_maker *make, struct buffer *out)
+{
+    char *argv[] = {(char[]){"cluster"}, NULL};
+    struct timeline timeline = {.script.path = "script"};
+    bool is_valid;
+
+    buffer_add_format(&timeline.script.source, "%s\n", text);
+    is_valid =
+        !script_parse(&timeline.script, out) &&
+        !variants_make(&timeline, &(struct script_line){&timeline.script, 1, argv}, make, out);
+    if (is_valid) {
+        timeline.variants[0].options.shared.threads = 1;
+        timeline_play(&timeline, &timeline.variants[0].options.shared);
+        timeline_json(&timeline, out);
+    }
+    timeline_done(&timeline);
+    return is_valid;
+}

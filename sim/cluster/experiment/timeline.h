@@ -15,6 +15,9 @@
 int timeline_command(const struct cluster_options *options, int argc, char **argv,
                      grid_maker *make);
 
+// See cluster_script_json.
+bool timeline_run_text(const char *text, grid_maker *make, struct buffer *out);
+
 // ---- for the files of this folder: what was played, as texts (timeline_show.c) ------------------
 
 struct variant {

@@ -63,7 +63,7 @@ static void fault_add(struct page_maker *maker, double from_s, double to_s, cons
 // One that comes to node after node is a moment for each.
 static void act_moments(struct page_maker *maker, const struct act *act, uint32_t nodes)
 {
-    double at_s = (double)act->at_us / 1e6, for_s = (double)act->for_us / 1e6;
+    double at_s = (double)act->at_us / 1e6, for_s = act->every_us ? 0 : (double)act->for_us / 1e6;
 
     if (!act->apart_us) {
         fault_add(maker, at_s, at_s + for_s, act->text);

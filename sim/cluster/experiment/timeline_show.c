@@ -180,11 +180,24 @@ static const struct {
     enum curve curve;
     const char *group, *title;
     enum answer_style style;
-} totals[] = {{CURVE_ANSWERED, "", "answered", ANSWER_PERCENT},
-              {CURVE_STALE, "", "stale reads", ANSWER_PERCENT},
-              {CURVE_SIBLINGS, "", "reads with siblings", ANSWER_PERCENT},
-              {CURVE_READ, "worst p99, ms", "reads", ANSWER_NUMBER},
-              {CURVE_WRITE, "worst p99, ms", "writes", ANSWER_NUMBER}};
+    bool is_final; // covers only the last quarter of the run
+} totals[] = {{CURVE_ANSWERED, "", "answered", ANSWER_PERCENT, false},
+              {CURVE_STALE, "", "stale reads", ANSWER_PERCENT, false},
+              {CURVE_SIBLINGS, "", "reads with siblings", ANSWER_PERCENT, false},
+              {CURVE_READ, "worst p99, ms", "reads", ANSWER_NUMBER, false},
+              {CURVE_WRITE, "worst p99, ms", "writes", ANSWER_NUMBER, false},
+              {CURVE_READ, "last quarter", "reads", ANSWER_NUMBER, true},
+              {CURVE_WRITE, "last quarter", "writes", ANSWER_NUMBER, true}};
+
+// Stepping aside takes seconds, so only the last two columns show its effect.
+static size_t totals_count(const struct timeline *timeline)
+{
+    bool steps_aside = false;
+
+    for (unsigned i = 0; i < timeline->count; i++)
+        steps_aside |= timeline->variants[i].setup.steps_aside;
+    return sizeof totals / sizeof *totals - (steps_aside ? 0 : 2);
+}
 
 static double total_of(const struct variant *variant, enum curve curve)
 {
@@ -197,13 +210,15 @@ static const char *total_shown(const struct variant *variant, size_t column, str
 {
     const struct series *series = &variant->series;
     enum curve curve = totals[column].curve;
+    struct span span = {totals[column].is_final ? series->intervals * 3 / 4 : 0, series->intervals};
     double requests = sum_of(series, SERIES_ALL, (struct span){0, series->intervals},
                              curve == CURVE_READ ? SERIES_reads : SERIES_writes);
     bool is_rough = (curve == CURVE_READ || curve == CURVE_WRITE) && requests > 0 &&
                     percentile_is_rough(requests / series->intervals, 0.99);
 
-    return arena_text(arena, "%s%s", is_rough ? ANSWER_ROUGH : "",
-                      answer_number(arena, total_of(variant, curve), totals[column].style));
+    return arena_text(
+        arena, "%s%s", is_rough ? ANSWER_ROUGH : "",
+        answer_number(arena, series_curve(series, SERIES_ALL, span, curve), totals[column].style));
 }
 
 // "12% of the reads are stale", with the variant that does worst if there are several.
@@ -288,14 +303,14 @@ struct answer timeline_answer(const struct timeline *timeline, struct arena *are
         "What clients observe over the whole run", {.arena = arena}, "", "", ""};
 
     sheet_column(&answer.sheet, &(struct sheet_column){"", "", SHEET_TEXTS, 0, 20});
-    for (size_t i = 0; i < sizeof totals / sizeof *totals; i++)
+    for (size_t i = 0; i < totals_count(timeline); i++)
         sheet_column(&answer.sheet,
                      &(struct sheet_column){totals[i].group, totals[i].title, SHEET_NUMBERS, 0, 0});
     for (unsigned i = 0; i < timeline->count; i++) {
         struct sheet_cell *cells = sheet_line(&answer.sheet);
 
         cells[0].text = timeline->variants[i].name;
-        for (size_t k = 0; k < sizeof totals / sizeof *totals; k++)
+        for (size_t k = 0; k < totals_count(timeline); k++)
             cells[1 + k].text = total_shown(&timeline->variants[i], k, arena);
     }
     answer.sentence =

@@ -154,9 +154,12 @@ static bool is_whole(const struct sim *sim, uint32_t from, uint32_t to)
 {
     const struct wire *wire = wire_of(sim, from, to);
     const struct host *other = &sim->hosts[to];
+    // A pause that began later has its own timer.
+    bool has_run =
+        other->state == HOST_UP ||
+        (other->state == HOST_PAUSED && sim->now_us - other->paused_us < sim->settings.break_us);
 
-    return net_passes(sim, from, to) && !wire->half_open && other->state == HOST_UP &&
-           other->life == wire->life;
+    return net_passes(sim, from, to) && !wire->half_open && has_run && other->life == wire->life;
 }
 
 void net_broken(struct sim *sim, const struct happening *happening)

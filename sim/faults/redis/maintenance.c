@@ -406,9 +406,6 @@ static void cluster_make(struct maintenance *run, uint64_t seed)
     if (run->has_slow_nodes) { // a slow disk would otherwise stall in a checkpoint
         settings.tree_us = FAST_US;
         settings.segment_bytes = 4 << 20;
-        // The world looks at a paused node again only when these times end, so it would mistake a
-        // series of short pauses for one long pause, and break the node's links.
-        settings.break_us = settings.detect_us = 2 * ONSET_US;
     }
     redis_cluster_init(&run->cluster, &settings, run->verdict);
     check(sim_init(run->cluster.sim, SHARDS, 3) == 0);

@@ -22,7 +22,7 @@ static void answer_add(const char *path, const char *body, struct buffer *out, s
 {
     struct buffer answer = {0};
 
-    if (!site_query_at(slice_of_text(path))(slice_of_text(body), &answer) && !why->size)
+    if (!why->size && !site_query_at(slice_of_text(path))(slice_of_text(body), &answer))
         buffer_add_slice(why, buffer_slice(&answer));
     json_name_given(out, slice_of_text(body));
     buffer_add_slice(out, buffer_slice(&answer));
@@ -80,6 +80,7 @@ static void script_write(struct buffer *out, struct buffer *why)
     forms_answer("/comparison", comparisons, &answers, why);
     forms_answer("/ranges", "", &answers, why);
     forms_answer("/storage", "", &answers, why);
+    forms_answer("/tail", "", &answers, why);
     json_close(&answers, '}');
     site_script(buffer_slice(&answers), out);
     buffer_done(&answers);

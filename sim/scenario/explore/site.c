@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "gen/explore_files.h"
 #include "node/http/http.h"
+#include "sim/cluster/experiment/cluster.h"
 #include "sim/common/number/number.h"
 #include "sim/scenario/explore/compare.h"
 #include "sim/scenario/explore/map.h"
@@ -157,6 +158,12 @@ static bool storage_query(struct slice form, struct buffer *out)
     return storage_lesson_write(out);
 }
 
+static bool tail_query(struct slice form, struct buffer *out)
+{
+    (void)form;
+    return cluster_script_json((const char *)slow_node_script, out);
+}
+
 site_query *site_query_at(struct slice path)
 {
     if (slice_is(path, "/run"))
@@ -169,5 +176,7 @@ site_query *site_query_at(struct slice path)
         return ranges_query;
     if (slice_is(path, "/storage"))
         return storage_query;
+    if (slice_is(path, "/tail"))
+        return tail_query;
     return slice_is(path, "/placement") ? placement_query : NULL;
 }

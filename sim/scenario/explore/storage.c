@@ -161,6 +161,22 @@ static void memory_write(struct lab *lab)
         value_write(lab, "get", &view.object);
 }
 
+// LMDB returns a pointer into its memory map, so the header of the page precedes the record.
+static void pointer_write(struct lab *lab, struct slice tree_key)
+{
+    struct slice record;
+    size_t offset;
+
+    if (lab->tree->calls->get(lab->tree, TREE_OBJECTS, tree_key, &record))
+        return;
+    offset = (uintptr_t)record.data % lab->view.page_size;
+    json_open(lab->out, "pointer", '{');
+    json_number(lab->out, "page",
+                ((const struct lmdb_page *)(const void *)(record.data - offset))->number);
+    json_number(lab->out, "offset", offset);
+    json_close(lab->out, '}');
+}
+
 static void file_load(struct lab *lab)
 {
     struct lmdb_flaw flaw;
@@ -184,8 +200,11 @@ static void frame_write(struct lab *lab, const struct lmdb_meta *other,
     (void)key_named("cart", tree_key);
     json_open(lab->out, NULL, '{');
     log_write(lab);
-    if (lab->store)
+    json_number(lab->out, "pages", lab->file.size / lab->view.page_size);
+    if (lab->store) {
         memory_write(lab);
+        pointer_write(lab, slice_of(tree_key, sizeof tree_key));
+    }
     if (snapshot)
         record_write(lab, "snapshot", tree_key, *snapshot);
     commit_write(lab, "tree", &lab->view.meta);

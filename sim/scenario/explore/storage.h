@@ -11,6 +11,8 @@
 //   log        [{key, value, durable}]: the puts that the data file does not cover
 //   memtable   [{hash, key, value}]; missing while the store is down
 //   get        the store's value for "cart"; missing likewise
+//   pointer    {page, offset}: where LMDB's result for that key points; missing likewise
+//   pages      the length of the file
 //   snapshot   its record in a read transaction that began before the last commit, if there is one
 //   tree       {transaction, tables, root, leaves}: the last commit, with its page numbers. A leaf
 //              is {page, records: [{hash, key, value}]}.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Checks what the lessons on key ranges and on storage claim against their figures, for
+// Checks what the lessons on key ranges, storage and a slow node claim against their figures, for
 // explore_look.js.
 'use strict';
 const assert = require('assert');
@@ -68,6 +68,8 @@ function readStore() {
         (one) => one.textContent);
 
     return {parts: texts(document, '.parts p'), prose: texts(document, '#prose')[0],
+        title: texts(document, '#drawing h2')[0],
+        file: texts(document, '#file-pages :is(.path, .fault, .new)').map(Number),
         pages: [...document.querySelectorAll('.page')].map((box) => {
             const [head, role, ...lines] = texts(box, 'text');
 
@@ -77,7 +79,7 @@ function readStore() {
 
 async function storageLessonHolds(page, simulator) {
     const steps = await stepsOf(page, 'storage', readStore);
-    const [first, put, synced, copied, reader, split, crash, restart] = steps;
+    const [first, mapped, fault, put, synced, copied, cost, reader, split, crash, restart] = steps;
     const pages = (step, role) => step.pages.filter((one) => one.role === role);
     const kinds = (step, role) => pages(step, role).map(({kind}) => kind).join(' ');
     const lines = (step, role, kind = 'leaf') => pages(step, role).filter(
@@ -85,13 +87,20 @@ async function storageLessonHolds(page, simulator) {
     const cart = (step, role) => / cart = (\w+)/.exec(lines(step, role).join())[1];
     const added = /new key, (\w+),/.exec(split.prose)[1];
 
-    assert.deepStrictEqual(steps.map(({parts}) => parts), [['empty', 'empty', 'book'],
+    assert.deepStrictEqual(steps.map(({parts}) => parts), [['empty', 'empty', 'book'], [], [],
         ['cart = pen (not synced)', 'cart = pen', 'waits for the sync'],
-        ['cart = pen (on disk)', 'cart = pen', 'pen'], ['empty', 'empty', 'pen'],
+        ['cart = pen (on disk)', 'cart = pen', 'pen'], ['empty', 'empty', 'pen'], [],
         ['empty', 'empty', 'pen; the old reader gets book'], ['empty', 'empty', 'pen'],
         ['cart = ink (on disk)', 'lost', 'the node is down'],
         ['cart = ink (on disk)', 'cart = ink', 'ink']]);
     assert.deepStrictEqual(lines(first, ''), lines(first, '').sort());
+    assert.deepStrictEqual([cart(mapped, 'path'), cart(fault, 'fault')], ['book', 'book']);
+    assert.match(mapped.title, RegExp(`byte [1-9]\\d+ of page ${pages(fault, 'fault')[0].number}$`));
+    for (const [step, role] of [[mapped, 'path'], [cost, 'new']]) {
+        assert.strictEqual(kinds(step, role), 'meta tables root leaf');
+        assert.deepStrictEqual(new Set(step.file), new Set(pages(step, role).map(
+            ({number}) => number)));
+    }
     assert.deepStrictEqual([put.pages, synced.pages], [first.pages, first.pages]);
     assert.strictEqual(kinds(copied, 'new'), 'meta tables root leaf');
     assert.deepStrictEqual(reader.pages.filter(({role}) => role !== 'new').map(
@@ -113,4 +122,25 @@ async function storageLessonHolds(page, simulator) {
     assert.match(`${status} ${stderr}`, /^8 .*cannot write its LMDB file .* set TMPDIR/);
 }
 
-exports.figureTests = [rangesLessonHolds, storageLessonHolds];
+// For each view and quorum, a character for each bar: "." is under 5 ms, and "#" is over 30 ms.
+function readTails() {
+    const mark = (ms) => ms < 5 ? '.' : ms > 30 ? '#' : '?';
+
+    return Object.fromEntries([...document.querySelectorAll('.tail')].map((view) => [
+        view.id.replace('tail-', ''), [...view.querySelectorAll('.seconds')].map(
+            (panel) => [...panel.querySelectorAll('i')].map(
+                (bar) => mark(Number(bar.title.split(' ')[1]))).join('')).join(' ')]));
+}
+
+async function tailLessonHolds(page) {
+    const [{median}, {healthy}, {all}, {aside}] = await stepsOf(page, 'tail', readTails);
+
+    assert.match(median, /^(\.{16} ?){3}$/);
+    assert.match(healthy, /^(\.{16} ){2}\.{4}#{12}$/);
+    assert.match(all, /^(\.{4}#{12} ?){3}$/);
+    assert.match(aside, /^(\.{4}##\S{6}\.{4} ){2}\.{4}#{12}$/);
+    // Short pauses must not add up to a broken link.
+    assert.ok(await page.evaluate('TAIL_LESSON.data.rows.every((row) => row.failed === 0)'));
+}
+
+exports.figureTests = [rangesLessonHolds, storageLessonHolds, tailLessonHolds];

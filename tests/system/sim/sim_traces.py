@@ -266,8 +266,16 @@ class Inputs(unittest.TestCase):
     def test_no_output_replaces_an_input(self):
         (FOLDER / "input").write_text("1\n")
         for command in ("placement --trace input --table-csv", "cluster --trace input --csv",
-                        "cluster --script input --report", "cluster --latency file:input --csv"):
+                        "cluster --script input --report", "cluster --latency file:input --csv",
+                        "cluster --client-leg file:input --csv",
+                        "cluster --script - --trace input --csv",
+                        "placement latency --service file:input --csv",
+                        "placement staleness --sites a,b --pair a-b=file:input --csv"):
             self.assertIn("is an input", run(command + " ./input", status=2))
+        for script in "client-leg file:input", "compare strict, latency=file:input":
+            self.assertIn("is an input", run("cluster --script - --csv input", script, status=2))
+        (FOLDER / "reads.svg").write_text("nodes 3\n")
+        self.assertIn("is an input", run("cluster --script reads.svg --charts .", status=2))
         self.assertEqual((FOLDER / "input").read_text(), "1\n")
 
     def test_wide_tables(self):
@@ -278,6 +286,42 @@ class Inputs(unittest.TestCase):
 
     def test_two_nodes_can_grow_to_four(self):
         self.assertIn("N=2", run("placement movement -n 2 --to 4 --keys 1k"))
+
+    def test_four_nodes_can_shrink_to_two(self):
+        self.assertIn("N=2", run("placement movement -n 4 --to 2 --keys 1k"))
+        self.assertIn("3 replicas", run("placement movement -n 4 --to 2 -N 3", status=2))
+
+    def test_file_names_are_escaped(self):
+        (FOLDER / "é\x1b[2J").write_text("a\nb\n")
+        for command, status in (("placement --repetitions 1 --trace ", 0), ("story ", 2),
+                                ("placement --trace no", 2), ("placement --owners no", 2),
+                                ("cluster --script ", 2), ("cluster --latency file:", 2),
+                                ("placement --csv no/", 8), ("forecast ", 2)):
+            notes = run(command + "é\x1b[2J", status=status, wants_notes=True)
+            self.assertIn("é\\x1b[2J", notes)
+            self.assertNotIn("\x1b", notes)
+
+    def test_ranges_of_a_small_trace_keep_neighbours_together(self):
+        command = "ranges -s key-split -n 5 -N 1 --repetitions 1"
+        scans = [study(command + more, zip(range(2000)))(metric="scan-nodes")[0]
+                 for more in ("", " --vnodes 128")]
+        self.assertTrue(scans[0] < 2.5 and scans[1] > 4.5, scans)
+
+    def test_the_setup_gives_the_means_of_delays(self):
+        cluster = "cluster -n 3 --keys 9 --rate 9 --probes 0 --repetitions 1 -s static "
+        for command in (cluster + "--latency ", cluster + "--leg W=", cluster + "--client-leg ",
+                        cluster + "--script - --latency ",
+                        "placement staleness --trials 100 --legs "):
+            self.assertRegex(" ".join(run(command + "exp:10").split()),
+                             "Setup: .*; exp:10 averages 0.1 ms")
+
+    def test_a_node_that_keeps_pausing_steps_aside(self):
+        script = ("nodes 3\nkeys 50\nrate 200\nseconds 8\ncompare sloppy, step-aside\n"
+                  "at 0s pause n3 for=100ms every=")
+        run("cluster --script - --table-csv aside.csv", script + "300ms")
+        rows = csv.DictReader((FOLDER / "aside.csv").read_text().splitlines())
+        self.assertEqual([float(row["last quarter: reads"]) > 30 for row in rows], [True, False])
+        self.assertIn("a shorter duration", run("cluster --script -", script + "100ms", status=2))
 
     def test_delays_with_a_unit(self):
         def means(delay):

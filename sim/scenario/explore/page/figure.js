@@ -2,12 +2,13 @@
 //
 // The view for lessons that step through one figure. A lesson's name is also the query for its
 // data. Each step has its settings and its paragraphs, and `draw` returns the figure's elements.
-/* global $, update, address, ask, go, drawGuide, nextLesson, RANGES_LESSON, STORAGE_LESSON */
+/* global $, update, address, ask, go, drawGuide, nextLesson */
+/* global RANGES_LESSON, STORAGE_LESSON, TAIL_LESSON */
 /* eslint no-unused-vars: ["error", {"varsIgnorePattern": "^figureView"}] */
 'use strict';
 
 function figureLesson() {
-    return [RANGES_LESSON, STORAGE_LESSON].find(({name}) => name === address.lesson);
+    return [RANGES_LESSON, STORAGE_LESSON, TAIL_LESSON].find(({name}) => name === address.lesson);
 }
 
 function figureStep() {

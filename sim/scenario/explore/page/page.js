@@ -11,7 +11,7 @@
 //   sliders         the Comparison view
 /* global $, element, update, capitalized, state, connectPlayback, connectActions, connectMap */
 /* global LESSONS, ANSWERS, MAP_LESSON, mapView, clusterView, comparisonView */
-/* global RANGES_LESSON, STORAGE_LESSON, figureLesson, figureView */
+/* global RANGES_LESSON, STORAGE_LESSON, TAIL_LESSON, figureLesson, figureView */
 /* eslint no-unused-vars: ["error", {"varsIgnorePattern": "^(ask|amend|offered|draw|next)"}] */
 'use strict';
 
@@ -152,7 +152,8 @@ function drawGuide(paragraphs, action, progress = '') {
 
 function listLessons() {
     const lessons = [MAP_LESSON, RANGES_LESSON, ...LESSONS.map(
-        ({name, text}) => ({name, title: text.slice(2, text.indexOf('\n'))})), STORAGE_LESSON];
+        ({name, text}) => ({name, title: text.slice(2, text.indexOf('\n'))})),
+    STORAGE_LESSON, TAIL_LESSON];
 
     $('lesson').append(
         ...lessons.map(({name, title}, i) => new Option(`${i + 1}. ${title}`, name)),

@@ -12,6 +12,18 @@ const STORAGE_LESSON = {name: 'storage', title: 'What is inside a node?', draw: 
         'A lookup starts at the newer of two meta pages, finds the table of objects, and ' +
         'follows its root to a leaf. Records are sorted by the hash of their key.',
         'The values here are padded, so that four fill a leaf.'],
+    [{scene: 0, file: 'path'},
+        'LMDB has no cache of its own. It maps the whole file into memory with mmap, so a ' +
+        'page\'s address is the start of the map plus its offset in the file.',
+        'A lookup of cart follows the marked pages, and returns a pointer into the leaf. That ' +
+        'takes no system call and no copy: the bytes are those of the kernel\'s page cache.'],
+    [{scene: 0, file: 'fault'},
+        'Suppose that memory is short, and the kernel has evicted that leaf. Touching its ' +
+        'address causes a page fault: the thread stops until the kernel has read the page from ' +
+        'disk.',
+        'One thread serves all requests, so they would all wait. If its file is not fully ' +
+        'cached, a node therefore checks each page first, and loads missing ones in the ' +
+        'background.'],
     [{scene: 1},
         'A client puts cart = pen. The node appends the write to its write-ahead log, and ' +
         'stores it in the memtable, a hash table in memory.',
@@ -27,6 +39,12 @@ const STORAGE_LESSON = {name: 'storage', title: 'What is inside a node?', draw: 
         'up to here is no longer needed.',
         'LMDB never overwrites a page of the current tree. It copies the leaf and every page ' +
         'above it, and shares the other leaves. Writing the other meta page then commits.'],
+    [{scene: 3, file: 'new'},
+        'LMDB survives a crash by itself, so why put a log in front of it? This commit wrote ' +
+        'four whole pages to change one value. It also waits for the disk twice: for the tree, ' +
+        'and then for the meta page.',
+        'The log appends only the writes, and syncs once. Clients wait for that, and the tree ' +
+        'follows in the background, where many keys share each commit.'],
     [{scene: 4},
         'An LMDB read transaction began before that commit, and reads cart after it. It gets ' +
         'book, because it starts from the old root.',
@@ -84,8 +102,25 @@ function pageBox({page, kind, role, lines, x, y, height}) {
             {x: 7, y: TREE.line * (i + 2), class: line.includes(' cart ') ? 'cart' : ''}, line)));
 }
 
-function treePicture(frame) {
-    const sorted = pagesWithRoles(frame).sort((a, b) => a.order.localeCompare(b.order));
+// Marks the pages that a lookup of cart reads. Its leaf gets the given role.
+function pagesOnPath({tree, pointer}, role) {
+    return pagesOf(tree).map((one) => (
+        {...one, role: one.page === pointer.page ? role : one.kind === 'leaf' ? '' : 'path'}));
+}
+
+function filePicture({pages: length, pointer: {page, offset}}, marked, role) {
+    const titles = {
+        path: `The memory map: LMDB returns a pointer to byte ${offset} of page ${page}`,
+        fault: `The memory map, if page ${page} were only on disk`,
+        new: 'The file: the pages that this commit wrote for cart'};
+
+    return element('section', {}, element('h2', {}, titles[role]),
+        element('div', {id: 'file-pages'}, ...Array.from({length}, (_, number) => element('i',
+            {class: marked.find((one) => one.page === number)?.role ?? ''}, number))));
+}
+
+function treePicture(marked) {
+    const sorted = [...marked].sort((a, b) => a.order.localeCompare(b.order));
     const pages = sorted.map((page) => {
         const row = sorted.filter(({level}) => level === page.level);
 
@@ -93,25 +128,27 @@ function treePicture(frame) {
             y: TREE.levels[page.level], height: TREE.line * (page.lines.length + 1.5)};
     });
     const links = pages.flatMap((from) => pages.filter(({page}) => from.to.includes(page)).map(
-        (to) => shape('line', {class: from.role, x1: from.x + TREE.box / 2,
-            y1: from.y + from.height, x2: to.x + TREE.box / 2, y2: to.y})));
+        (to) => shape('line', {class: from.role === 'path' ? to.role : from.role,
+            x1: from.x + TREE.box / 2, y1: from.y + from.height,
+            x2: to.x + TREE.box / 2, y2: to.y})));
 
     return shape('svg', {id: 'tree', viewBox: `0 0 ${TREE.width} ${TREE.height}`, role: 'group',
         'aria-label': 'The pages of the LMDB file'}, ...links, ...pages.map(pageBox));
 }
 
-function drawStore(frame) {
+function drawStore(frame, {file}) {
+    const marked = file && file !== 'new' ? pagesOnPath(frame, file) : pagesWithRoles(frame);
     const {log, memtable, get, snapshot} = frame, pair = ({key, value}) => `${key} = ${value}`;
     const part = (id, title, text) => element('section', {},
         element('h2', {}, title), element('p', {id: `store-${id}`}, text || 'empty'));
     const answer = !get ? 'the node is down' : log.some(({durable}) => !durable)
         ? 'waits for the sync' : snapshot ? `${get}; the old reader gets ${snapshot.value}` : get;
 
-    return [element('div', {class: 'parts'},
+    return [file ? filePicture(frame, marked, file) : element('div', {class: 'parts'},
         part('log', 'Log since the checkpoint', log.map(
             (put) => `${pair(put)} (${put.durable ? 'on disk' : 'not synced'})`).join(', ')),
         part('memtable', 'Memtable', memtable?.map(pair).join(', ') ?? 'lost'),
         part('get', 'Get cart', answer)),
-    treePicture(frame), element('p', {class: 'soft'}, 'These pages are read from a real LMDB ' +
+    treePicture(marked), element('p', {class: 'soft'}, 'These pages are read from a real LMDB ' +
         'file that the node\'s store wrote. Its other tables and its free list are not shown.')];
 }
