@@ -90,7 +90,8 @@ real gossip code; the others use a model of membership.
 
 *movement*
 	The share of all replicas that an event moves, compared with the minimum needed
-	to give each node its fair share, and peak / average after the event.
+	to give each node its fair share, and peak / average after the event. With one
+	value of *--nodes*, the default of *--replicas* shrinks to fit the given events.
 
 *growth*
 	Applies *--steps* to a cluster in order. For each step it gives the replicas
@@ -160,7 +161,8 @@ real gossip code; the others use a model of membership.
 	does. It then gives the mean number of first owners of *--scan* consecutive keys
 	(_scan-nodes_), and the replicas that move when a node joins (_join-moved_). Keys that are
 	all one prefix and a whole number sort by that number. Others sort by their bytes,
-	ignoring ASCII case.
+	ignoring ASCII case. Without *--vnodes*, *key-split* aims at ranges of 200 keys or
+	more, but at 4 to 128 ranges per node.
 
 *loss*
 	The chance that an outage of random nodes destroys all replicas of some data:
@@ -499,6 +501,10 @@ script can balance static shards with the event *balance*.
 	The time that a node needs per message or request. It handles one at a time, so
 	queues form at busy nodes.
 
+*--step-aside*
+	Turn on the nodes' setting *step-aside*. Clients avoid a node as soon as it finds
+	itself slow. A script's totals then also give the worst p99 of the run's last quarter.
+
 *--hedge* none|_MS_
 	The minimum delay before a read asks one more replica. none disables hedged
 	reads. 0 uses the node's default: the 95th percentile of peer latency, and at
@@ -575,6 +581,7 @@ power n1 for=2s             also loses unsynced data
 pause n1 for=1s, resume n1  suspends or resumes a process
 slow n1 factor=10 for=2s    slows a node and its disk
 stall n1 for=1s             stalls a disk
+pause n1 for=1s every=5s    repeats until the run ends; so can stall
 cut eu, cut n1 | n2 for=2s  partitions from all others, or from n2
 oneway n1 | n2 n3 for=2s    blocks the messages that n1 sends
 heal                        ends all partitions

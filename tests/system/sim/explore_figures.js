@@ -135,10 +135,10 @@ function readTails() {
 async function tailLessonHolds(page) {
     const [{median}, {healthy}, {all}, {aside}] = await stepsOf(page, 'tail', readTails);
 
-    assert.match(median, /^(\.{16} ?){3}$/);
-    assert.match(healthy, /^(\.{16} ){2}\.{4}#{12}$/);
-    assert.match(all, /^(\.{4}#{12} ?){3}$/);
-    assert.match(aside, /^(\.{4}##\S{6}\.{4} ){2}\.{4}#{12}$/);
+    assert.match(median, /^(\.{20} ?){3}$/);
+    assert.match(healthy, /^(\.{20} ){2}\.{4}#{16}$/);
+    assert.match(all, /^(\.{4}#{16} ?){3}$/);
+    assert.match(aside, /^(\.{4}##\S{8}\.{6} ){2}\.{4}#{16}$/);
     // Short pauses must not add up to a broken link.
     assert.ok(await page.evaluate('TAIL_LESSON.data.rows.every((row) => row.failed === 0)'));
 }

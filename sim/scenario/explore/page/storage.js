@@ -41,8 +41,8 @@ const STORAGE_LESSON = {name: 'storage', title: 'What is inside a node?', draw: 
         'above it, and shares the other leaves. Writing the other meta page then commits.'],
     [{scene: 3, file: 'new'},
         'LMDB survives a crash by itself, so why put a log in front of it? This commit wrote ' +
-        'four whole pages to change one value. It also waits for the disk twice: for the tree, ' +
-        'and then for the meta page.',
+        'at least four pages to change one value. A commit also waits for the disk twice: for ' +
+        'the tree, and then for the meta page.',
         'The log appends only the writes, and syncs once. Clients wait for that, and the tree ' +
         'follows in the background, where many keys share each commit.'],
     [{scene: 4},

@@ -25,7 +25,8 @@ const TAIL_LESSON = {name: 'tail', title: 'A slow node and the tail', draw: draw
         'of its peers. After a few seconds, it asks clients to use other nodes.',
         'The tail recovers at quorums of 1 and 2. n3 is still a replica, so a quorum of 3 stays ' +
         'slow.',
-        'To try other faults, edit slow-node.txt and run it with quorate-sim cluster --script.'],
+        'To try other faults, copy the script slow-node.txt, and run your version with ' +
+        'quorate-sim cluster.'],
 ]};
 
 const TAIL_VIEWS = {
