@@ -91,7 +91,7 @@ real gossip code; the others use a model of membership.
 *movement*
 	The share of all replicas that an event moves, compared with the minimum needed
 	to give each node its fair share, and peak / average after the event. With one
-	value of *--nodes*, the default of *--replicas* shrinks to fit the given events.
+	value of *--nodes*, the default of *--replicas* shrinks to fit it and *--to*.
 
 *growth*
 	Applies *--steps* to a cluster in order. For each step it gives the replicas

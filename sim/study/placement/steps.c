@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sim/study/placement/steps.h"
 
+#include "base/text.h"
 #include "sim/study/placement/effect.h"
 
 int choose_steps(const struct option_row *row, void *into, const char *text, struct buffer *why)
@@ -39,18 +40,17 @@ static uint32_t fewest_nodes(const struct options *options)
     return fewest;
 }
 
-// The most replicas that fit before and after each of the given events; 0 if one is impossible.
-static uint32_t replicas_for_moves(const struct options *options)
+// The smallest of --nodes and --to.
+static uint32_t fewest_in_moves(const struct options *options)
 {
-    uint32_t nodes = (uint32_t)options->nodes.values[0], replicas = nodes;
-    struct buffer why = {0};
+    uint64_t fewest = (uint64_t)options->nodes.values[0], to;
 
-    for (unsigned i = 0; i < options->event_count && !options->events_default; i++) {
-        while (replicas > 0 && !movement_event_fits(options->events[i], nodes, replicas, &why))
-            replicas -= 1;
+    for (unsigned i = 0; i < options->event_count; i++) {
+        if (strncmp(options->events[i], "to:", 3) == 0 &&
+            text_read_u64(options->events[i] + 3, 1, fewest, &to) == 0)
+            fewest = to;
     }
-    buffer_done(&why);
-    return replicas;
+    return (uint32_t)fewest;
 }
 
 static void drift_suit(struct options *options)
@@ -74,7 +74,7 @@ void steps_suit(struct options *options)
     bool alone = options->asked_count == 1 && options->asked[0]->uses & QUESTION_USES_STEPS;
     bool only_moves = options->asked_count == 1 && options->nodes.count == 1 &&
                       strcmp(options->asked[0]->name, "movement") == 0;
-    uint32_t fewest = only_moves ? replicas_for_moves(options) : fewest_nodes(options);
+    uint32_t fewest = only_moves ? fewest_in_moves(options) : fewest_nodes(options);
 
     if (options->asked_count == 1 && options->asked[0]->uses & QUESTION_USES_CHANGES)
         drift_suit(options);
