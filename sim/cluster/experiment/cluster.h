@@ -26,7 +26,8 @@ int cluster_main(int argc, char **argv);
 //   that begins then.
 extern const struct question question_cluster;
 
-// Runs a script on one thread, and writes what --format json prints into the empty buffer. If the script is invalid, returns false and gives the reason instead.
+// Runs a script on one thread, and writes what --format json prints into the empty buffer.
+// If the script is invalid, returns false and gives the reason instead.
 bool cluster_script_json(const char *text, struct buffer *out);
 
 #endif
