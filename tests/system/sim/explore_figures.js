@@ -95,7 +95,8 @@ async function storageLessonHolds(page, simulator) {
         ['cart = ink (on disk)', 'cart = ink', 'ink']]);
     assert.deepStrictEqual(lines(first, ''), lines(first, '').sort());
     assert.deepStrictEqual([cart(mapped, 'path'), cart(fault, 'fault')], ['book', 'book']);
-    assert.match(mapped.title, RegExp(`byte [1-9]\\d+ of page ${pages(fault, 'fault')[0].number}$`));
+    assert.match(mapped.title,
+        RegExp(`byte [1-9]\\d+ of page ${pages(fault, 'fault')[0].number}$`));
     for (const [step, role] of [[mapped, 'path'], [cost, 'new']]) {
         assert.strictEqual(kinds(step, role), 'meta tables root leaf');
         assert.deepStrictEqual(new Set(step.file), new Set(pages(step, role).map(
