@@ -197,8 +197,8 @@ static void cooling_arm(struct port *port)
                    first->cool_until_ms > now_ms ? first->cool_until_ms - now_ms : 1, 0);
 }
 
-// An admitted request needs several turns of the loop. If each turn also refused the backlog of every
-// connection, the turns would become so long that all admitted requests time out.
+// An admitted request needs several turns of the loop. If each turn also refused the backlog of
+// every connection, the turns would become so long that all admitted requests time out.
 static void on_cooling_timer(uv_timer_t *timer)
 {
     struct port *port = timer->data;
