@@ -115,6 +115,8 @@ struct quorate_status {
     uint64_t slow_verdicts;   /* times that it has become much slower than its peers */
     uint32_t scrub_percent;   /* progress of the running scrub; 100 between scrubs */
     uint64_t scrub_period_ms; /* between two scrubs, at the current pace */
+    /* A line for each faulty link: the peer's id, a space, and flags for cluster status. */
+    const char *link_symptoms;
 };
 
 #endif

@@ -54,6 +54,24 @@ struct relay {
     bool nack; // is still to be sent
     uint64_t end_ms;
     struct heap_item timer;
+    uint64_t target; // name hash
+};
+
+enum { LOSS_CHECKS = 8 };
+
+struct loss_check {
+    uint64_t target; // name hash
+    struct swim_address address;
+    uint64_t due_ms;   // the end of the round; 0: the check is idle
+    uint64_t lossy_ms; // see struct swim_path
+    uint32_t pings;    // in each round
+    uint32_t answers;
+    uint32_t sequence;      // shared by the pings of this round
+    uint32_t last_sequence; // of the previous burst
+    uint32_t rounds;
+    uint32_t lossy_rounds;
+    uint32_t quiet_rounds; // since the last lossy burst, or the member's last ping
+    bool is_one_way;
 };
 
 struct swim {
@@ -95,6 +113,7 @@ struct swim {
     size_t action_capacity;
     struct packet packet; // the datagram being read
     struct swim_counts counts;
+    struct loss_check checks[LOSS_CHECKS];
 };
 
 // swim.c
@@ -137,6 +156,15 @@ bool probe_acknowledged(struct swim *swim, const struct swim_address *from, uint
 void probe_nacked(struct swim *swim, uint32_t sequence);
 void probe_stream_answered(struct swim *swim, uint32_t sequence);
 
+// loss.c
+// The member has answered a probe, but not the first ping.
+void loss_suspect(struct swim *swim, uint64_t target);
+void loss_pinged(struct swim *swim, struct slice name);
+void loss_acknowledged(struct swim *swim, uint32_t sequence);
+void loss_tick(struct swim *swim);
+// Returns the end of the next round, or `other_ms` if that is earlier.
+uint64_t loss_deadline(const struct swim *swim, uint64_t other_ms);
+
 // relay.c
 void relay_ask(struct swim *swim, const struct swim_address *from, const struct message *ask);
 void relay_acknowledged(struct swim *swim, uint32_t sequence);
@@ -146,6 +174,9 @@ void relay_free_all(struct swim *swim);
 
 // spread.c: news about members rides along where there is room.
 void spread_send(struct swim *swim, const struct swim_address *to, const struct message *message);
+// The same without any updates.
+void spread_send_alone(struct swim *swim, const struct swim_address *to,
+                       const struct message *message);
 // Exactly these messages, with a CRC when the member reads it.
 void spread_send_plain(struct swim *swim, const struct swim_member *to, const struct slice *parts,
                        size_t count);

@@ -179,6 +179,7 @@ static void finish(struct swim *swim)
     swim->probe.phase = PROBE_IDLE;
     if (swim->probe.stream_answered) {
         swim->counts.probes_stream++;
+        loss_suspect(swim, swim->probe.target);
         awareness_add(&swim->awareness, -1);
     } else {
         fail(swim);
@@ -218,6 +219,8 @@ bool probe_acknowledged(struct swim *swim, const struct swim_address *from, uint
     if (probe->phase == PROBE_IDLE || probe->sequence != sequence)
         return false;
     note_answer(swim, from);
+    if (probe->phase == PROBE_HELPED)
+        loss_suspect(swim, probe->target);
     swim->buried = 0;
     probe->phase = PROBE_IDLE;
     awareness_add(&swim->awareness, -1);

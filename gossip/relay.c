@@ -33,6 +33,7 @@ void relay_ask(struct swim *swim, const struct swim_address *from, const struct 
     relay->asked_sequence = ask->sequence;
     relay->asker = ask->source.size ? ask->source : *from;
     relay->nack = ask->nack;
+    relay->target = members_hash(&swim->members, ask->node);
     table_set(&swim->relays, relay->sequence, relay);
     relay->end_ms = swim->now_ms + swim->settings.timing.probe_timeout_ms;
     heap_add(&swim->relay_timers, &relay->timer,
@@ -63,6 +64,7 @@ void relay_acknowledged(struct swim *swim, uint32_t sequence)
     if (!relay)
         return;
     answer(swim, relay, MESSAGE_ACK);
+    loss_suspect(swim, relay->target);
     drop(swim, relay);
 }
 

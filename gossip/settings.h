@@ -107,6 +107,7 @@ struct swim_settings {
     // For experiments on what they are good for; else on.
     bool tells_suspects; // with a ping that they are suspected (Lifeguard's buddy system)
     bool doubts; // itself before it accuses many (probe.c), and deaths of whom it heard (rules.c)
+    bool measures_loss; // for swim_path_to; off by default
 };
 
 // Everything set to its default; node_id, address, seed and meta are left to the caller.

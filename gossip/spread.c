@@ -120,6 +120,14 @@ void spread_send(struct swim *swim, const struct swim_address *to, const struct 
     send(swim, to, parts, count, false);
 }
 
+void spread_send_alone(struct swim *swim, const struct swim_address *to,
+                       const struct message *message)
+{
+    struct slice part = spread_encode(swim, message);
+
+    send(swim, to, &part, 1, false);
+}
+
 static bool reads_crc(const struct swim_member *member)
 {
     return member->version[VERSION_MAX] >= 5;

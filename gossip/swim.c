@@ -273,13 +273,19 @@ static void take_ping(struct swim *swim, const struct swim_address *from,
                       const struct message *ping)
 {
     struct message ack = {.type = MESSAGE_ACK, .sequence = ping->sequence};
+    const struct swim_address *to = ping->source.size ? &ping->source : from;
 
     note_speaker(swim, from, ping->source_node);
 
     // A ping for another name reached whoever has its address now: silence is the right answer.
     if (ping->node.size && !slice_equal(ping->node, member_name(swim->self)))
         return;
-    spread_send(swim, ping->source.size ? &ping->source : from, &ack);
+    if (!ping->node.size && swim->settings.measures_loss) {
+        spread_send_alone(swim, to, &ack);
+        return;
+    }
+    spread_send(swim, to, &ack);
+    loss_pinged(swim, ping->source_node);
 }
 
 static void take_user_message(struct swim *swim, const struct swim_address *from,
@@ -303,6 +309,7 @@ static void take_message(struct swim *swim, const struct swim_address *from,
         relay_ask(swim, from, message);
         break;
     case MESSAGE_ACK:
+        loss_acknowledged(swim, message->sequence);
         if (!probe_acknowledged(swim, from, message->sequence))
             relay_acknowledged(swim, message->sequence);
         break;
@@ -403,6 +410,7 @@ void swim_tick(struct swim *swim, uint64_t now_ms)
         rules_suspicion_due(swim, first_suspect(swim));
     if (probe_deadline(swim) <= swim->now_ms)
         probe_tick(swim);
+    loss_tick(swim);
     if (swim->exchange_due_ms <= swim->now_ms)
         stream_exchange_due(swim);
     if (swim->gossip_due_ms <= swim->now_ms)
@@ -542,7 +550,7 @@ static uint64_t earlier(uint64_t a, const struct heap *heap)
 
 uint64_t swim_deadline(const struct swim *swim)
 {
-    uint64_t deadline = probe_deadline(swim);
+    uint64_t deadline = loss_deadline(swim, probe_deadline(swim));
 
     if (swim->left)
         return UINT64_MAX;

@@ -243,20 +243,29 @@ static void write_topology(const struct report *report, struct buffer *out)
 
 static void write_agreement(const struct report *report, struct buffer *out)
 {
-    size_t answered = report->survey->answered, silent = 0;
+    size_t answered = report->survey->answered;
+    const struct diagnosis *diagnosis = &report->diagnosis;
+    bool *is_silent = arena_new(diagnosis->arena, diagnosis->count * sizeof *is_silent);
+    struct name_list silent;
 
     for (size_t i = 0; i < report->count && report->survey->is_widened; i++) {
         const struct observed *seen = report->rows[i].seen;
 
-        silent += seen->state == MEMBER_ALIVE && seen->was_asked && !seen->has_answered;
+        is_silent[i] = seen->state == MEMBER_ALIVE && seen->was_asked && !seen->has_answered;
     }
-    if (silent)
-        buffer_add_format(out, "; %zu of those alive did not answer", silent);
+    silent = diagnosis_names(diagnosis, is_silent);
+    for (size_t i = 0; i < report->count; i++) {
+        if (is_silent[i] && !diagnosis->members[i].name) // it is not in the topology
+            name_list_add(&silent, row_name(&report->rows[i]));
+    }
+    if (silent.count)
+        buffer_add_format(out, "; %s did not answer this query", silent.text);
     if (answered < report->survey->count)
         buffer_add_format(out, "; %zu of %zu queried members answered", answered,
                           report->survey->count);
     if (answered > 1 && report->disputed)
-        buffer_add_format(out, "; the queried members disagree about %zu", report->disputed);
+        buffer_add_format(out, "; the queried members disagree about %zu state%s", report->disputed,
+                          plural(report->disputed));
     else if (answered > 1)
         buffer_add_format(out, "; the %zu queried members agree", answered);
     if (report->shown_count < report->count)
@@ -355,12 +364,12 @@ static const char *const colors[] = {
     [MEMBER_LEFT] = "\033[2m",
 };
 
-// Long texts give way before columns do, the name last of all.
+// Long texts give way before columns do, the name last of all. Zones differ at their ends.
 static unsigned least_of(enum column column)
 {
-    bool is_long = column == COLUMN_TAGS || column == COLUMN_BUILD || column == COLUMN_ZONE;
+    bool is_long = column == COLUMN_TAGS || column == COLUMN_BUILD;
 
-    return column == COLUMN_NAME ? 16 : is_long ? 8 : 0;
+    return column == COLUMN_NAME ? 16 : column == COLUMN_ZONE ? 26 : is_long ? 8 : 0;
 }
 
 void grid_write(const struct report *report, const struct grid_look *look, struct buffer *out)
@@ -383,6 +392,10 @@ void grid_write(const struct report *report, const struct grid_look *look, struc
             if (text.size)
                 cells[i].text = arena_text(&arena, "%.*s", (int)text.size, (char *)text.data);
         }
+        // The member's own answer settles a dispute. Scripts still get the question mark.
+        if (look->is_terminal && report->shown[at]->seen->has_answered &&
+            !row_is_stalled(report->shown[at]))
+            cells[COLUMN_STATE].text = state_word(report->shown[at]->seen->state);
         cells[COLUMN_STATE].colour =
             colors[row_is_stalled(report->shown[at]) ? MEMBER_SUSPECT
                                                      : report->shown[at]->seen->state];

@@ -308,10 +308,11 @@ static void write_found(const struct found *found, void *data)
 void diff_write(const struct diff *diff, const struct report *report, const struct grid_look *look,
                 struct buffer *out)
 {
-    static const struct sheet_column columns[] = {{"", "MEMBER", SHEET_TEXTS, 0, 12},
-                                                  {"", "CELL", SHEET_TEXTS, 0, 0},
-                                                  {"", "VALUE", SHEET_TEXTS, 0, 22},
-                                                  {"", "TOLD BY", SHEET_TEXTS, 0, 10}};
+    const struct sheet_column columns[] = {
+        {"", "MEMBER", SHEET_TEXTS, 0, 12},
+        {"", look->is_terminal ? "FIELD" : "CELL", SHEET_TEXTS, 0, 0},
+        {"", "VALUE", SHEET_TEXTS, 0, 22},
+        {"", look->is_terminal ? "REPORTED BY" : "TOLD BY", SHEET_TEXTS, 0, 10}};
     struct arena arena = {0};
     struct writing writing = {.report = report, .sheet.arena = &arena};
 

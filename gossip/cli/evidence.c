@@ -24,8 +24,17 @@ static void answer_take(const struct report *report, const struct teller *teller
                                        [MEMBER_DEAD] = REACH_LOST,
                                        [MEMBER_LEFT] = REACH_STOPPED};
     struct reader links = reader_of(teller->load.links);
+    struct slice lines = teller->load.symptoms;
     enum reach reach;
+    uint64_t peer;
+    uint8_t symptoms;
 
+    while (link_symptoms_next(&lines, &peer, &symptoms)) {
+        const struct row *row = report_row_of(report, peer);
+
+        if (row)
+            member->symptoms[row - report->rows] = symptoms;
+    }
     member->contact = CONTACT_ANSWERED;
     member->has_links = teller->load.links.size > 0;
     member->certificate_end_ms = teller->load.certificate_end_ms;
@@ -91,6 +100,29 @@ static void topology_take(struct report *report, const struct node_load *load)
     diagnosis->shards = (uint32_t)(places / load->replicas);
 }
 
+// A loopback address is right for a pool on one machine. It is wrong if the pool has members
+// elsewhere that miss this one, or if several claim the address that Debian gives to a host's name.
+static bool is_on_loopback(const struct report *report, const struct observed *seen)
+{
+    bool is_host_name =
+        memcmp(seen->address.bytes, (uint8_t[]){127, 0, 1, 1}, SWIM_ADDRESS_V4) == 0;
+    bool is_missed = seen->state != MEMBER_ALIVE || seen->disputed;
+
+    if (!swim_address_is_loopback(&seen->address) || seen->state == MEMBER_LEFT)
+        return false;
+    for (size_t i = 0; i < report->count; i++) {
+        const struct observed *other = report->rows[i].seen;
+
+        if (other == seen || other->state == MEMBER_LEFT || !observed_has_address(other))
+            continue;
+        if (swim_address_is_loopback(&other->address)
+                ? is_host_name && swim_address_equal(&other->address, &seen->address)
+                : is_host_name || is_missed)
+            return true;
+    }
+    return false;
+}
+
 void report_diagnose(struct report *report)
 {
     const struct node_load *newest = newest_find(report);
@@ -111,6 +143,8 @@ void report_diagnose(struct report *report)
             answer_take(report, row->teller, member);
         else if (row->seen->was_asked)
             member->contact = row->seen->has_refused ? CONTACT_REFUSED : CONTACT_SILENT;
+        member->host = row->meta.host;
+        member->is_on_loopback = !row->observer && is_on_loopback(report, row->seen);
         member->slow = row->seen->state <= MEMBER_SUSPECT ? row->meta.slow : 0;
         has_witness |= member->name && member->contact == CONTACT_ANSWERED;
     }

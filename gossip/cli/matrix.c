@@ -30,17 +30,20 @@ static bool are_alike(const struct diagnosis *diagnosis, uint32_t a, uint32_t b)
 void matrix_write(const struct diagnosis *diagnosis, const struct grid_look *look,
                   struct buffer *out)
 {
-    struct name_list names[GROUPS_MAX + 1] = {0}; // the last has those that do not fit
+    bool *groups[GROUPS_MAX + 1]; // the last has those that do not fit
     struct sheet sheet = {.arena = diagnosis->arena};
     uint32_t first[GROUPS_MAX], count = 0;
+    struct name_list rest;
 
+    for (uint32_t i = 0; i <= GROUPS_MAX; i++)
+        groups[i] = arena_new(sheet.arena, diagnosis->count * sizeof(bool));
     sheet_column(&sheet, &(struct sheet_column){"", "FROM \\ TO", SHEET_TEXTS, 0, 16});
     for (uint32_t i = 0; i < diagnosis->sorted_count; i++) {
         uint32_t member = diagnosis->sorted[i], group = 0;
 
         while (group < count && !are_alike(diagnosis, first[group], member))
             group++;
-        name_list_add(&names[group], diagnosis->members[member].name);
+        groups[group][member] = true;
         if (group < count || count == GROUPS_MAX)
             continue;
         first[count++] = member;
@@ -51,11 +54,13 @@ void matrix_write(const struct diagnosis *diagnosis, const struct grid_look *loo
     for (uint32_t from = 0; from < count; from++) {
         struct sheet_cell *cells = sheet_line(&sheet);
 
-        cells[0].text = arena_text(sheet.arena, "%c: %s", 'A' + (int)from, names[from].text);
+        cells[0].text = arena_text(sheet.arena, "%c: %s", 'A' + (int)from,
+                                   diagnosis_names(diagnosis, groups[from]).text);
         for (uint32_t to = 0; to < count; to++)
             cells[1 + to].text = cell_of(diagnosis, first[from], first[to]);
     }
     sheet_write(&sheet, &(struct sheet_look){.columns = (unsigned)look->width}, out);
-    if (names[GROUPS_MAX].count)
-        buffer_add_format(out, "not shown: %s\n", names[GROUPS_MAX].text);
+    rest = diagnosis_names(diagnosis, groups[GROUPS_MAX]);
+    if (rest.count)
+        buffer_add_format(out, "not shown: %s\n", rest.text);
 }

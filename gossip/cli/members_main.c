@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // quorate-members: who is in the ring, and who answers. It asks as an observer, which tells the
 // other side nothing and leaves no trace there. Answers are laid side by side and printed once.
+#include "base/check.h"
 #include "base/err.h"
 #include "base/sheet.h"
 #include "base/signals.h"
+#include "base/text.h"
 #include "gossip/cli/column.h"
 #include "gossip/cli/diff.h"
 #include "gossip/cli/options.h"
@@ -14,6 +16,7 @@
 #include <inttypes.h>
 #include <locale.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -21,8 +24,19 @@
 
 enum { FURTHER_MS = 1000 }; // for further members, once one has answered
 
-static bool answers_disagree(const struct survey *survey)
+// Whether the answers disagree, or report a flaky link, of which either end could be the cause.
+static bool is_ambiguous(const struct survey *survey)
 {
+    for (size_t i = 0; i < survey->count; i++) {
+        struct slice lines = survey->tellers[i].load.symptoms;
+        uint64_t peer;
+        uint8_t symptoms;
+
+        while (link_symptoms_next(&lines, &peer, &symptoms)) {
+            if (symptoms & (SYMPTOM_LOSS | SYMPTOM_TIMEOUTS))
+                return true;
+        }
+    }
     for (size_t i = 0; i < survey->all.count; i++) {
         if (survey->all.rows[i].disputed)
             return true;
@@ -30,9 +44,54 @@ static bool answers_disagree(const struct survey *survey)
     return false;
 }
 
+static bool has_quit(const struct survey_how *how)
+{
+    return how->ask.aside && !how->ask.aside->ready(how->ask.aside->data);
+}
+
+static void known_ask(struct survey *survey, const struct observation *known,
+                      const struct survey_how *how)
+{
+    struct arena arena = {0};
+    const char **addresses = arena_new(&arena, known->count * sizeof *addresses);
+    size_t count = 0;
+
+    for (const struct observed *row = known->rows; row < known->rows + known->count; row++) {
+        if (row->state <= MEMBER_SUSPECT)
+            addresses[count++] =
+                swim_address_text(&row->address, arena_new(&arena, SWIM_ADDRESS_TEXT));
+    }
+    survey_ask_instead(survey, addresses, count, how);
+    arena_done(&arena);
+}
+
+// Tries the hosts of the client endpoints at the default gossip port.
+static void endpoints_ask(struct survey *survey, const char *endpoints,
+                          const struct survey_how *how)
+{
+    char *list = memory_text(endpoints), *rest = list, *endpoint, host[256];
+    struct buffer addresses = {0};
+    struct arena arena = {0};
+    uint16_t port;
+
+    while ((endpoint = strsep(&rest, ", "))) {
+        const char *address;
+
+        if (!*endpoint || text_read_address(endpoint, ASK_PORT, host, &port))
+            continue;
+        address = arena_text(&arena, strchr(host, ':') ? "[%s]" : "%s", host);
+        buffer_add(&addresses, &address, sizeof address);
+    }
+    survey_ask_instead(survey, (void *)addresses.data, addresses.size / sizeof(char *), how);
+    buffer_done(&addresses);
+    arena_done(&arena);
+    free(list);
+}
+
 // Scripts get the view of the addresses that they gave, unless they ask for more. --wait makes no
-// query that its condition does not need.
-static void survey_make(struct survey *survey, const struct options *options, struct survey_how how)
+// query that its condition does not need. `known` has the members of an earlier answer, or is NULL.
+static void survey_make(struct survey *survey, const struct options *options, struct survey_how how,
+                        const struct observation *known)
 {
     bool waits = options->given & GIVEN_WAIT, asks_all = options->all || options->diff;
     bool may_widen = !waits && options->format == FORMAT_TABLE;
@@ -41,16 +100,20 @@ static void survey_make(struct survey *survey, const struct options *options, st
     if (hurries && options->is_terminal && (asks_all || may_widen))
         how.ask.after_first_ms = FURTHER_MS;
     survey_ask(survey, options->addresses, options->count, &how);
+    if (!survey->answered && known && !has_quit(&how))
+        known_ask(survey, known, &how);
+    if (!survey->answered && options->endpoints && !has_quit(&how))
+        endpoints_ask(survey, options->endpoints, &how);
     // A script's exit code depends on the members that are alive, so they get the whole timeout.
     if (hurries && asks_all && !options->is_terminal)
         survey_ask_rest(survey, SURVEY_LIVE, &how);
     if (hurries)
         how.ask.timeout_ms = FURTHER_MS;
-    if (how.ask.aside && !how.ask.aside->ready(how.ask.aside->data))
-        return; // the user has quit
+    if (has_quit(&how))
+        return;
     if (asks_all)
         survey_ask_rest(survey, waits ? SURVEY_LIVE : SURVEY_ALL, &how);
-    else if (may_widen && (options->is_terminal || answers_disagree(survey)))
+    else if (may_widen && (options->is_terminal || is_ambiguous(survey)))
         survey_ask_rest(survey, SURVEY_OPTIONAL, &how);
     survey_finish(survey);
 }
@@ -60,7 +123,7 @@ static void survey_make(struct survey *survey, const struct options *options, st
 // The table again and again, on all of the terminal.
 //
 // Keys are heard while answers are waited for: the last report is drawn again at once. When nobody
-// answers, the last report stays, under a line that says so.
+// answers, the last table stays without its verdict, under a line that says so.
 
 enum {
     EXIT_DEGRADED = 3,
@@ -145,7 +208,7 @@ static void draw_state(const struct watch *watch, const struct grid_look *look, 
     }
     buffer_done(&text);
     draw_problems(watch->failed.count ? &watch->failed : &watch->seen, look, out);
-    if (watch->seen_us)
+    if (watch->seen_us && !watch->failed.count)
         grid_write_verdict(&watch->report, look, out);
 }
 
@@ -289,7 +352,7 @@ static void ask_round(struct watch *watch)
     struct survey_how how = {.ask = {&options->guard, options->timeout_ms, &aside, 0}};
     struct survey survey = {0};
 
-    survey_make(&survey, options, how);
+    survey_make(&survey, options, how, watch->seen_us ? &watch->seen.all : NULL);
     survey_done(&watch->failed);
     if (watch->quit) {
         survey_done(&survey);
@@ -418,7 +481,7 @@ static int run_once(const struct options *options)
     struct report report;
     int code;
 
-    survey_make(&survey, options, how);
+    survey_make(&survey, options, how, NULL);
     report_make(&report, &survey, &options->filter);
     print_problems(&survey);
     print_report(&report, options->diff ? &diff : NULL, options);
@@ -455,7 +518,7 @@ static int try_once(const struct options *options, uint64_t timeout_ms, bool las
     bool over;
     int code;
 
-    survey_make(&survey, options, how);
+    survey_make(&survey, options, how, NULL);
     report_make(&report, &survey, &options->filter);
     over = wait_is_over(&report, options);
     code = over ? 0 : survey.answered ? EXIT_DEGRADED : err_exit(ERR_CONNECT);

@@ -174,13 +174,19 @@ void members_options_read(int argc, char **argv, struct options *options)
         .version = PROGRAM,
         .arguments = "[HOST[:PORT]...]",
         .text =
-            "Shows the members of a gossip pool, and names crashes, partitions and broken links. "
+            "Shows the members of a gossip pool, and names crashes, partitions and flaky links. "
             "It asks the given gossip addresses (default 127.0.0.1:7401) and, on a terminal, "
-            "every other member.\vQueries are read-only and do not join the pool. A ? marks a "
+            "every other member.\vIf the default address does not answer on a terminal, the hosts "
+            "in QUORATE_ENDPOINTS are tried at port 7401. Queries are read-only and do not join "
+            "the pool. A ? marks a "
             "state on which the answers disagree.\n\n"
             "Exit status: 0 healthy (--wait: COUNT members are alive; --diff: no differences); 2 "
             "usage error; 3 a fault is named, a member is suspect or dead, epochs or views "
             "differ, or an address does not answer; 5 no address answers.",
+        .examples = "quorate-members 127.0.0.1:7401    # show the members, and name any fault\n"
+                    "quorate-members --all -f json     # ask every member, for a script",
+        .outline = "watch all diff wait format\nFilters: state zone region name\n"
+                   "Security: secrets key-file key label\nOther options: *",
         .tables = {{rows, options, .marks = &options->given}}};
     static char loopback[] = "127.0.0.1:7401", *local[] = {loopback};
     const char *no_color = getenv("NO_COLOR"), *secrets = getenv("QUORATE_SECRETS");
@@ -201,6 +207,9 @@ void members_options_read(int argc, char **argv, struct options *options)
     if (options->timeout_ms == 0)
         options->timeout_ms = options->given & GIVEN_WAIT ? WAIT_MS : TIMEOUT_MS;
     options->is_terminal = isatty(STDOUT_FILENO);
+    // A script may rely on the default address to check the local node.
+    if (options->is_terminal && options->addresses == local && !(options->given & GIVEN_WAIT))
+        options->endpoints = getenv("QUORATE_ENDPOINTS");
     if (!options->is_terminal || (no_color && no_color[0]))
         options->no_color = true;
 }

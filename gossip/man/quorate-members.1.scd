@@ -16,21 +16,23 @@ Queries members at their gossip addresses (default 127.0.0.1:7401), in parallel,
 shows the membership that they report. Queries are read-only and do not join the
 pool. Any pool that uses the memberlist protocol can be queried, including those
 of Serf and Consul. Members that are not quorate nodes show their tags, and _-_ in
-the columns that do not apply.
+the columns that do not apply. On a terminal, if the default address does not answer, the hosts in
+*QUORATE_ENDPOINTS* are tried at port 7401, except with *--wait*.
 
 For a table on a terminal, it also queries every other member, including those that are
-reported dead. It does so for a table in a pipe only if the given addresses disagree. A member
+reported dead. It does so for a table in a pipe only if the given addresses disagree or report a flaky link. A member
 that answers is alive. One that does not is no fault as long as the other members reach it.
 
 The first line starts with _healthy_ or _degraded_, and names any fault: a member that is down
-or has stopped, a partition, a lost or one-way link, a blocked peer port, or an expired certificate.
+or has stopped, a partition, a lost or one-way link, packet loss, links that keep timing out, a blocked peer or
+gossip port, an advertised loopback address, a release that is too old, or an expired certificate.
 The summary ends with a warning if a node is much slower than its peers, which changes no exit status.
-Lines labelled _impact_, _action_ and _warning_ say what clients lose, what to do, and which
+Lines labelled _impact_, _action_ and _warning_ say what clients lose, what to do, which links had trouble in the last minute, and which
 certificates expire within 30 days. In a pipe they go to stderr, and the summary is one line, which
 also counts the owners that are down and the shards without a quorum. The summary gives the
 number of members in each state, the topology epoch of the live members, and
 whether the queried members agree. A _?_ marks a state on which the queried
-members disagree, or a member that some of them do not know. A member of the
+members disagree, or a member that some of them do not know; a terminal omits it if that member answered. A member of the
 topology keeps its row for as long as it is down.
 
 # COLUMNS
@@ -89,6 +91,7 @@ dropped from the end of this list. Without a terminal, the width is COLUMNS, or
 *-w*, *--watch*
 	Refresh the table continuously, full screen. Keys: _q_ quits, _h_ lists
 	the letters that sort by a column, _r_ reverses, arrows and page keys scroll.
+	If no given address answers, the members of the last answer are queried.
 
 *-i*, *--interval*=TIME
 	Refresh interval for *--watch*. Default: 1s.
@@ -146,7 +149,8 @@ _members_
 
 _diagnosis_
 	The _summary_, which is empty without a fault. _faults_, each with its _members_ and a _kind_: partition,
-	down, silent (down or cut off), unreachable, stopped, starting, peer_port, lost_link, one_way_link, certificate or,
+	down, silent (down or cut off), unreachable, stopped, starting, loopback, old_release, packet_loss, link_timeouts,
+	gossip_port, peer_port, lost_link, one_way_link, certificate or,
 	in *quorate cluster status*, no_answer. During a fault, the _sides_ that can serve requests
 	separately, each with its _members_ that answered and its number of shards _without_quorum_, if known. _notes_, each with a _label_ and a _text_.
 

@@ -143,6 +143,26 @@ void survey_ask(struct survey *survey, char *const *addresses, size_t count,
     free(questions);
 }
 
+void survey_ask_instead(struct survey *survey, const char *const *addresses, size_t count,
+                        const struct survey_how *how)
+{
+    struct question *questions = memory_new((count + 1) * sizeof *questions);
+    struct ask_how ask = how->ask;
+
+    ask.after_first_ms = 1;
+    for (size_t i = 0; i < count; i++)
+        questions[i].text = addresses[i];
+    ask_all(&ask, questions, count);
+    for (size_t i = 0; i < count; i++) {
+        if (!survey->answered && !questions[i].err) {
+            survey_done(survey);
+            survey_take(survey, &questions[i], how->look);
+        }
+        buffer_done(&questions[i].answer);
+    }
+    free(questions);
+}
+
 static const struct teller *teller_at(const struct survey *survey,
                                       const struct swim_address *address)
 {

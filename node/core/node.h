@@ -190,6 +190,9 @@ bool node_may_be_strict(const struct node *node, struct slice name);
 // of EXPOSED(...). The status reports those that apply, and when the certificate expires.
 void node_set_exposures(struct node *node, uint32_t exposures, uint64_t certificate_end_ms);
 
+// Sets status.link_symptoms. The node borrows the lines until the next call.
+void node_set_link_symptoms(struct node *node, struct slice lines);
+
 // Lets the reply to a forwarded request wait for its link. The ACTION_SEND of a reply that has
 // waited has no `reply`; its `payload` is the output of `encode`.
 void node_set_encoder(struct node *node, void (*encode)(const struct message *, struct buffer *));

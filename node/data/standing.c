@@ -48,3 +48,20 @@ bool round_trip_next(struct slice *rest, struct round_trip *out)
     }
     return false;
 }
+
+void link_symptoms_add(struct buffer *lines, uint64_t peer, unsigned symptoms)
+{
+    if (symptoms)
+        round_trip_add(lines, (struct round_trip){peer, symptoms});
+}
+
+bool link_symptoms_next(struct slice *rest, uint64_t *peer, uint8_t *symptoms)
+{
+    struct round_trip line;
+
+    if (!round_trip_next(rest, &line))
+        return false;
+    *peer = line.peer;
+    *symptoms = (uint8_t)line.us;
+    return true;
+}

@@ -47,6 +47,22 @@ void round_trip_add(struct buffer *lines, struct round_trip trip);
 // Takes the next line from `rest`; false at the end. Malformed lines are skipped.
 bool round_trip_next(struct slice *rest, struct round_trip *out);
 
+// What a member has noticed about its link to another. "Recent" means within the last minute.
+enum symptom {
+    SYMPTOM_LOSS = 1, // some packets are lost
+    SYMPTOM_RECENT_LOSS = 2,
+    SYMPTOM_TIMEOUTS = 4, // the link keeps timing out, although each handshake succeeds
+    SYMPTOM_RECENT_TIMEOUTS = 8,
+    SYMPTOM_RECENT_RESETS = 16,
+    SYMPTOM_NO_GOSSIP = 32,   // the link is up and the peer sends pings, but it answers none
+    SYMPTOM_GOSSIP_ONLY = 64, // the peer has sent gossip since the link went down
+    SYMPTOM_OLD_RELEASE = 128 // the link is down because the peer's release is too old
+};
+
+// The lines of status.link_symptoms have the format of round trips.
+void link_symptoms_add(struct buffer *lines, uint64_t peer, unsigned symptoms);
+bool link_symptoms_next(struct slice *rest, uint64_t *peer, uint8_t *symptoms);
+
 // Whether so many living owners of a shard are too few for a quorum.
 static inline bool owners_are_short(uint32_t living, uint32_t replicas)
 {

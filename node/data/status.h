@@ -105,7 +105,8 @@
     X(slow_cause, WORD, "", NODE, "why it is slower than its peers: disk, cpu, network or none")   \
     X(slow_verdicts, TOTAL, "", NONE, "times that the node has become much slower than its peers") \
     X(scrub_percent, U32, "", NONE, "progress of the running scrub; 100 between scrubs")           \
-    X(scrub_period_ms, U64, "ms", NONE, "between two scrubs, at the current pace")
+    X(scrub_period_ms, U64, "ms", NONE, "between two scrubs, at the current pace")                 \
+    X(link_symptoms, TEXT, "", NONE, "a line for each faulty link: the peer's id, a space, flags")
 
 enum { STATUS_PING = 7 };
 

@@ -33,6 +33,7 @@ static const bool left_out[STATUS_ROWS] = {
     [STATUS_ROW_round_trips] = true, // a line for each member
 
     [STATUS_ROW_certificate_end_ms] = true, // only with TLS: metrics_write_process
+    [STATUS_ROW_link_symptoms] = true,      // a line for each faulty link
 };
 
 // ---- parts of a line ----------------------------------------------------------------------------

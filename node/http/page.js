@@ -106,6 +106,7 @@ const TROUBLES = {
     'unreachable': 'cannot be reached',
     'no answer': 'did not answer within a second',
     'cut off': 'cannot connect to some members; quorate cluster status says why',
+    'unreliable network': 'has unreliable links to other members',
     'certificate expired': 'has an expired certificate',
     'answers': 'answers, but gossip does not report it as alive',
     'disk stalled': 'has a disk that is hung or very slow',
@@ -313,7 +314,7 @@ function stateOf({role, trouble, state, owner, reachable}) {
         return ['removed', ''];
     if (!owner)
         return [cluster.epoch ? `${word}, not in the cluster` : word, ''];
-    if (trouble === 'unreachable' && (state === 'dead' || state === 'left'))
+    if (trouble === 'unreachable' && state === 'left')
         return [word, 'bad'];
     return [trouble || state, !trouble ? '' : reachable ? 'warn' : 'bad'];
 }
@@ -472,7 +473,7 @@ function tellShard() {
     const who = (owner) => {
         const {name, reachable} = cluster.members[owner];
 
-        return reachable ? plain(name) : `${plain(name)} (silent)`;
+        return reachable ? plain(name) : `${plain(name)} (unreachable)`;
     };
 
     say($('owners'), !owners ? `Shards are numbered 0 to ${table.owners.length - 1}.` :
@@ -495,7 +496,7 @@ function showShards(members) {
         drawBands(members);
     drawn = key;
     members.forEach(({id, name, reachable}) => {
-        say(bands.get(id).button.lastChild, plain(name) + (reachable ? '' : ' (silent)'));
+        say(bands.get(id).button.lastChild, plain(name) + (reachable ? '' : ' (unreachable)'));
         mark(bands.get(id).button, 'title', name);
         mark(bands.get(id).button, 'aria-pressed', chosen === id);
     });

@@ -229,6 +229,7 @@ static const struct topology *on_load(void *data, struct node_load *load)
     load->keys = totals.keys;
     load->bytes = totals.bytes;
     load->unknown = totals.unknown;
+    load->symptoms = buffer_slice(&service->links.symptoms);
     load->certificate_end_ms = service->loop.hub.tls ? service->loop.hub.tls->end_ms : 0;
     load->lag = node_region_lag(service->loop.turn.node);
     load->in_flight = node_in_flight(service->loop.turn.node);
@@ -305,6 +306,7 @@ static void on_sweep(void *data)
     if (service->announce_ms && service->loop.hub.now_ms >= service->announce_ms)
         announce(service);
     ring_sweep(&service->ring);
+    links_sweep(&service->links, service->ring.swim);
     admin_sweep(&service->admin);
     access_keys_sweep(&service->logins.keys);
     known_saver_sweep(&service->saver, &service->known, service->loop.hub.now_ms);

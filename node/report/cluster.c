@@ -151,12 +151,21 @@ static bool mentions(struct slice why, const char *text)
 }
 
 // A status lists only the links that are down.
-static void links_read(struct diagnosis *diagnosis, uint32_t from, struct slice rest,
+static void links_read(struct diagnosis *diagnosis, uint32_t from, const struct status *status,
                        const struct table *by_id)
 {
     uint8_t *reach = diagnosis->members[from].reach;
+    struct slice rest = status->link_symptoms;
     struct link_down link;
+    uint8_t symptoms;
 
+    while (link_symptoms_next(&rest, &link.peer, &symptoms)) {
+        const struct diagnosed_member *to = table_find(by_id, link.peer);
+
+        if (to)
+            diagnosis->members[from].symptoms[to - diagnosis->members] = symptoms;
+    }
+    rest = status->links_why;
     memset(reach, REACH_LINKED, diagnosis->count);
     while (link_down_next(&rest, &link)) {
         struct diagnosed_member *to = table_find(by_id, link.peer);
@@ -189,6 +198,7 @@ static void statuses_diagnose(struct cluster_report *report)
         if (!member->is_expected)
             continue;
         input->name = cluster_member_name(member);
+        input->host = member->view.member.host;
         input->contact = !member->err        ? CONTACT_ANSWERED
                          : member->was_asked ? CONTACT_SILENT
                                              : CONTACT_UNASKED;
@@ -203,7 +213,7 @@ static void statuses_diagnose(struct cluster_report *report)
     }
     for (uint32_t i = 0; i < diagnosis->count; i++) {
         if (diagnosis->members[i].has_links)
-            links_read(diagnosis, i, report->members[i].status.links_why, &by_id);
+            links_read(diagnosis, i, &report->members[i].status, &by_id);
     }
     table_done(&by_id);
     diagnose(diagnosis);
@@ -247,6 +257,9 @@ void cluster_report_evaluate(struct cluster_report *report)
         if (member->is_expected &&
             faults_include(report->diagnosis.members[i].faults, FAULT_CERTIFICATE))
             member->trouble = "certificate expired";
+        if (!*member->trouble && member->is_expected &&
+            report->diagnosis.members[i].faults & FAULTS_FLAKY)
+            member->trouble = "unreliable network";
         if (!*member->trouble && report->moves_are_stalled && has_move(topology, i))
             member->trouble = "stalled";
         member->is_catching_up = member->is_expected && is_behind(&member->status);

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Each step explains some of the links that are down, and leaves the others to the next: members
-// that are not running or have just started, a partition, blocked peer ports, and single links.
+// Each step explains some of the links that are down, and leaves the others to the next: known
+// causes, members that are not running or have just started, a partition, blocked peer ports, and
+// single links.
 #include "node/report/diagnosis.h"
 
 #include "node/data/process.h"
+#include "node/report/causes.h"
 
 #include <stdlib.h>
 
@@ -14,7 +16,10 @@ struct diagnosis diagnosis_begin(uint32_t count, struct arena *arena)
     diagnosis.members = arena_new(arena, count * sizeof *diagnosis.members);
     diagnosis.sorted = arena_new(arena, count * sizeof *diagnosis.sorted);
     for (uint32_t i = 0; i < count; i++)
-        diagnosis.members[i].reach = arena_new(arena, count);
+        diagnosis.members[i] = (struct diagnosed_member){.reach = arena_new(arena, count),
+                                                         .symptoms = arena_new(arena, count),
+                                                         .host = "",
+                                                         .node = i};
     return diagnosis;
 }
 
@@ -23,6 +28,22 @@ static int by_name(const void *a, const void *b, void *data)
     const struct diagnosed_member *members = data;
 
     return strverscmp(members[*(const uint32_t *)a].name, members[*(const uint32_t *)b].name);
+}
+
+// A node's first process sorts before its others.
+static void processes_group(struct diagnosis *diagnosis)
+{
+    for (uint32_t i = 0; i < diagnosis->sorted_count; i++) {
+        struct diagnosed_member *member = &diagnosis->members[diagnosis->sorted[i]];
+
+        for (uint32_t k = 0; k < i; k++) {
+            const struct diagnosed_member *first = &diagnosis->members[diagnosis->sorted[k]];
+
+            if (process_number(first->name, member->name) > 1 &&
+                strcmp(first->host, member->host) == 0)
+                member->node = first->node;
+        }
+    }
 }
 
 // ---- parts and sides ----------------------------------------------------------------------------
@@ -87,8 +108,12 @@ static void absent_diagnose(struct diagnosis *diagnosis, uint32_t index, const u
 
     memset(reports, 0, diagnosis->count);
     for (uint32_t i = 0; i < diagnosis->count; i++) {
-        if (parts[i] != UINT32_MAX)
-            reports[parts[i]] |= (uint8_t)(1 << diagnosis->members[i].reach[index]);
+        if (parts[i] == UINT32_MAX)
+            continue;
+        reports[parts[i]] |= (uint8_t)(1 << diagnosis->members[i].reach[index]);
+        // Gossip that is newer than the link's failure rules out a crash, as a working link does.
+        if (diagnosis->members[i].symptoms[index] & SYMPTOM_GOSSIP_ONLY)
+            reports[parts[i]] |= 1 << REACH_LINKED;
     }
     for (uint32_t i = 0; i < diagnosis->count; i++) {
         member->is_running |= is_reached(reports[i], member->contact);
@@ -102,37 +127,38 @@ static void absent_diagnose(struct diagnosis *diagnosis, uint32_t index, const u
 
 // ---- links --------------------------------------------------------------------------------------
 
-static bool is_starting(const struct diagnosis *diagnosis, uint32_t index)
+// A recent start does not explain a partition that also cuts off an older member.
+static bool is_starting(const struct diagnosis *diagnosis, uint32_t index, const uint32_t *parts)
 {
     enum { STARTING_MS = 5000 };
     const struct diagnosed_member *member = &diagnosis->members[index];
+    bool is_split = false, has_joined = false;
 
-    if (!member->is_running || !member->uptime_ms || member->uptime_ms >= STARTING_MS)
+    if (!member->is_running || !member->uptime_ms || member->uptime_ms >= STARTING_MS ||
+        member->faults & FAULTS_OF_CAUSES)
         return false;
     for (uint32_t i = 0; i < diagnosis->count; i++) {
-        if (diagnosis->members[i].is_running && reach_is_down(reach_between(diagnosis, index, i)))
+        const struct diagnosed_member *other = &diagnosis->members[i];
+
+        if (!other->is_running || other->faults & FAULTS_OF_CAUSES)
+            continue;
+        if (!reach_is_down(reach_between(diagnosis, index, i)))
+            has_joined |= parts[i] == parts[index] && other->uptime_ms >= STARTING_MS;
+        else if (parts[i] == parts[index])
             return true;
+        else
+            is_split = true;
     }
-    return false;
+    return is_split && !has_joined;
 }
 
-// The processes of one node usually reach each other despite a firewall.
-static bool share_a_node(const char *a, const char *b)
-{
-    char node[NAME_SIZE_MAX + 1] = "";
-    const char *dot = strrchr(a, '.');
-
-    if (dot && dot - a <= NAME_SIZE_MAX)
-        memcpy(node, a, (size_t)(dot - a));
-    return process_number(a, b) || (process_number(node, a) && process_number(node, b));
-}
-
-// It takes the reports of two other nodes to tell a blocked port from a single link.
+// It takes the reports of two other nodes to tell a blocked port from a single link. If some
+// members did not answer, a witness must also receive the member's gossip directly. The processes
+// of one node usually reach each other despite a firewall.
 static bool port_is_blocked(const struct diagnosis *diagnosis, uint32_t index)
 {
-    const struct diagnosed_member *member = &diagnosis->members[index];
-    const char *witness = NULL;
-    bool is_confirmed = false;
+    const struct diagnosed_member *member = &diagnosis->members[index], *witness = NULL;
+    bool is_confirmed = false, is_complete = true, is_heard = false;
 
     for (uint32_t i = 0; i < diagnosis->count; i++) {
         const struct diagnosed_member *other = &diagnosis->members[i];
@@ -140,13 +166,16 @@ static bool port_is_blocked(const struct diagnosis *diagnosis, uint32_t index)
         if (i == index || other->part != member->part)
             continue;
         if (other->reach[index] == REACH_BLOCKED) {
-            witness = witness ? witness : other->name;
-            is_confirmed = is_confirmed || !share_a_node(witness, other->name);
-        } else if (!share_a_node(member->name, other->name)) {
-            return false;
+            witness = witness ? witness : other;
+            is_confirmed |= witness->node != other->node;
+            is_heard |= (other->symptoms[index] & SYMPTOM_GOSSIP_ONLY) != 0;
+        } else if (member->node != other->node) {
+            if (other->contact == CONTACT_ANSWERED)
+                return false;
+            is_complete = false;
         }
     }
-    return is_confirmed;
+    return is_confirmed && (is_complete || is_heard);
 }
 
 enum fault_kind diagnosis_link(const struct diagnosis *diagnosis, uint32_t from, uint32_t to)
@@ -154,7 +183,7 @@ enum fault_kind diagnosis_link(const struct diagnosis *diagnosis, uint32_t from,
     const struct diagnosed_member *a = &diagnosis->members[from], *b = &diagnosis->members[to];
 
     if (!reach_is_down(a->reach[to]) || !a->has_links || !a->is_running || a->part != b->part ||
-        (a->faults | b->faults) & (1U << FAULT_PEER_PORT | 1U << FAULT_STARTING))
+        (a->faults | b->faults) & (1U << FAULT_PEER_PORT | 1U << FAULT_STARTING | FAULTS_OF_CAUSES))
         return FAULT_KINDS;
     return b->reach[from] == REACH_LINKED ? FAULT_ONE_WAY : FAULT_LOST_LINK;
 }
@@ -171,9 +200,9 @@ static void network_diagnose(struct diagnosis *diagnosis)
         members[i].part = parts[i];
         members[i].side = sides[i];
         diagnosis->side_count += sides[i] == i;
-        if (is_starting(diagnosis, i)) {
+        if (is_starting(diagnosis, i, parts)) {
             members[i].faults |= 1U << FAULT_STARTING;
-        } else if (members[i].is_running) {
+        } else if (members[i].is_running && !(members[i].faults & FAULTS_OF_CAUSES)) {
             is_split |= last_part != UINT32_MAX && last_part != parts[i];
             last_part = parts[i];
         }
@@ -183,8 +212,10 @@ static void network_diagnose(struct diagnosis *diagnosis)
             continue;
         if (is_split)
             members[i].faults |= 1U << FAULT_PARTITION;
-        if (!faults_include(members[i].faults, FAULT_STARTING) && port_is_blocked(diagnosis, i))
-            members[i].faults |= 1U << FAULT_PEER_PORT;
+        if (!(members[i].faults & (1U << FAULT_STARTING | FAULTS_OF_CAUSES)) &&
+            port_is_blocked(diagnosis, i))
+            members[i].faults =
+                (members[i].faults & ~(1U << FAULT_NO_ANSWER)) | 1U << FAULT_PEER_PORT;
     }
     for (uint32_t from = 0; from < diagnosis->count; from++) {
         for (uint32_t to = 0; to < diagnosis->count; to++) {
@@ -256,8 +287,11 @@ void diagnose(struct diagnosis *diagnosis)
             members[i].faults |= 1U << FAULT_CERTIFICATE;
     }
     qsort_r(diagnosis->sorted, diagnosis->sorted_count, sizeof(uint32_t), by_name, members);
+    processes_group(diagnosis);
+    causes_find(diagnosis);
     parts = components_find(diagnosis, REACH_BLOCKED);
     for (uint32_t i = 0; i < diagnosis->count; i++) {
+        members[i].is_running |= (members[i].faults & FAULTS_OF_CAUSES) != 0;
         if (members[i].name && !members[i].is_running)
             absent_diagnose(diagnosis, i, parts, reports);
     }

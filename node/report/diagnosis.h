@@ -20,11 +20,22 @@ enum fault_kind {
     FAULT_STOPPED,
     FAULT_STARTING,  // it has just started, and some of its links are still down
     FAULT_NO_ANSWER, // its peers have links to it, but see `needs_answers`
+    FAULT_LOOPBACK,
+    FAULT_OLD_RELEASE,
+    FAULT_PACKET_LOSS,
+    FAULT_LINK_TIMEOUTS,
+    FAULT_GOSSIP_PORT,
     FAULT_PEER_PORT,
     FAULT_LOST_LINK,
     FAULT_ONE_WAY,
     FAULT_CERTIFICATE,
     FAULT_KINDS
+};
+
+// Each of these explains why a running member's links are down, or why it does not answer.
+enum {
+    FAULTS_FLAKY = 1 << FAULT_PACKET_LOSS | 1 << FAULT_LINK_TIMEOUTS | 1 << FAULT_GOSSIP_PORT,
+    FAULTS_OF_CAUSES = FAULTS_FLAKY | 1 << FAULT_LOOPBACK | 1 << FAULT_OLD_RELEASE
 };
 
 struct diagnosed_member {
@@ -36,7 +47,12 @@ struct diagnosed_member {
     uint64_t uptime_ms;          // 0: unknown
     uint64_t certificate_end_ms; // since 1970; 0: none
     uint32_t slow;               // enum slow_reason; it is a warning, and not a fault
+    uint8_t *symptoms;           // a set of enum symptom for each member
+    const char *host;            // its label, which the processes of a node share
+    bool is_on_loopback;         // it advertises such an address to other machines
     // diagnose fills in the rest.
+    uint32_t node;   // the index of its node's first process
+    unsigned recent; // the loss, timeouts and resets of enum symptom that its node causes
     unsigned faults; // 1 << FAULT_* for each fault that involves it
     bool is_running; // it answered, or a member that answered reaches it
     // These two identify a set of running members by the index of the one that sorts first.

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/json.h"
 #include "base/plural.h"
+#include "node/data/message.h"
 #include "node/data/status.h"
 
 enum { ITEMS_SHOWN = 4, DAY_MS = 86400000, WARNING_DAYS = 30 };
@@ -20,8 +21,7 @@ static const struct {
                          "repair the network between the sides; their nodes are running, so do "
                          "not replace them"},
     [FAULT_DOWN] = {"down", "", " is down", " are down",
-                    "read the log of each node that is down, and restart it; if its disk is lost, "
-                    "replace it"},
+                    "read the log and restart the node; if its disk is lost, replace it"},
     [FAULT_SILENT] = {"silent", "", " is down or cut off", " are down or cut off",
                       "a failed machine, a hung process and a partition look the same from here; "
                       "check on the machine itself"},
@@ -29,12 +29,26 @@ static const struct {
                            "a crash and a network fault look the same from here; quorate-members "
                            "--all asks every member"},
     [FAULT_STOPPED] = {"stopped", "", " stopped gracefully", " stopped gracefully",
-                       "start each stopped node again, or remove it from the cluster"},
+                       "start the node again, or remove it from the cluster"},
     [FAULT_STARTING] = {"starting", "", " is starting", " are starting",
                         "ask again in a few seconds, when the links have had time to connect"},
     [FAULT_NO_ANSWER] = {"no_answer", "", " does not answer", " do not answer",
                          "overload, a new failure and a one-way link look the same from here; "
                          "quorate-members --all asks every member"},
+    [FAULT_LOOPBACK] = {"loopback", "loopback address advertised: ", "", "",
+                        "other machines cannot reach that address; set advertise to the machine's "
+                        "network address or correct its name in /etc/hosts, and restart the node"},
+    [FAULT_OLD_RELEASE] = {"old_release", "upgrade needed: ", " runs a release that is too old",
+                           " run a release that is too old", UPGRADE_ADVICE},
+    [FAULT_PACKET_LOSS] =
+        {"packet_loss", "packet loss: ", "", "",
+         "check the network interface, cable and switch port for errors or congestion"},
+    [FAULT_LINK_TIMEOUTS] = {"link_timeouts", "links keep timing out: ", "", "",
+                             "connections open but then stall, as when large packets are dropped; "
+                             "check the MTU of the path, for example with ping -M do -s 1472"},
+    [FAULT_GOSSIP_PORT] =
+        {"gossip_port", "gossip port blocked: ", "", "",
+         "the node is running and its peer port works; open its gossip port for both UDP and TCP"},
     [FAULT_PEER_PORT] = {"peer_port", "peer port blocked: ", "", "",
                          "gossip works, so check the firewall for the peer port; a rejected key "
                          "or certificate looks the same, and quorate cluster status names it"},
@@ -61,27 +75,55 @@ void name_list_add(struct name_list *list, const char *name)
 
 // ---- sets of members ----------------------------------------------------------------------------
 
-enum selector { WITH_FAULT, IN_PART, ON_SIDE };
+enum selector { WITH_FAULT, IN_PART, ON_SIDE, SLOW_BY, WITH_RECENT };
 
 static bool is_selected(const struct diagnosed_member *member, enum selector by, uint32_t value)
 {
     if (by == WITH_FAULT)
         return faults_include(member->faults, value);
+    if (by == SLOW_BY) // a network fault explains the slowness
+        return member->slow == value &&
+               !(value == SLOW_BY_NETWORK && member->faults & FAULTS_FLAKY);
+    if (by == WITH_RECENT)
+        return member->recent == value;
     // A member that did not answer may reach more than the rest of its side does.
     return by == IN_PART ? member->part == value
                          : member->side == value && member->contact == CONTACT_ANSWERED;
 }
 
+static bool *selection_new(const struct diagnosis *diagnosis)
+{
+    return arena_new(diagnosis->arena, diagnosis->count * sizeof(bool));
+}
+
+struct name_list diagnosis_names(const struct diagnosis *diagnosis, const bool *selected)
+{
+    bool *is_partial = selection_new(diagnosis);
+    struct name_list names = {0};
+
+    for (uint32_t i = 0; i < diagnosis->count; i++)
+        is_partial[diagnosis->members[i].node] |= !selected[i];
+    for (uint32_t i = 0; i < diagnosis->sorted_count; i++) {
+        uint32_t index = diagnosis->sorted[i], node = diagnosis->members[index].node;
+
+        if (selected[index] && (node == index || is_partial[node]))
+            name_list_add(&names, diagnosis->members[index].name);
+    }
+    return names;
+}
+
 static struct name_list names_of(const struct diagnosis *diagnosis, enum selector by,
                                  uint32_t value)
 {
-    struct name_list names = {0};
+    bool *selected = selection_new(diagnosis), is_any = false;
 
-    for (uint32_t i = 0; i < diagnosis->sorted_count; i++) {
-        if (is_selected(&diagnosis->members[diagnosis->sorted[i]], by, value))
-            name_list_add(&names, diagnosis->members[diagnosis->sorted[i]].name);
+    for (uint32_t i = 0; i < diagnosis->count; i++) {
+        selected[i] = is_selected(&diagnosis->members[i], by, value);
+        is_any |= selected[i];
     }
-    return names;
+    if (by == ON_SIDE && !is_any)
+        selected[value] = true;
+    return diagnosis_names(diagnosis, selected);
 }
 
 static void names_json(const struct diagnosis *diagnosis, enum selector by, uint32_t value,
@@ -121,12 +163,14 @@ static bool links_add(const struct diagnosis *diagnosis, enum fault_kind kind, s
     for (uint32_t i = 0; i < diagnosis->sorted_count; i++) {
         for (uint32_t k = 0; k < diagnosis->sorted_count; k++) {
             uint32_t from = diagnosis->sorted[i], to = diagnosis->sorted[k];
+            uint32_t a = diagnosis->members[from].node, b = diagnosis->members[to].node;
+            bool is_repeated = (a != from || b != to) && diagnosis_link(diagnosis, a, b) == kind;
             bool is_mutual = diagnosis_link(diagnosis, to, from) == kind;
 
             if (diagnosis_link(diagnosis, from, to) != kind)
                 continue;
             is_unsettled |= diagnosis->members[from].reach[to] != REACH_BLOCKED;
-            if ((!is_mutual || i < k) && ++count <= ITEMS_SHOWN)
+            if (!is_repeated && (!is_mutual || i < k) && ++count <= ITEMS_SHOWN)
                 buffer_add_format(out, "%s%s %s %s", count > 1 ? ", " : "",
                                   diagnosis->members[from].name, is_mutual ? "<->" : "cannot reach",
                                   diagnosis->members[to].name);
@@ -171,7 +215,8 @@ static void quorums_describe(const struct diagnosis *diagnosis, struct diagnosis
 // A member that lacks enough links may miss a quorum that the rest of its side has.
 static void weak_links_describe(const struct diagnosis *diagnosis, struct diagnosis_text *text)
 {
-    struct name_list names = {0};
+    bool *selected = selection_new(diagnosis);
+    struct name_list names;
 
     for (uint32_t i = 0; i < diagnosis->sorted_count; i++) {
         uint32_t index = diagnosis->sorted[i], down = 0;
@@ -185,9 +230,10 @@ static void weak_links_describe(const struct diagnosis *diagnosis, struct diagno
             down += is_down && other->name;
             is_within_side |= is_down && other->side == member->side;
         }
-        if (is_within_side && 2 * down >= diagnosis->replicas)
-            name_list_add(&names, member->name);
+        selected[index] =
+            (is_within_side && 2 * down >= diagnosis->replicas) || member->faults & FAULTS_FLAKY;
     }
+    names = diagnosis_names(diagnosis, selected);
     if (names.count)
         note_add(text, "impact",
                  arena_text(diagnosis->arena,
@@ -208,7 +254,7 @@ static const char *certificate_time_left(uint64_t end_ms, uint64_t now_ms, struc
 static void certificates_describe(const struct diagnosis *diagnosis, struct diagnosis_text *text)
 {
     struct arena *arena = diagnosis->arena;
-    struct name_list names = {0};
+    bool *selected = selection_new(diagnosis);
     uint64_t first_ms = UINT64_MAX;
     const char *client_left =
         certificate_time_left(diagnosis->client_certificate_end_ms, diagnosis->now_ms, arena);
@@ -218,12 +264,13 @@ static void certificates_describe(const struct diagnosis *diagnosis, struct diag
 
         if (!certificate_time_left(member->certificate_end_ms, diagnosis->now_ms, arena))
             continue;
-        name_list_add(&names, member->name);
+        selected[diagnosis->sorted[i]] = true;
         first_ms = member->certificate_end_ms < first_ms ? member->certificate_end_ms : first_ms;
     }
-    if (names.count)
+    if (first_ms != UINT64_MAX)
         note_add(text, "warning",
-                 arena_text(arena, "%s: a node or CA certificate expires in %s; " RENEW, names.text,
+                 arena_text(arena, "%s: a node or CA certificate expires in %s; " RENEW,
+                            diagnosis_names(diagnosis, selected).text,
                             certificate_time_left(first_ms, diagnosis->now_ms, arena)));
     if (client_left)
         note_add(text, "warning",
@@ -242,12 +289,8 @@ static void slow_describe(const struct diagnosis *diagnosis, struct diagnosis_te
 
     text->slow = "";
     for (uint32_t reason = SLOW_BY_CPU; reason < SLOW_REASONS; reason++) {
-        struct name_list names = {0};
+        struct name_list names = names_of(diagnosis, SLOW_BY, reason);
 
-        for (uint32_t i = 0; i < diagnosis->sorted_count; i++) {
-            if (diagnosis->members[diagnosis->sorted[i]].slow == reason)
-                name_list_add(&names, diagnosis->members[diagnosis->sorted[i]].name);
-        }
         if (!names.count)
             continue;
         text->slow =
@@ -256,6 +299,16 @@ static void slow_describe(const struct diagnosis *diagnosis, struct diagnosis_te
         note_add(text, "warning",
                  arena_text(diagnosis->arena, "%s: %s", names.text, advice[reason]));
     }
+}
+
+static void recent_describe(const struct diagnosis *diagnosis, enum symptom symptom,
+                            const char *what, struct diagnosis_text *text)
+{
+    struct name_list names = names_of(diagnosis, WITH_RECENT, symptom);
+
+    if (names.count)
+        note_add(text, "warning",
+                 arena_text(diagnosis->arena, "%s: %s within the last minute", names.text, what));
 }
 
 struct diagnosis_text diagnosis_describe(const struct diagnosis *diagnosis)
@@ -283,11 +336,17 @@ struct diagnosis_text diagnosis_describe(const struct diagnosis *diagnosis)
         else
             buffer_add_format(&summary, "%s%s", names.text,
                               names.count == 1 ? words[kind].one : words[kind].many);
-        note_add(&text, "action", words[kind].action);
+        note_add(&text, "action",
+                 kind == FAULT_PARTITION
+                     ? words[kind].action
+                     : arena_text(diagnosis->arena, "%s: %s", names.text, words[kind].action));
     }
     if (is_unsettled)
         note_add(&text, "action",
                  "ask again shortly, because a partition may be starting or ending");
+    recent_describe(diagnosis, SYMPTOM_RECENT_LOSS, "packets were lost", &text);
+    recent_describe(diagnosis, SYMPTOM_RECENT_TIMEOUTS, "links timed out repeatedly", &text);
+    recent_describe(diagnosis, SYMPTOM_RECENT_RESETS, "links were reset repeatedly", &text);
     slow_describe(diagnosis, &text);
     certificates_describe(diagnosis, &text);
     buffer_add_u8(&summary, 0);

@@ -5,7 +5,7 @@
 
 #include "node/report/diagnosis.h"
 
-enum { NAME_LIST_SHOWN = 5, NAME_LIST_NAME_MAX = 128, DIAGNOSIS_NOTES_MAX = 27 };
+enum { NAME_LIST_SHOWN = 5, NAME_LIST_NAME_MAX = 128, DIAGNOSIS_NOTES_MAX = 36 };
 
 // "n1, n2, n3, n4, n5 and 12 more". A zeroed list is empty and ready.
 struct name_list {
@@ -28,6 +28,9 @@ struct diagnosis_text {
 };
 
 struct diagnosis_text diagnosis_describe(const struct diagnosis *diagnosis);
+
+// Names the members for which `selected` is true. A node's name stands for all its processes.
+struct name_list diagnosis_names(const struct diagnosis *diagnosis, const bool *selected);
 
 // Adds "diagnosis" to an open object. The manual page of quorate-members lists its fields.
 void diagnosis_json(const struct diagnosis *diagnosis, struct buffer *out);

@@ -84,11 +84,12 @@ struct node_load {
     // Releases before 0.7 omit the rest. The slices are borrowed, with little-endian numbers.
     // For each member of its topology, `links` has the id and a byte with an enum reach, which is
     // REACH_UNKNOWN if the member was declared dead. For each shard, `owners` has `replicas` 16-bit
-    // indexes into `links`. It is sent only while a link is down, and only if it fits.
+    // indexes into `links`. It is sent only while a link is faulty, and only if it fits.
     struct slice links;
     struct slice owners;
     uint64_t replicas;
     uint64_t certificate_end_ms; // since 1970; 0: no TLS
+    struct slice symptoms;       // like status.link_symptoms; since 0.8
 };
 
 struct node_view {
@@ -100,7 +101,7 @@ struct node_view {
 };
 
 // Appends {"v":1,"id":,"keys":,"bytes":,"debt":,"in_flight":,"absent":,"short":,"lag":,
-// "replicas":,"cert_end":,"forgotten":,"links":,"owners":,
+// "replicas":,"cert_end":,"forgotten":,"links":,"owners":,"symptoms":,
 // "members":[{"id":,"age_ms":,"ack_ms":,"rtt_ms":,"accusers":},...]}; zeros are not
 // written. count is at most META_VIEWS_MAX.
 void meta_encode_report(const struct node_load *load, const struct node_view *views, size_t count,

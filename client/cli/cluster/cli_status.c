@@ -4,6 +4,7 @@
 
 #include "base/err.h"
 #include "base/plural.h"
+#include "base/sheet.h"
 #include "base/text.h"
 #include "client/cli/cli_command.h"
 #include "client/cli/cli_json.h"
@@ -19,6 +20,9 @@
 #include "node/data/pacing/passes.h"
 #include "node/data/planner/sample.h"
 #include "node/report/cluster_json.h"
+
+#include <sys/ioctl.h>
+#include <unistd.h>
 
 enum { CLOCK_SHOWN_MS = 5000, LINK_LOOKS = 3, LINK_PAUSE_MS = 400 };
 
@@ -42,24 +46,43 @@ static void clause_add(struct output *output, const struct name_list *names, con
         output_format(output, "%s %s %s; ", names->text, names->count == 1 ? "is" : "are", state);
 }
 
+// Wraps the note on a terminal.
+static void advice_text(const struct diagnosis_note *note, struct output *output)
+{
+    enum { LABEL_WIDTH = 8 };
+    struct winsize window;
+    struct buffer lines = {0};
+
+    if (!output->terminal || ioctl(STDOUT_FILENO, TIOCGWINSZ, &window) || !window.ws_col) {
+        output_labelled(output, note->label, note->text);
+        return;
+    }
+    sheet_paragraph(&lines, note->text, window.ws_col, LABEL_WIDTH);
+    output_painted(output, COLOUR_DIM, "%-*s", LABEL_WIDTH, note->label);
+    output_slice(output, slice_of(lines.data + LABEL_WIDTH, lines.size - LABEL_WIDTH));
+    buffer_done(&lines);
+}
+
 static void verdict_text(const struct cluster_report *report, struct output *output)
 {
     const struct diagnosis *diagnosis = &report->diagnosis;
     struct diagnosis_text text = diagnosis_describe(diagnosis);
-    struct name_list unhealthy = {0}, behind = {0};
+    bool *is_unhealthy = arena_new(report->arena, report->count * sizeof(bool));
+    bool *is_behind = arena_new(report->arena, report->count * sizeof(bool));
+    struct name_list unhealthy, behind;
     uint32_t nodes = 0;
 
     for (uint32_t i = 0; i < report->count; i++) {
-        const struct cluster_member *member = report->sorted[i];
+        const struct cluster_member *member = &report->members[i];
 
         nodes += member->is_expected && member->first == member;
-        if (!member->is_expected || diagnosis->members[member - report->members].faults)
+        if (!member->is_expected || diagnosis->members[i].faults)
             continue;
-        if (*member->trouble)
-            name_list_add(&unhealthy, cluster_member_name(member));
-        else if (member->is_catching_up)
-            name_list_add(&behind, cluster_member_name(member));
+        is_unhealthy[i] = *member->trouble;
+        is_behind[i] = !*member->trouble && member->is_catching_up;
     }
+    unhealthy = diagnosis_names(diagnosis, is_unhealthy);
+    behind = diagnosis_names(diagnosis, is_behind);
     if (report->is_degraded)
         output_painted(output, COLOUR_RED, "degraded: ");
     else if (behind.count)
@@ -83,7 +106,7 @@ static void verdict_text(const struct cluster_report *report, struct output *out
         output_painted(output, COLOUR_YELLOW, "%s", text.slow);
     output_format(output, "\n");
     for (uint32_t i = 0; i < text.note_count; i++)
-        output_labelled(output, text.notes[i].label, text.notes[i].text);
+        advice_text(&text.notes[i], output);
     output_format(output, "cluster %016" PRIx64 ", epoch %" PRIu64 ", %s, %s of each\n",
                   report->topology->cluster, report->topology->epoch,
                   count_of(report->topology->shards, "shard").text,
@@ -472,9 +495,9 @@ static void status_text(struct cli *cli, const struct survey *survey, const char
     status_show_notes(report, output);
     security_text(cli, report);
     if (report->topology->epoch && report->topology->finalized < FINALIZED_RELEASE)
-        output_labelled(output, "upgrade",
-                        "not finalized: once all members are to stay on 0.6, run quorate cluster "
-                        "finalize");
+        output_labelled(
+            output, "upgrade",
+            "not finalized: this happens automatically once a majority of the members is up");
     if (report->topology->epoch)
         moves_text(cli, survey);
     output_labelled(output, "staged", staged ? staged : "(unknown: see quorate cluster plan show)");

@@ -82,6 +82,11 @@ static const char *link_why(const struct node *node, uint64_t id)
     return node_state_of(node, id) == MEMBER_UNKNOWN ? LINK_NEVER_SEEN : "not connected yet";
 }
 
+void node_set_link_symptoms(struct node *node, struct slice lines)
+{
+    node->counts.link_symptoms = lines;
+}
+
 static void status_links(struct node *node, struct status *status)
 {
     struct buffer lines = {0};
@@ -122,6 +127,7 @@ void status_request(struct node *node, const struct origin *origin, const struct
 
     reply->status = status;
     *status = node->counts;
+    status->link_symptoms = arena_copy(&node->arena, status->link_symptoms);
     status->id = node->settings.self.id;
     status->name = slice_of_text(node->settings.self.name);
     status->build = slice_of_text(node->settings.build);

@@ -161,6 +161,21 @@ static void warn_if_other_family(const struct place *place)
                 place->text, bound);
 }
 
+// Debian maps a machine's own name to 127.0.1.1, so a name can resolve to loopback unexpectedly.
+static void warn_if_loopback(const struct place *gossip, const struct settings *settings)
+{
+    const struct endpoint *named = settings->advertise_gossip.given ? &settings->advertise_gossip
+                                   : settings->advertise.given      ? &settings->advertise
+                                                                    : &settings->gossip;
+
+    if (swim_address_is_loopback(&gossip->announced) && !strstr(gossip->text, named->host) &&
+        !strstr(named->host, "localhost") && !settings->dev)
+        log_warning(
+            "this node advertises %s, because %s resolves to a loopback address here; other "
+            "machines cannot reach it: use this machine's network address, or correct /etc/hosts",
+            gossip->text, named->host);
+}
+
 static int announced_probe(const struct place *place)
 {
     struct sockaddr_storage address;
@@ -218,6 +233,8 @@ int places_announce(struct places *places, const struct settings *settings, stru
         err = announce(&places->peer, &settings->advertise_peer, settings, why);
     if (err == 0)
         err = announce(&places->gossip, &settings->advertise_gossip, settings, why);
+    if (err == 0)
+        warn_if_loopback(&places->gossip, settings);
     if (err == 0 && settings->redis.given)
         err = announce(&places->redis, &settings->advertise_redis, settings, why);
     known->listen = address_port((struct sockaddr *)&places->client.bind);

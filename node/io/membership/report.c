@@ -127,17 +127,16 @@ static enum reach reach_of(const struct ring *ring, const struct swim_member *me
 }
 
 static void links_write(const struct topology *topology, const struct views *views,
-                        struct buffer *links, struct buffer *owners)
+                        bool has_trouble, struct buffer *links, struct buffer *owners)
 {
     uint32_t places = topology->shards * topology->replicas;
-    bool is_any_down = false;
 
     for (uint32_t i = 0; i < topology->member_count; i++) {
         buffer_add_u64(links, topology->members[i].id);
         buffer_add_u8(links, views->reach[i]);
-        is_any_down |= reach_is_down(views->reach[i]);
+        has_trouble |= reach_is_down(views->reach[i]);
     }
-    for (uint32_t i = 0; is_any_down && places <= OWNERS_BYTES_MAX / 2 && i < places; i++)
+    for (uint32_t i = 0; has_trouble && places <= OWNERS_BYTES_MAX / 2 && i < places; i++)
         buffer_add_u16(owners, topology->owners[i]);
 }
 
@@ -165,7 +164,7 @@ void report_write(const struct ring *ring, uint64_t now_ms, struct buffer *out)
     if (topology) {
         absent_count(topology, views->is_up, &load);
         forgotten_write(ring, topology, now_ms, views, &forgotten);
-        links_write(topology, views, &links, &owners);
+        links_write(topology, views, load.symptoms.size > 0, &links, &owners);
         load.replicas = topology->replicas;
     }
     load.forgotten = buffer_slice(&forgotten);

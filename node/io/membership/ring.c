@@ -520,6 +520,7 @@ int ring_start(struct ring *ring, const struct ring_start *start)
     settings.guard = *start->guard;
     settings.entropy.fill = keys_fill;
     settings.gate = (struct swim_gate){lets_in, ring, is_restart};
+    settings.measures_loss = true;
     settings.compress = start->settings->compress;
     if (start->settings->serf)
         memcpy(settings.delegate_version, serf_versions, sizeof serf_versions);

@@ -15,6 +15,11 @@ int handshake_judge(const struct hello *own, const struct hello *other, struct b
                           other->protocol, PEER_PROTOCOL);
         return ERR_PROTOCOL;
     }
+    if (own->node == other->node && own->actor == other->actor) {
+        buffer_add_format(why, "this node has connected to itself: each node must advertise an "
+                               "address of its own, which the others can reach");
+        return ERR_CONFLICT;
+    }
     if (own->node == other->node) {
         buffer_add_format(why, "two nodes have the id %016llx: was a data directory copied?",
                           (unsigned long long)own->node);

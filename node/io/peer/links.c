@@ -6,10 +6,12 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "base/text.h"
+#include "node/data/standing.h"
 #include "node/io/auth/keys.h"
 #include "node/io/config/address.h"
 #include "node/io/config/settings.h"
 #include "node/io/peer/handshake.h"
+#include "node/io/peer/history.h"
 #include "node/wire/acks.h"
 #include "node/wire/peer.h"
 #include "node/wire/rpc.h"
@@ -52,6 +54,7 @@ struct link {
     bool wanted;
     bool is_forgotten;
     bool reported; // that it cannot be reached: once for each time it is down
+    struct link_history history;
     TAILQ_ENTRY(link) entry;
 };
 
@@ -68,6 +71,12 @@ struct dial {
 };
 
 // --- Going up and down ---------------------------------------------------------------------------
+
+// The history is compared with the times of gossip, so it uses the same clock.
+static uint64_t history_now_ms(void)
+{
+    return uv_hrtime() / 1000000;
+}
 
 static void tell(struct link *link, bool up)
 {
@@ -100,6 +109,10 @@ static void go_down(struct link *link)
 {
     bool was_up = link->state == LINK_UP;
 
+    if (was_up)
+        link_history_down(&link->history,
+                          link->dial->stream.why == UV_ETIMEDOUT ? BREAK_TIMEOUT : BREAK_RESET,
+                          history_now_ms());
     if (link->dial)
         link->dial->link = NULL;
     link->dial = NULL;
@@ -130,6 +143,7 @@ static void note_redis(struct link *link, struct slice address)
 static void go_up(struct link *link, const struct hello *other)
 {
     note_redis(link, other->redis);
+    link_history_up(&link->history, link->answered != other->actor, history_now_ms());
     link->state = LINK_UP;
     link->answered = other->actor;
     link->epoch = other->epoch;
@@ -175,6 +189,7 @@ static void on_closed(struct stream *stream)
 
     if (link) {
         choose_kind(link, stream);
+        link->history.is_outdated &= !stream->why;
         if (link->state == LINK_UP &&
             link->links->loop->hub.now_ms - link->up_since_ms > BACKOFF_MAX_MS)
             link->backoff.failures = 0; // it had stood for a while: no need to wait long
@@ -271,6 +286,7 @@ static void on_connected(struct stream *stream)
 static void refuse(struct link *link, struct slice text, bool is_outdated)
 {
     link->backoff.failures = 16; // a person must act: no hurry
+    link->history.is_outdated = is_outdated;
     if (!link->reported)
         log_warning("link to %s (%s) is refused: %.*s", link->name, link->address, (int)text.size,
                     (const char *)text.data);
@@ -444,6 +460,7 @@ static struct link *link_new(struct links *links, const struct node_meta *meta)
 
     link->id = meta->node_id;
     link->links = links;
+    link->history.down_ms = history_now_ms();
     link->backoff = (struct backoff){.min_ms = BACKOFF_MIN_MS, .max_ms = BACKOFF_MAX_MS};
     table_set(&links->by_id, link->id, link);
     TAILQ_INSERT_TAIL(&links->all, link, entry);
@@ -482,6 +499,7 @@ void links_member(struct links *links, const struct node_meta *meta, bool reacha
         go_down(link);
     }
     if (!reachable) {
+        link->history.is_outdated = false;
         link->retry_ms = 0;
         return;
     }
@@ -588,6 +606,22 @@ bool links_is_up(const struct links *links, uint64_t id)
     return link && link->state == LINK_UP;
 }
 
+void links_sweep(struct links *links, const struct swim *swim)
+{
+    const struct loop *loop = links->loop;
+    const struct link *link;
+
+    if (!swim)
+        return;
+    links->symptoms.size = 0;
+    TAILQ_FOREACH(link, &links->all, entry) {
+        link_symptoms_add(&links->symptoms, link->id,
+                          link_history_symptoms(&link->history, swim_path_to(swim, link->id),
+                                                loop->settings->link_stall_ms, history_now_ms()));
+    }
+    node_set_link_symptoms(loop->turn.node, buffer_slice(&links->symptoms));
+}
+
 bool links_are_idle(const struct links *links)
 {
     const struct link *link;
@@ -633,4 +667,5 @@ void links_done(struct links *links)
     while ((link = TAILQ_FIRST(&links->all)))
         link_free(link);
     table_done(&links->by_id);
+    buffer_done(&links->symptoms);
 }

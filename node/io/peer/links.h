@@ -16,6 +16,8 @@
 #include "node/wire/hello.h"
 #include "node/wire/meta.h"
 
+struct swim;
+
 TAILQ_HEAD(link_list, link);
 
 struct links {
@@ -28,6 +30,7 @@ struct links {
     uv_timer_t timer;
     struct log_limit log;
     bool stopped;
+    struct buffer symptoms; // the lines of status.link_symptoms
 };
 
 void links_init(struct links *links, struct loop *loop, const struct hello *self,
@@ -47,6 +50,9 @@ void links_forget(struct links *links, uint64_t id);
 void links_send(struct links *links, uint64_t to, const struct message *message);
 
 bool links_is_up(const struct links *links, uint64_t id);
+
+// Updates `symptoms`, also in the node's status. `swim` is NULL until gossip has started.
+void links_sweep(struct links *links, const struct swim *swim);
 
 // True when nothing waits to be sent.
 bool links_are_idle(const struct links *links);

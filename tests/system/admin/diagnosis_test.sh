@@ -84,7 +84,7 @@ await 0 '*"asked":1,*"faults":[]*' piped --format json 10.77.0.1
 
 # A member that only the operator cannot reach is no fault, and --wait does not ask it.
 net_drop a to 10.77.0.4
-await 0 'healthy: *1 of those alive did not answer*' terminal
+await 0 'healthy: *n4 did not answer this query*' terminal
 await 0 'healthy: 5 members, 5 alive; one epoch (1)'$'\n''*' terminal --wait 5
 await 3 '*4 of 5 queried members answered*' piped --all 10.77.0.1
 net_heal a
@@ -95,7 +95,7 @@ for n in 2 4 5; do
     net_drop $n to 10.77.0.3 ipproto tcp dport 7402
 done
 named 'peer port blocked: n3'
-await 0 '*"summary":"n3 is unreachable"*' page 1
+await 0 '*"summary":"peer port blocked: n3"*' page 1
 heal
 
 net_drop 1 to 10.77.0.3

@@ -119,5 +119,5 @@ check "${commands[@]}"
 start n4 127.0.0.4 --join 127.0.0.1:7401
 SOON_HAS=n4 soon 0 cluster status
 is_checked=()
-check quorate-sim 'quorate cluster plan' 'quorate access'
+check quorate-members quorate-sim 'quorate cluster plan' 'quorate access'
 [ "$failures" = 0 ]

@@ -205,6 +205,22 @@ static void a_node_that_goes_away_is_told(void **state)
     cluster_pass(cluster);
 }
 
+static void other_members_replace_a_dead_address(void **state)
+{
+    struct cluster *cluster = *state;
+    struct screen screen;
+
+    cluster_start(cluster, &(struct cluster_options){.nodes = 2, .replicas = 1});
+    screen_start(&screen, cluster->nodes[0].gossip, 80);
+    screen_wait(&screen, "healthy: 2 members");
+    cluster_node_kill(cluster, 0);
+    screen_wait(&screen, "degraded: n1 is down");
+    screen_type(&screen, "q");
+    screen_end(&screen);
+    assert_int_equal(WEXITSTATUS(screen.status), 3);
+    cluster_pass(cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -212,6 +228,7 @@ int main(void)
         CLUSTER_TEST(signals_end_it_well),
         CLUSTER_TEST(stopping_gives_the_terminal_back),
         CLUSTER_TEST(a_node_that_goes_away_is_told),
+        CLUSTER_TEST(other_members_replace_a_dead_address),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -211,9 +211,12 @@ static void processes_count_as_one_node(void **state)
     struct arena arena = {0};
 
     (void)state;
-    assert_string_equal(summary_of(&truth, names, &arena), "peer port blocked: a, a.2");
+    assert_string_equal(summary_of(&truth, names, &arena), "peer port blocked: a");
     truth.count = 4;
-    assert_non_null(strstr(summary_of(&truth, names, &arena), "one-way link: b cannot reach a,"));
+    assert_string_equal(summary_of(&truth, names, &arena), "one-way link: b cannot reach a");
+    truth = (struct truth){.count = 5,
+                           .faults = {1 << FAULT_DOWN, 1 << FAULT_DOWN, 0, 1 << FAULT_DOWN}};
+    assert_string_equal(summary_of(&truth, names, &arena), "a, b.2 are down");
     arena_done(&arena);
 }
 
@@ -231,6 +234,60 @@ static void a_restart_is_no_network_fault(void **state)
         diagnosis.members[0].uptime_ms = 100;
         diagnose(&diagnosis);
         assert_string_equal(diagnosis_describe(&diagnosis).summary, "n1 is starting");
+    }
+    arena_done(&arena);
+}
+
+static void a_restart_does_not_explain_a_partition(void **state)
+{
+    struct truth truth = {.count = 4, .part = {1, 1}};
+    struct arena arena = {0};
+    struct diagnosis diagnosis = observe(&truth, UINT64_MAX, &arena);
+
+    (void)state;
+    diagnosis.members[0].uptime_ms = 100;
+    diagnosis.members[1].uptime_ms = 60000;
+    diagnose(&diagnosis);
+    assert_string_equal(diagnosis_describe(&diagnosis).summary, "partitioned: n1, n2 | n3, n4");
+    arena_done(&arena);
+}
+
+// Only n1 and n2 answer, and they report the same about n4.
+static void symptoms_name_their_node(void **state)
+{
+    static const struct {
+        uint8_t symptoms, reach;
+        enum contact contact;
+        const char *summary, *note;
+    } rows[] = {
+        {SYMPTOM_LOSS | SYMPTOM_TIMEOUTS, REACH_LOST, CONTACT_SILENT, "packet loss: n4",
+         "n4: check"},
+        {SYMPTOM_LOSS, REACH_LOST, CONTACT_REFUSED, "n4 is down", "n4: read the log"},
+        {SYMPTOM_RECENT_LOSS | SYMPTOM_TIMEOUTS, REACH_LINKED, CONTACT_SILENT, "",
+         "n4: packets were"},
+        {SYMPTOM_TIMEOUTS, REACH_BLOCKED, CONTACT_SILENT, "links keep timing out: n4", "MTU"},
+        {SYMPTOM_RECENT_RESETS, REACH_LINKED, CONTACT_UNASKED, "", "n4: links were reset"},
+        {SYMPTOM_NO_GOSSIP, REACH_LOST, CONTACT_SILENT, "gossip port blocked: n4", "UDP"},
+        {SYMPTOM_GOSSIP_ONLY, REACH_BLOCKED, CONTACT_SILENT, "peer port blocked: n4", "firewall"},
+        {0, REACH_BLOCKED, CONTACT_SILENT, "n4 is down or cut off", "n4: a failed machine"},
+        {SYMPTOM_OLD_RELEASE, REACH_BLOCKED, CONTACT_UNASKED,
+         "upgrade needed: n4 runs a release that is too old", "upgrade the older"}};
+    struct truth truth = {.count = 5};
+    struct arena arena = {0};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        struct diagnosis diagnosis = observe(&truth, 3, &arena);
+        struct diagnosed_member *members = diagnosis.members;
+        struct diagnosis_text text;
+
+        members[0].symptoms[3] = members[1].symptoms[3] = rows[i].symptoms;
+        members[0].reach[3] = members[1].reach[3] = rows[i].reach;
+        members[3].contact = rows[i].contact;
+        diagnose(&diagnosis);
+        text = diagnosis_describe(&diagnosis);
+        assert_string_equal(text.summary, rows[i].summary);
+        assert_non_null(strstr(text.notes[text.note_count - 1].text, rows[i].note));
     }
     arena_done(&arena);
 }
@@ -299,6 +356,8 @@ int main(void)
         cmocka_unit_test(processes_count_as_one_node),
         cmocka_unit_test(a_restart_is_no_network_fault),
         cmocka_unit_test(the_impact_depends_on_the_node_of_the_client),
+        cmocka_unit_test(a_restart_does_not_explain_a_partition),
+        cmocka_unit_test(symptoms_name_their_node),
         cmocka_unit_test(long_lists_are_shortened),
         cmocka_unit_test(certificates_warn_for_thirty_days_and_then_fail),
     };

@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+// What a member has measured about the network path to another one. It serves only the diagnosis.
+#ifndef GOSSIP_LOSS_H
+#define GOSSIP_LOSS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct swim;
+
+struct swim_path {
+    bool is_lossy;     // it loses packets now
+    bool is_one_way;   // the member's pings arrive, but it answers none
+    uint64_t lossy_ms; // when it last lost packets; 0: never
+    uint64_t heard_ms; // the last datagram from the member; 0 unless it has been alive for a while
+};
+
+struct swim_path swim_path_to(const struct swim *swim, uint64_t node_id);
+
+#endif

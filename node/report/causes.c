@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/report/causes.h"
+
+// Returns a symmetric matrix with the symptoms of all the links between each two nodes.
+static uint8_t *pairs_merge(const struct diagnosis *diagnosis)
+{
+    const struct diagnosed_member *members = diagnosis->members;
+    size_t count = diagnosis->count;
+    uint8_t *pairs = arena_new(diagnosis->arena, count * count);
+
+    for (size_t from = 0; from < count; from++) {
+        for (size_t to = 0; to < count && members[from].name; to++) {
+            uint8_t symptoms = members[to].name ? members[from].symptoms[to] : 0;
+
+            pairs[members[from].node * count + members[to].node] |= symptoms;
+            pairs[members[to].node * count + members[from].node] |= symptoms;
+        }
+    }
+    return pairs;
+}
+
+// Attributes each link with these symptoms to the node that has more such links, or on a tie to
+// both. It then clears the links of those nodes, whose other symptoms are consequences.
+static void pairs_attribute(struct diagnosis *diagnosis, uint8_t *pairs, unsigned symptoms)
+{
+    struct diagnosed_member *members = diagnosis->members;
+    size_t count = diagnosis->count;
+    uint32_t *links = arena_new(diagnosis->arena, count * sizeof *links);
+
+    for (size_t i = 0; i < count * count; i++)
+        links[i / count] += (pairs[i] & symptoms) != 0;
+    for (size_t i = 0; i < count * count; i++) {
+        if (links[i / count] >= links[i % count])
+            members[i / count].recent |= pairs[i] & symptoms;
+    }
+    for (size_t i = 0; i < count * count; i++) {
+        if (members[i / count].recent || members[i % count].recent)
+            pairs[i] = 0;
+    }
+}
+
+// FAULT_KINDS if there is none.
+static enum fault_kind cause_of(const struct diagnosis *diagnosis, uint32_t index)
+{
+    const struct diagnosed_member *member = &diagnosis->members[index];
+    unsigned reported = 0;
+    bool has_ended = member->contact == CONTACT_REFUSED;
+
+    for (uint32_t i = 0; i < diagnosis->sorted_count; i++) {
+        const struct diagnosed_member *other = &diagnosis->members[diagnosis->sorted[i]];
+
+        reported |= other->symptoms[index];
+        has_ended |= other->reach[index] == REACH_STOPPED;
+    }
+    if (member->is_on_loopback)
+        return FAULT_LOOPBACK;
+    if (!has_ended && reported & SYMPTOM_OLD_RELEASE)
+        return FAULT_OLD_RELEASE;
+    if (!has_ended && member->recent & SYMPTOM_LOSS)
+        return FAULT_PACKET_LOSS;
+    if (!has_ended && member->recent & SYMPTOM_TIMEOUTS)
+        return FAULT_LINK_TIMEOUTS;
+    return reported & SYMPTOM_NO_GOSSIP ? FAULT_GOSSIP_PORT : FAULT_KINDS;
+}
+
+void causes_find(struct diagnosis *diagnosis)
+{
+    struct diagnosed_member *members = diagnosis->members;
+    uint8_t *pairs = pairs_merge(diagnosis);
+
+    pairs_attribute(diagnosis, pairs, SYMPTOM_LOSS | SYMPTOM_RECENT_LOSS);
+    pairs_attribute(diagnosis, pairs, SYMPTOM_TIMEOUTS | SYMPTOM_RECENT_TIMEOUTS);
+    pairs_attribute(diagnosis, pairs, SYMPTOM_RECENT_RESETS);
+    for (uint32_t i = 0; i < diagnosis->sorted_count; i++) {
+        struct diagnosed_member *member = &members[diagnosis->sorted[i]];
+
+        member->recent = members[member->node].recent;
+        member->faults |= 1U << cause_of(diagnosis, diagnosis->sorted[i]) & FAULTS_OF_CAUSES;
+    }
+}
