@@ -161,8 +161,8 @@ real gossip code; the others use a model of membership.
 	does. It then gives the mean number of first owners of *--scan* consecutive keys
 	(_scan-nodes_), and the replicas that move when a node joins (_join-moved_). Keys that are
 	all one prefix and a whole number sort by that number. Others sort by their bytes,
-	ignoring ASCII case. Without *--vnodes*, *key-split* aims at ranges of 200 keys or
-	more, but at 4 to 128 ranges per node.
+	ignoring ASCII case. Without *--vnodes*, *key-split* uses one range per 200 keys,
+	limited to between 4 and 128 ranges per node.
 
 *loss*
 	The chance that an outage of random nodes destroys all replicas of some data:
@@ -581,7 +581,7 @@ power n1 for=2s             also loses unsynced data
 pause n1 for=1s, resume n1  suspends or resumes a process
 slow n1 factor=10 for=2s    slows a node and its disk
 stall n1 for=1s             stalls a disk
-pause n1 for=1s every=5s    repeats until the run ends; so can stall
+pause n1 for=1s every=5s    repeats until a resume; stall repeats forever
 cut eu, cut n1 | n2 for=2s  partitions from all others, or from n2
 oneway n1 | n2 n3 for=2s    blocks the messages that n1 sends
 heal                        ends all partitions

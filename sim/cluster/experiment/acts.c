@@ -258,6 +258,21 @@ static void act_begins(void *data, uint64_t number)
         node_begin(play, act, number % SIM_NODES_MAX);
 }
 
+// Whether the script resumes the node after this pause has first begun, and by that time.
+static bool is_resumed(const struct play *play, const struct act *pause, uint32_t node,
+                       uint64_t by_us)
+{
+    const struct script *script = play->setup->script;
+
+    for (const struct act *act = script->acts; act < script->acts + script->act_count; act++) {
+        if (pause->kind == ACT_PAUSE && act->kind == ACT_RESUME &&
+            node_set_has(&act->nodes, node) && act->at_us > pause->at_us &&
+            play->from_us + act->at_us <= by_us)
+            return true;
+    }
+    return false;
+}
+
 static void act_ends(void *data, uint64_t number)
 {
     struct play *play = data;
@@ -270,6 +285,8 @@ static void act_ends(void *data, uint64_t number)
     if (act->every_us && play->measuring) {
         uint64_t end_us = sim_now_us(play->sim) + act->every_us;
 
+        if (is_resumed(play, act, number % SIM_NODES_MAX, end_us - act->for_us))
+            return;
         sim_call(play->sim, end_us - act->for_us, act_begins, play, number);
         sim_call(play->sim, end_us, act_ends, play, number);
     }

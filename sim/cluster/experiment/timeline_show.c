@@ -186,8 +186,8 @@ static const struct {
               {CURVE_SIBLINGS, "", "reads with siblings", ANSWER_PERCENT, false},
               {CURVE_READ, "worst p99, ms", "reads", ANSWER_NUMBER, false},
               {CURVE_WRITE, "worst p99, ms", "writes", ANSWER_NUMBER, false},
-              {CURVE_READ, "last quarter", "reads", ANSWER_NUMBER, true},
-              {CURVE_WRITE, "last quarter", "writes", ANSWER_NUMBER, true}};
+              {CURVE_READ, "final p99, ms", "reads", ANSWER_NUMBER, true},
+              {CURVE_WRITE, "final p99, ms", "writes", ANSWER_NUMBER, true}};
 
 // Stepping aside takes seconds, so only the last two columns show its effect.
 static size_t totals_count(const struct timeline *timeline)

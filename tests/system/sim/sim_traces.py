@@ -320,7 +320,10 @@ class Inputs(unittest.TestCase):
                   "at 0s pause n3 for=100ms every=")
         run("cluster --script - --table-csv aside.csv", script + "300ms")
         rows = csv.DictReader((FOLDER / "aside.csv").read_text().splitlines())
-        self.assertEqual([float(row["last quarter: reads"]) > 30 for row in rows], [True, False])
+        self.assertEqual([float(row["final p99, ms: reads"]) > 30 for row in rows], [True, False])
+        run("cluster --script - --table-csv resumed.csv", script + "300ms\nat 2s resume n3")
+        rows = csv.DictReader((FOLDER / "resumed.csv").read_text().splitlines())
+        self.assertLess(float(next(rows)["final p99, ms: reads"]), 30)
         self.assertIn("a shorter duration", run("cluster --script -", script + "100ms", status=2))
 
     def test_delays_with_a_unit(self):
