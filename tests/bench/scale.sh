@@ -505,6 +505,7 @@ part_overload() {
     say "$overload_seconds s, over 1,024 connections with up to 128 requests each (HTTP: 3,000 with one). p99 is measured"
     say 'per second at a fifth of the peak rate, before and after the overload. It is normal again when'
     say 'it is below three times the earlier median and no request fails.'
+    say 'A dropped request found every connection full, and never reached a node.'
     [ -z "$generator_core" ] || say 'The generator has one core, and the nodes share the others.'
     say
     head_row work 'peak /s' 'goodput /s' ratio refusals 'p99 ms before' 'in the 1st s after' \

@@ -69,7 +69,7 @@ done
 
 # Two parts of the scaling script, as short as may be. The p99 of the open loop is of no interest.
 PARTS='size overload' SIZES=1000 KEYS=1000 DURATION=1 IDLE=1 \
-    OVERLOAD=1 AFTER=2 tests/bench/scale.sh >"$TMPDIR/out" 2>&1 || fail "$(cat "$TMPDIR/out")"
+    OVERLOAD=1 AFTER=2 SHARED=1 tests/bench/scale.sh >"$TMPDIR/out" 2>&1 || fail "$(cat "$TMPDIR/out")"
 for row in '1000 | [1-9]' 'PUT w=2 | [1-9]'; do
     grep -q "^| $row" "$TMPDIR/out" || fail "$row is missing: $(cat "$TMPDIR/out")"
 done

@@ -261,7 +261,7 @@ static void read_begin(struct node *node, struct batch *batch, enum batch_state 
     check(state == BATCH_READS || state == BATCH_CONFIRMS);
     batch->state = state;
     round_begin(node, &batch->poll);
-    op_look_at(node, &batch->poll.op, round_hedge_us(node));
+    op_look_at(node, &batch->poll.op, round_hedge_us(node, queue_first(&batch->tasks)));
     clock_check_begin(node, batch);
     read_ask(node, batch, batch->poll.quorum.needed - batch->checks_clock);
     if (!batch->dot.counter && !batch->runs_programs && batch_only_reads(batch))

@@ -44,10 +44,14 @@ static uint64_t silent_us(const struct node *node)
     return ROUND_SILENT_US + UINT64_C(1000) * node->pace.queue_ms;
 }
 
-// Only half of the queue counts, so that the delay cannot sustain itself while an owner is silent.
-uint64_t round_hedge_us(const struct node *node)
+// The queue delays a hedge too, but leaves the request enough time if an owner is really silent.
+uint64_t round_hedge_us(const struct node *node, const struct op *request)
 {
-    return node->now_us + node->get_hedge.delay_us + UINT64_C(500) * node->pace.queue_ms;
+    uint64_t us = UINT64_C(500) * node->pace.queue_ms;
+
+    if (us && request && us > op_left_us(node, request) / 8)
+        us = op_left_us(node, request) / 8;
+    return node->now_us + node->get_hedge.delay_us + us;
 }
 
 static uint64_t patience_us(const struct node *node, const struct answer *answer)

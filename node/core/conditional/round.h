@@ -15,8 +15,8 @@ void round_begin(struct node *node, struct poll *poll);
 // `op` and `generation` of the round. The next look is set.
 void round_ask(struct node *node, struct poll *poll, const struct message *message, uint32_t count);
 
-// The time at which a read that begins now asks the remaining owners too.
-uint64_t round_hedge_us(const struct node *node);
+// The time at which a read that begins now asks the remaining owners too. `request` can be NULL.
+uint64_t round_hedge_us(const struct node *node, const struct op *request);
 
 // Whether so many have failed, or are busy, that too few of those asked can still answer.
 bool round_lacks(const struct poll *poll);

@@ -29,7 +29,8 @@ void pace_turn(struct pace *pace, uint64_t now_us)
     else if (pace->pressed)
         pace->per_s -= (pace->per_s - per_s) >> LEARN_SHIFT;
     pace->mean_us = pace->answered ? pace->sum_us / pace->answered : UINT64_MAX;
-    pace->queue_ms = pace->pressed ? (uint16_t)MIN(pace->mean_us / 1000, QUEUE_MS_MAX) : 0;
+    if (pace->answered || !pace->pressed) // a stall is no queue
+        pace->queue_ms = pace->pressed ? (uint16_t)MIN(pace->mean_us / 1000, QUEUE_MS_MAX) : 0;
     pace->since_us = now_us;
     pace->sum_us = 0;
     pace->answered = 0;

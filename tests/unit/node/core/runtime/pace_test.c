@@ -144,6 +144,9 @@ static void a_flood_in_one_long_turn_is_refused(void **state)
     pace_answered(&pace, 300000);
     pace_turn(&pace, 600000);
     assert_int_equal(pace.queue_ms, 300);
+    assert_false(pace_allows(&pace, 700000, 10000, TIMEOUT_MS));
+    pace_turn(&pace, 800000); // a stall
+    assert_int_equal(pace.queue_ms, 300);
 }
 
 int main(void)
