@@ -39,7 +39,8 @@ enum {
     SECOND_US = 1000000,
     REPORT_US = 30 * SECOND_US, // for which a peer believes a report; a lossy link delays the next
     PINNED_S = 3600,            // after a `local` command
-    ANSWER_US = SECOND_US,      // for which an announcement waits for a silent peer
+    ANSWER_US = SECOND_US,      // for which an announcement is valid
+    GONE_US = 3 * SECOND_US,    // after which a silent peer's answer is not needed
     REROUTE_US = 5 * SECOND_US, // within which the libraries notice a recovery
     // A throttled node recovers as soon as it has stepped aside, so each relapse doubles the time
     // for which it must keep up.
@@ -117,12 +118,12 @@ static bool should_be_aside(struct node *node)
     const struct slow_verdict *verdict = &node->route->verdict;
     const struct peer *peer;
 
+    if (node->now_us < verdict->vetoed_until_us || commits_in_parts(node))
+        return node->is_aside;
     for (size_t at = 0; (peer = table_next(&node->peers, &at));) {
         if (peer->linked && !peer_has(node, peer->id, FEATURE_0_8))
             return false;
     }
-    if (node->now_us < verdict->vetoed_until_us || commits_in_parts(node))
-        return node->is_aside;
     return verdict->reason && node->now_us >= verdict->pinned_until_us &&
            !(node->has_local_database && node->topology->regions.count > 1);
 }
@@ -267,12 +268,15 @@ static const struct peer *unready_next(const struct node *node, size_t *at)
 
     while ((peer = table_next(&node->peers, at))) {
         if (peer->ready_for_us != node->route->verdict.announced_us &&
-            peer_has(node, peer->id, FEATURE_0_8) && node_reachable(node, peer->id))
+            peer_has(node, peer->id, FEATURE_0_8) && node_reachable(node, peer->id) &&
+            !peer_is_overdue(node, peer->id, GONE_US))
             break;
     }
     return peer;
 }
 
+// A late answer may be a veto, so a return is announced again until all answers are prompt. An
+// announcement of the present standing withdraws the previous one.
 // The reports precede this node's requests for the lead.
 static void standing_review(struct node *node)
 {
@@ -283,16 +287,20 @@ static void standing_review(struct node *node)
 
     if (should_be_aside(node))
         next = STANDING_ASIDE;
-    if (next != verdict->announced)
+    node->rerouted_until_us = node->now_us + REROUTE_US;
+    if (next == verdict->standing && next == verdict->announced)
+        return;
+    if (next != verdict->announced ||
+        (node->is_aside && node->now_us >= verdict->announced_us + ANSWER_US))
         verdict->announced_us = node->now_us;
     verdict->announced = next;
-    node->rerouted_until_us = node->now_us + REROUTE_US;
-    if (next == verdict->standing)
-        return;
-    for (size_t at = 0; (peer = unready_next(node, &at)); waits = true)
+    for (size_t at = 0; (peer = unready_next(node, &at)); waits = true) {
         succession_send(node, peer->id, SUCCESSION_PREPARE,
                         (uint64_t[]){verdict->announced_us, next}, 2);
-    if (waits && node->now_us < verdict->announced_us + ANSWER_US)
+        if (node->now_us > verdict->announced_us)
+            coordinator_probe(node, peer->id);
+    }
+    if (next == verdict->standing || (waits && node->now_us < verdict->announced_us + ANSWER_US))
         return;
     verdict->standing = next;
     verdict->changed_us = node->now_us;

@@ -32,10 +32,10 @@
 enum {
     OFFER_SHARE = 4, // of a write's age, between two offers to an owner that has no room
     OFFER_US_MIN = 20000,
-    OFFER_US_MAX = 80000, // at most,
-    OFFER_BYTES_US = 16,  // and a microsecond for so many bytes
-    RELAY_SHARE = 4,      // of a write's timeout, for the second hop and two disks
-    LINGER_SHARE = 8,     // of a write's timeout
+    OFFER_US_MAX = 80000,  // at most,
+    OFFER_BYTES_US = 16,   // and a microsecond for so many bytes
+    RELAY_SHARE = 4,       // of a write's timeout, for the second hop and two disks
+    LINGER_PUT_US = 20000, // no longer, because a throttled node only seems to recover
     RELAY_US_MIN = 100000,
     RELAY_US_MAX = 500000
 };
@@ -348,18 +348,18 @@ static bool may_coordinate_next(const struct node *node, uint64_t id)
            !peer_is_overdue(node, id, COORDINATOR_LATE_US);
 }
 
-// The probes show whether an owner is silent, so that later writes do not wait for it.
 bool put_lingers(struct node *node, struct put *put)
 {
     struct poll *poll = &put->poll;
-    uint64_t due_us = poll->op.started_us + op_time_us(&poll->op) / LINGER_SHARE;
 
     if ((node->now_us >= node->rerouted_until_us && !peer_is_slow(node, poll->op.origin.peer)) ||
-        node->now_us >= due_us || bucket_is_typed(poll->key.bucket))
+        bucket_is_typed(poll->key.bucket))
         return false;
     for (const struct answer *at = poll->answers; at < poll->answers + poll->owner_count; at++) {
-        if (at->state == ANSWER_WAITING && !at->busy && may_coordinate_next(node, at->node)) {
-            coordinator_probe(node, at->node);
+        uint64_t due_us = at->asked_us + peer_distance_us(node, at->node) + LINGER_PUT_US;
+
+        if (at->state == ANSWER_WAITING && !at->busy && may_coordinate_next(node, at->node) &&
+            node->now_us < due_us && due_us < poll->op.started_us + op_time_us(&poll->op) / 2) {
             op_look_at(node, &poll->op, due_us);
             return true;
         }

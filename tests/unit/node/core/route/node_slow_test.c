@@ -411,6 +411,19 @@ static void a_new_leader_shows_the_last_write_of_a_table(void **state)
     client_sees_its_writes("$table.t", LEVEL_DEFAULT, false);
 }
 
+static void a_return_waits_for_a_late_answer_but_not_for_ever(void **state)
+{
+    (void)state;
+    begin();
+    node_force_slow(node_at(play.leader), UINT64_C(500) * MS);
+    load(400);
+    play.deaf = 1U << play.other;
+    pass(2000);
+    assert_true(node_at(play.leader)->is_aside);
+    pass(8000);
+    assert_false(node_at(play.leader)->is_aside);
+}
+
 static void writes_do_not_keep_waiting_for_a_node_that_relapses(void **state)
 {
     (void)state;
@@ -419,7 +432,8 @@ static void writes_do_not_keep_waiting_for_a_node_that_relapses(void **state)
     node_force_slow(node_at(play.leader), UINT64_C(500) * MS);
     load(1000);
     host_pause(play.sim, play.leader);
-    load(600);
+    load(50);
+    pass(20);
     assert_int_equal(play.replies, play.requests);
     assert_int_equal(play.failures, 0);
 }
@@ -537,6 +551,7 @@ int main(void)
         TEST(a_new_coordinator_has_the_forwarded_writes),
         TEST(a_library_that_moves_finds_its_writes),
         TEST(a_new_leader_shows_the_last_write_of_a_table),
+        TEST(a_return_waits_for_a_late_answer_but_not_for_ever),
         TEST(writes_do_not_keep_waiting_for_a_node_that_relapses),
         TEST(a_successor_waits_for_a_long_request),
         TEST(a_successor_waits_for_acknowledged_writes),
