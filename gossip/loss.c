@@ -7,7 +7,7 @@
 // - A suspect or dead member sends a ping. It then gets single pings until it answers one.
 //
 // These pings name no member, and their acknowledgements carry no updates. Otherwise one burst
-// would use up all the transmissions of an update.
+// could use up the transmissions of updates when many are queued.
 #include "gossip/loss.h"
 
 #include "gossip/machine.h"
@@ -22,6 +22,10 @@ enum {
 
 static void round_start(struct swim *swim, struct loss_check *check)
 {
+    const struct swim_member *member = members_find_hash(&swim->members, check->target);
+
+    if (member) // it may have moved, or been forgotten
+        check->address = member->address;
     if (check->pings == BURST) {
         check->last_sequence = check->sequence;
         check->sequence = machine_sequence(swim);
@@ -57,7 +61,7 @@ static void check_start(struct swim *swim, const struct swim_member *member, uin
         return;
     *check =
         (struct loss_check){.target = member->name_hash,
-                            .address = member->address,
+
                             .pings = pings,
                             .sequence = machine_sequence(swim),
                             .lossy_ms = check->target == member->name_hash ? check->lossy_ms : 0};

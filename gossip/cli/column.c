@@ -365,11 +365,11 @@ static const char *const colors[] = {
 };
 
 // Long texts give way before columns do, the name last of all. Zones differ at their ends.
-static unsigned least_of(enum column column)
+static unsigned least_of(enum column column, bool is_terminal)
 {
-    bool is_long = column == COLUMN_TAGS || column == COLUMN_BUILD;
+    bool is_long = column == COLUMN_TAGS || column == COLUMN_BUILD || column == COLUMN_ZONE;
 
-    return column == COLUMN_NAME ? 16 : column == COLUMN_ZONE ? 26 : is_long ? 8 : 0;
+    return column == COLUMN_NAME ? 16 : column == COLUMN_ZONE && is_terminal ? 26 : is_long ? 8 : 0;
 }
 
 void grid_write(const struct report *report, const struct grid_look *look, struct buffer *out)
@@ -382,7 +382,8 @@ void grid_write(const struct report *report, const struct grid_look *look, struc
         sheet_column(&sheet,
                      &(struct sheet_column){"", column_kinds[i].title,
                                             column_kinds[i].number ? SHEET_NUMBERS : SHEET_TEXTS,
-                                            column_kinds[i].rank, least_of((enum column)i)});
+                                            column_kinds[i].rank,
+                                            least_of((enum column)i, look->is_terminal)});
     for (size_t at = 0; at < report->shown_count; at++) {
         struct sheet_cell *cells = sheet_line(&sheet);
 

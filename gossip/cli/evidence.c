@@ -102,8 +102,9 @@ static void topology_take(struct report *report, const struct node_load *load)
 
 // A loopback address is right for a pool on one machine. It is wrong if the pool has members
 // elsewhere that miss this one, or if several claim the address that Debian gives to a host's name.
-static bool is_on_loopback(const struct report *report, const struct observed *seen)
+static bool is_on_loopback(const struct report *report, const struct row *row)
 {
+    const struct observed *seen = row->seen;
     bool is_host_name =
         memcmp(seen->address.bytes, (uint8_t[]){127, 0, 1, 1}, SWIM_ADDRESS_V4) == 0;
     bool is_missed = seen->state != MEMBER_ALIVE || seen->disputed;
@@ -113,7 +114,8 @@ static bool is_on_loopback(const struct report *report, const struct observed *s
     for (size_t i = 0; i < report->count; i++) {
         const struct observed *other = report->rows[i].seen;
 
-        if (other == seen || other->state == MEMBER_LEFT || !observed_has_address(other))
+        if (strcmp(row_name(&report->rows[i]), row_name(row)) == 0 || other->state == MEMBER_LEFT ||
+            !observed_has_address(other))
             continue;
         if (swim_address_is_loopback(&other->address)
                 ? is_host_name && swim_address_equal(&other->address, &seen->address)
@@ -144,7 +146,7 @@ void report_diagnose(struct report *report)
         else if (row->seen->was_asked)
             member->contact = row->seen->has_refused ? CONTACT_REFUSED : CONTACT_SILENT;
         member->host = row->meta.host;
-        member->is_on_loopback = !row->observer && is_on_loopback(report, row->seen);
+        member->is_on_loopback = !row->observer && is_on_loopback(report, row);
         member->slow = row->seen->state <= MEMBER_SUSPECT ? row->meta.slow : 0;
         has_witness |= member->name && member->contact == CONTACT_ANSWERED;
     }

@@ -33,7 +33,7 @@ static bool is_ambiguous(const struct survey *survey)
         uint8_t symptoms;
 
         while (link_symptoms_next(&lines, &peer, &symptoms)) {
-            if (symptoms & (SYMPTOM_LOSS | SYMPTOM_TIMEOUTS))
+            if (symptoms & SYMPTOMS_CURRENT)
                 return true;
         }
     }
@@ -61,7 +61,7 @@ static void known_ask(struct survey *survey, const struct observation *known,
             addresses[count++] =
                 swim_address_text(&row->address, arena_new(&arena, SWIM_ADDRESS_TEXT));
     }
-    survey_ask_instead(survey, addresses, count, how);
+    survey_ask_instead(survey, addresses, count, known, how);
     arena_done(&arena);
 }
 
@@ -82,7 +82,7 @@ static void endpoints_ask(struct survey *survey, const char *endpoints,
         address = arena_text(&arena, strchr(host, ':') ? "[%s]" : "%s", host);
         buffer_add(&addresses, &address, sizeof address);
     }
-    survey_ask_instead(survey, (void *)addresses.data, addresses.size / sizeof(char *), how);
+    survey_ask_instead(survey, (void *)addresses.data, addresses.size / sizeof(char *), NULL, how);
     buffer_done(&addresses);
     arena_done(&arena);
     free(list);

@@ -143,18 +143,31 @@ void survey_ask(struct survey *survey, char *const *addresses, size_t count,
     free(questions);
 }
 
+static bool is_of_pool(const struct question *question, const struct observation *known)
+{
+    struct survey trial = {0};
+    bool is_known = !known;
+
+    survey_take(&trial, question, NULL);
+    for (size_t i = 0; !is_known && i < trial.all.count; i++)
+        is_known = names_find(&known->names, slice_of_text(trial.all.rows[i].name)) != NAMES_NONE;
+    is_known &= trial.answered > 0;
+    survey_done(&trial);
+    return is_known;
+}
+
 void survey_ask_instead(struct survey *survey, const char *const *addresses, size_t count,
-                        const struct survey_how *how)
+                        const struct observation *known, const struct survey_how *how)
 {
     struct question *questions = memory_new((count + 1) * sizeof *questions);
     struct ask_how ask = how->ask;
 
-    ask.after_first_ms = 1;
+    ask.after_first_ms = 100; // the first answer may be from another pool
     for (size_t i = 0; i < count; i++)
         questions[i].text = addresses[i];
     ask_all(&ask, questions, count);
     for (size_t i = 0; i < count; i++) {
-        if (!survey->answered && !questions[i].err) {
+        if (!survey->answered && is_of_pool(&questions[i], known)) {
             survey_done(survey);
             survey_take(survey, &questions[i], how->look);
         }

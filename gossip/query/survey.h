@@ -50,9 +50,9 @@ void survey_ask(struct survey *survey, char *const *addresses, size_t count,
                 const struct survey_how *how);
 
 // For a survey without any answer: if one of these addresses answers, the survey starts again with
-// that answer alone.
+// that answer alone. Unless `known` is NULL, the answer must name one of its members.
 void survey_ask_instead(struct survey *survey, const char *const *addresses, size_t count,
-                        const struct survey_how *how);
+                        const struct observation *known, const struct survey_how *how);
 
 // Takes in one answer, or that there was none: what the two here do for each that they ask.
 void survey_take(struct survey *survey, const struct question *question,

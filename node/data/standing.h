@@ -59,6 +59,8 @@ enum symptom {
     SYMPTOM_OLD_RELEASE = 128 // the link is down because the peer's release is too old
 };
 
+enum { SYMPTOMS_CURRENT = SYMPTOM_LOSS | SYMPTOM_TIMEOUTS };
+
 // The lines of status.link_symptoms have the format of round trips.
 void link_symptoms_add(struct buffer *lines, uint64_t peer, unsigned symptoms);
 bool link_symptoms_next(struct slice *rest, uint64_t *peer, uint8_t *symptoms);

@@ -19,24 +19,56 @@ static uint8_t *pairs_merge(const struct diagnosis *diagnosis)
     return pairs;
 }
 
-// Attributes each link with these symptoms to the node that has more such links, or on a tie to
-// both. It then clears the links of those nodes, whose other symptoms are consequences.
+// Attributes each link with these symptoms to the node that has more such links: current ones count
+// first, then recent ones. A tie goes to a node whose other links are unknown, or else to both.
+// It then clears the links of nodes with current trouble, whose other symptoms are consequences.
 static void pairs_attribute(struct diagnosis *diagnosis, uint8_t *pairs, unsigned symptoms)
 {
     struct diagnosed_member *members = diagnosis->members;
     size_t count = diagnosis->count;
-    uint32_t *links = arena_new(diagnosis->arena, count * sizeof *links);
+    size_t *scores = arena_new(diagnosis->arena, count * sizeof *scores);
 
-    for (size_t i = 0; i < count * count; i++)
-        links[i / count] += (pairs[i] & symptoms) != 0;
+    for (size_t i = 0; i < count; i++)
+        scores[i] = members[i].contact != CONTACT_ANSWERED;
     for (size_t i = 0; i < count * count; i++) {
-        if (links[i / count] >= links[i % count])
+        if (pairs[i] & symptoms)
+            scores[i / count] += pairs[i] & symptoms & SYMPTOMS_CURRENT ? 2 * count : 2;
+    }
+    for (size_t i = 0; i < count * count; i++) {
+        if (scores[i / count] >= scores[i % count])
             members[i / count].recent |= pairs[i] & symptoms;
     }
     for (size_t i = 0; i < count * count; i++) {
-        if (members[i / count].recent || members[i % count].recent)
+        if ((members[i / count].recent | members[i % count].recent) & SYMPTOMS_CURRENT)
             pairs[i] = 0;
     }
+}
+
+// Whether unanswered pings are the fault of their sender, whose outgoing gossip is blocked.
+static bool is_senders_fault(const struct diagnosis *diagnosis, uint32_t from, uint32_t to)
+{
+    uint32_t targets = 0, senders = 0;
+
+    for (uint32_t i = 0; i < diagnosis->count; i++) {
+        targets += (diagnosis->members[from].symptoms[i] & SYMPTOM_NO_GOSSIP) != 0;
+        senders += (diagnosis->members[i].symptoms[to] & SYMPTOM_NO_GOSSIP) != 0;
+    }
+    return targets > senders && diagnosis->members[to].contact == CONTACT_ANSWERED;
+}
+
+// A firewall may reject connections, so a refused query is no evidence against this.
+static bool gossip_is_blocked(const struct diagnosis *diagnosis, uint32_t index)
+{
+    const struct diagnosed_member *members = diagnosis->members;
+
+    for (uint32_t i = 0; i < diagnosis->count; i++) {
+        if (members[i].symptoms[index] & SYMPTOM_NO_GOSSIP && members[i].name &&
+            !(members[i].recent & SYMPTOM_LOSS) && !is_senders_fault(diagnosis, i, index))
+            return true;
+        if (members[index].symptoms[i] & SYMPTOM_NO_GOSSIP && is_senders_fault(diagnosis, index, i))
+            return true;
+    }
+    return false;
 }
 
 // FAULT_KINDS if there is none.
@@ -60,7 +92,7 @@ static enum fault_kind cause_of(const struct diagnosis *diagnosis, uint32_t inde
         return FAULT_PACKET_LOSS;
     if (!has_ended && member->recent & SYMPTOM_TIMEOUTS)
         return FAULT_LINK_TIMEOUTS;
-    return reported & SYMPTOM_NO_GOSSIP ? FAULT_GOSSIP_PORT : FAULT_KINDS;
+    return gossip_is_blocked(diagnosis, index) ? FAULT_GOSSIP_PORT : FAULT_KINDS;
 }
 
 void causes_find(struct diagnosis *diagnosis)

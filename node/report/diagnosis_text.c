@@ -85,7 +85,7 @@ static bool is_selected(const struct diagnosed_member *member, enum selector by,
         return member->slow == value &&
                !(value == SLOW_BY_NETWORK && member->faults & FAULTS_FLAKY);
     if (by == WITH_RECENT)
-        return member->recent == value;
+        return member->recent & value && !(member->recent & SYMPTOMS_CURRENT);
     // A member that did not answer may reach more than the rest of its side does.
     return by == IN_PART ? member->part == value
                          : member->side == value && member->contact == CONTACT_ANSWERED;

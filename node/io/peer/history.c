@@ -44,6 +44,8 @@ unsigned link_history_symptoms(const struct link_history *history, struct swim_p
         return symptoms | (path.heard_ms >= history->down_ms + PROMPT_MS ? SYMPTOM_GOSSIP_ONLY : 0);
     if (history->is_up && path.is_one_way)
         symptoms |= SYMPTOM_NO_GOSSIP;
+    if (symptoms & SYMPTOM_RECENT_LOSS && history->down_ms <= path.lossy_ms + 2 * timeout_ms)
+        return symptoms; // the loss explains the breaks
     if (breaks_within(history, BREAK_TIMEOUT, 2 * timeout_ms, now_ms) >= TIMEOUTS_MIN)
         symptoms |= SYMPTOM_TIMEOUTS | SYMPTOM_RECENT_TIMEOUTS;
     if (breaks_within(history, BREAK_TIMEOUT, RECENT_MS, now_ms) >= TIMEOUTS_MIN)

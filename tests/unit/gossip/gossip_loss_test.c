@@ -42,7 +42,7 @@ static void collect(unsigned from)
         unsigned loss = to == FAULTY ? pool.loss_in : from == FAULTY ? pool.loss_out : 0;
         uint64_t delay_ms = to == FAULTY ? rng_below(&pool.rng, pool.jitter_ms + 1U) : 0;
 
-        if (actions[i].kind != SWIM_DATAGRAM || rng_below(&pool.rng, 100) < loss)
+        if (actions[i].kind != SWIM_DATAGRAM || to >= NODES || rng_below(&pool.rng, 100) < loss)
             continue;
         assert_true(pool.count < QUEUE_MAX);
         pool.queue[pool.count] = (struct datagram){from, to, pool.now_ms + delay_ms, {0}};
@@ -177,6 +177,23 @@ static void a_member_that_only_sends_is_reported(void **state)
     stop();
 }
 
+static void a_check_follows_a_member_that_moves(void **state)
+{
+    struct swim_member *member;
+
+    (void)state;
+    start(true);
+    member = members_find(&pool.nodes[0]->members, member_name(pool.nodes[FAULTY]->self));
+    member->state = MEMBER_DEAD;
+    member->address = address_of(NODES);
+    loss_pinged(pool.nodes[0], member_name(member));
+    member->state = MEMBER_ALIVE;
+    member->address = address_of(FAULTY);
+    run(20);
+    assert_int_equal(pool.one_way, 0);
+    stop();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -184,6 +201,7 @@ int main(void)
         cmocka_unit_test(loss_is_reported_while_it_lasts),
         cmocka_unit_test(outages_and_delays_are_not_loss),
         cmocka_unit_test(a_member_that_only_sends_is_reported),
+        cmocka_unit_test(a_check_follows_a_member_that_moves),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

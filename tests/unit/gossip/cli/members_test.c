@@ -305,7 +305,10 @@ static void test_widths(void **state)
         check_width(&report, width);
     assert_null(strstr(shown(&report, 80, &out), "BUILD"));
     assert_non_null(strstr(shown(&report, 80, &out), "SUSP"));
-    assert_non_null(strstr(shown(&report, 80, &out), "\xe6\x9c\xac")); // the end of the zone
+    assert_non_null(strstr(shown(&report, 80, &out), "\xe2\x80\xa6"));
+    out.size = 0;
+    grid_write(&report, &(struct grid_look){.width = 80, .is_terminal = true}, &out);
+    assert_non_null(memmem(out.data, out.size, "\xe6\x9c\xac", 3)); // the end of the zone
     assert_non_null(strstr(shown(&report, 200, &out), "BUILD"));
     drop(&survey, &report);
     buffer_done(&out);

@@ -263,8 +263,7 @@ static void symptoms_name_their_node(void **state)
         {SYMPTOM_LOSS | SYMPTOM_TIMEOUTS, REACH_LOST, CONTACT_SILENT, "packet loss: n4",
          "n4: check"},
         {SYMPTOM_LOSS, REACH_LOST, CONTACT_REFUSED, "n4 is down", "n4: read the log"},
-        {SYMPTOM_RECENT_LOSS | SYMPTOM_TIMEOUTS, REACH_LINKED, CONTACT_SILENT, "",
-         "n4: packets were"},
+        {SYMPTOM_RECENT_LOSS, REACH_LINKED, CONTACT_SILENT, "", "n4: packets were"},
         {SYMPTOM_TIMEOUTS, REACH_BLOCKED, CONTACT_SILENT, "links keep timing out: n4", "MTU"},
         {SYMPTOM_RECENT_RESETS, REACH_LINKED, CONTACT_UNASKED, "", "n4: links were reset"},
         {SYMPTOM_NO_GOSSIP, REACH_LOST, CONTACT_SILENT, "gossip port blocked: n4", "UDP"},
@@ -288,6 +287,30 @@ static void symptoms_name_their_node(void **state)
         text = diagnosis_describe(&diagnosis);
         assert_string_equal(text.summary, rows[i].summary);
         assert_non_null(strstr(text.notes[text.note_count - 1].text, rows[i].note));
+    }
+    arena_done(&arena);
+}
+
+static void the_other_end_of_a_link_is_not_blamed(void **state)
+{
+    enum { L = SYMPTOM_LOSS, R = SYMPTOM_RECENT_LOSS, G = SYMPTOM_NO_GOSSIP };
+    static const struct {
+        uint8_t asked, symptoms[2][4];
+        const char *summary;
+    } rows[] = {{1, {{0, 0, L}}, "packet loss: n3"},
+                {15, {{0, R, R, R}, {L, 0, L, L}}, "packet loss: n2"},
+                {15, {{0, G, G, G}}, "gossip port blocked: n1"}};
+    struct truth truth = {.count = 4};
+    struct arena arena = {0};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        struct diagnosis diagnosis = observe(&truth, rows[i].asked, &arena);
+
+        memcpy(diagnosis.members[0].symptoms, rows[i].symptoms[0], truth.count);
+        memcpy(diagnosis.members[1].symptoms, rows[i].symptoms[1], truth.count);
+        diagnose(&diagnosis);
+        assert_string_equal(diagnosis_describe(&diagnosis).summary, rows[i].summary);
     }
     arena_done(&arena);
 }
@@ -358,6 +381,7 @@ int main(void)
         cmocka_unit_test(the_impact_depends_on_the_node_of_the_client),
         cmocka_unit_test(a_restart_does_not_explain_a_partition),
         cmocka_unit_test(symptoms_name_their_node),
+        cmocka_unit_test(the_other_end_of_a_link_is_not_blamed),
         cmocka_unit_test(long_lists_are_shortened),
         cmocka_unit_test(certificates_warn_for_thirty_days_and_then_fail),
     };
