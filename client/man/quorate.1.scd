@@ -408,7 +408,7 @@ context, which tables label _token_ and options call TOKEN. Colour and progress 
 	Replicas differ briefly during writes and repair, so the command retries until they are equal or
 	*--wait* (default 2 seconds) has passed. Unconfirmed writes are those that a replica does not
 	yet know to be on every owner; an idle cluster has none. The exit code is 3 if replicas differ, are
-	incomplete, have corrupt keys (_DAMAGED_) or are unreachable, or if a fallback node still holds
+	incomplete, have corrupt keys (in a pipe, _DAMAGED_) or are unreachable, or if a fallback node (_stand-in_) still holds
 	writes for hinted handoff.
 
 *cluster export*

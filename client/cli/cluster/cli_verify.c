@@ -60,6 +60,7 @@ static uint64_t keys_count(const struct verify *verify, uint64_t *out_seen)
 
 static void copies_text(struct verify *verify, uint32_t shard, struct cell_table *table)
 {
+    bool terminal = verify->cli->output.terminal; // a pipe gets the released words
     const struct shard_copies *copies = &verify->table[shard];
 
     for (uint32_t i = 0; i < copies->count; i++) {
@@ -68,9 +69,10 @@ static void copies_text(struct verify *verify, uint32_t shard, struct cell_table
         cell_add(table, COLOUR_BOLD, "%u", shard);
         cell_add(table, COLOUR_PLAIN, "%s", verify->holders[copy->holder].name);
         cell_add(table, COLOUR_PLAIN, "%s",
-                 !copy->owner     ? "fallback"
+                 !copy->owner     ? (terminal ? "fallback" : "stand-in")
                  : copy->complete ? "owner"
-                                  : "owner, incomplete");
+                 : terminal       ? "owner, incomplete"
+                                  : "owner, filling");
         cell_add(table, COLOUR_PLAIN, "%" PRIu64, copy->keys);
         cell_add(table, COLOUR_PLAIN, "%" PRIu64, copy->seen);
         cell_add(table, copy->lacks ? COLOUR_RED : COLOUR_PLAIN, "%" PRIu64, copy->lacks);
@@ -81,8 +83,9 @@ static void copies_text(struct verify *verify, uint32_t shard, struct cell_table
 
 static void table_text(struct verify *verify)
 {
-    static const char *const headings[] = {"SHARD", "NODE",  "ROLE",    "KEYS",
-                                           "SEEN",  "LACKS", "DAMAGED", "DIGEST"};
+    const char *corrupt = verify->cli->output.terminal ? "CORRUPT" : "DAMAGED";
+    const char *const headings[] = {"SHARD", "NODE",  "ROLE",  "KEYS",
+                                    "SEEN",  "LACKS", corrupt, "DIGEST"};
     struct cell_table table = {0};
     uint32_t shown = 0;
 

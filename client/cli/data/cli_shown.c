@@ -180,14 +180,15 @@ static void text_dots(struct buffer *out, const struct quorate_replica *replica)
     buffer_add_u8(out, 0);
 }
 
-static void text_replica(struct cell_table *table, const struct quorate_replica *replica)
+static void text_replica(struct cell_table *table, const struct quorate_replica *replica,
+                         bool terminal)
 {
     bool is_bad = replica->outcome[0] >= 'A' && replica->outcome[0] <= 'Z';
     struct buffer dots = {0};
 
     cell_add(table, COLOUR_PLAIN, "%s", replica->node);
     cell_add(table, COLOUR_PLAIN, "%s",
-             strcmp(replica->role, "guest") ? replica->role : "fallback");
+             terminal && strcmp(replica->role, "guest") == 0 ? "fallback" : replica->role);
     cell_add(table, COLOUR_PLAIN, "%s", replica->asked ? "yes" : "no");
     if (replica->answered_us < 0)
         cell_add(table, COLOUR_PLAIN, "-");
@@ -212,7 +213,7 @@ static void text_explain(struct output *output, const struct quorate_explain *ex
     for (int i = 0; i < 6; i++)
         cell_heading(&table, headings[i]);
     for (size_t i = 0; i < explain->replica_count; i++)
-        text_replica(&table, &explain->replicas[i]);
+        text_replica(&table, &explain->replicas[i], output->terminal);
     output_table(output, &table);
     for (size_t i = 0; i < explain->trace_count; i++)
         output_format(output, "  %s\n", explain->trace[i]);

@@ -8,6 +8,7 @@
 #include "sim/scenario/story/scenario.h"
 
 #include <stdio.h>
+#include <unistd.h>
 
 #define PROGRAM "quorate-sim story"
 
@@ -29,6 +30,37 @@ static int complain(struct slice why)
     return err_exit(ERR_INVALID);
 }
 
+// Scenario files store their output, so a pipe or file gets the released words. A terminal gets the
+// standard terms. Each phrase has a space, which keys and values lack.
+static bool output_write(struct slice text)
+{
+    static const char *const terms[][2] = {{" (guest)", " (fallback)"},
+                                           {" (heir)", " (pending)"},
+                                           {" is a guest", " is a fallback node"},
+                                           {" as a guest", " as a fallback node"},
+                                           {" is an heir", " is a pending replica"},
+                                           {"no guests\n", "no fallback nodes\n"},
+                                           {"log, guest of", "log, fallback for"},
+                                           {"repair: level", "repair: in sync"},
+                                           {"(filling, ", "(in transfer, "},
+                                           {" filling, ", " in transfer, "},
+                                           {" damaged, ", " corrupt, "},
+                                           {"has damaged keys", "has corrupt keys"}};
+    size_t count = isatty(STDOUT_FILENO) ? sizeof terms / sizeof *terms : 0;
+
+    for (size_t at = 0, i; at < text.size; at += i < count ? strlen(terms[i][0]) : 1) {
+        for (i = 0; i < count; i++) {
+            size_t size = strlen(terms[i][0]);
+
+            if (size <= text.size - at && memcmp(text.data + at, terms[i][0], size) == 0)
+                break;
+        }
+        if ((i < count ? fputs(terms[i][1], stdout) : putchar(text.data[at])) == EOF)
+            return false;
+    }
+    return fflush(stdout) == 0;
+}
+
 static int play(const char *path, bool trace)
 {
     struct buffer text = {0}, out = {0}, why = {0};
@@ -40,7 +72,7 @@ static int play(const char *path, bool trace)
         buffer_add_format(&why, "%s: ", path);
         buffer_add_slice(&why, buffer_slice(&out));
         code = complain(buffer_slice(&why));
-    } else if (fwrite(out.data, 1, out.size, stdout) != out.size || fflush(stdout)) {
+    } else if (!output_write(buffer_slice(&out))) {
         perror(PROGRAM ": standard output");
         code = err_exit(ERR_IO);
     }

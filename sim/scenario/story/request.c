@@ -139,13 +139,12 @@ static void explain_say(struct stage *stage, const struct asked *asked,
     }
     for (uint32_t i = 0; i < explain->replica_count; i++) {
         const struct explain_replica *replica = &explain->replicas[i];
-        struct slice role =
-            slice_is(replica->role, "guest") ? slice_of_text("fallback") : replica->role;
         struct clock dots = clock_in(&stage->arena);
 
         buffer_add_format(out, "%s%.*s (%.*s): %.*s", i ? "; " : "  ", (int)replica->node.size,
-                          (const char *)replica->node.data, (int)role.size, (const char *)role.data,
-                          (int)replica->outcome.size, (const char *)replica->outcome.data);
+                          (const char *)replica->node.data, (int)replica->role.size,
+                          (const char *)replica->role.data, (int)replica->outcome.size,
+                          (const char *)replica->outcome.data);
         for (uint32_t j = 0; j < replica->dot_count; j++)
             clock_add(&dots, replica->dots[j]);
         if (dots.count)
@@ -204,18 +203,16 @@ static void outcome_say(struct stage *stage, const struct asked *asked, const st
 
 static void status_say(const struct status *status, struct buffer *out)
 {
-    struct slice state =
-        slice_is(status->repair_state, "level") ? slice_of_text("in sync") : status->repair_state;
-
     buffer_add_format(out,
                       "%" PRIu32 " of %" PRIu32 " shards complete, %" PRIu64 " keys, %" PRIu64
-                      " in the dot log, fallback for %" PRIu32 " shards\n"
+                      " in the dot log, guest of %" PRIu32 " shards\n"
                       "repair: %.*s, %" PRIu64 " missing here, %" PRIu64 " owed to others, %" PRIu32
                       " filling, %" PRIu64 " damaged, %" PRIu64 " alarms\n",
                       status->shards_born, status->shards_owned, status->keys, status->dots,
-                      status->guest_shards, (int)state.size, (const char *)state.data,
-                      status->repair_missing, status->repair_owed, status->shards_filling,
-                      status->unknown, status->digest_alarms);
+                      status->guest_shards, (int)status->repair_state.size,
+                      (const char *)status->repair_state.data, status->repair_missing,
+                      status->repair_owed, status->shards_filling, status->unknown,
+                      status->digest_alarms);
     if (status->clock_ahead_ms + status->clock_behind_ms >= 1000)
         buffer_add_format(out, "clock: %" PRIu64 " s %s the members' median\n",
                           (status->clock_ahead_ms + status->clock_behind_ms) / 1000,

@@ -48,7 +48,7 @@ static void role_say(const struct stage *stage, uint32_t node, uint32_t shard,
 
     store_shard(store, key->shard, &state);
     if (!is_owner(stage, node, shard))
-        buffer_add_format(out, is_heir(stage, node, shard) ? " (pending)" : " (fallback)");
+        buffer_add_format(out, is_heir(stage, node, shard) ? " (heir)" : " (guest)");
     else if (state.filling)
         buffer_add_format(out, " (filling, %s this key)",
                           is_passed(store, key) ? "past" : "before");
@@ -159,15 +159,14 @@ static void show_guests(struct stage *stage)
             store_shard(store, shard, &state);
             buffer_add_format(
                 stage->out, "n%" PRIu32 " is %s of shard %" PRIu32 ": %" PRIu64 " keys, clock ",
-                node + 1, is_heir(stage, node, shard) ? "a pending replica" : "a fallback node",
-                shard, state.keys);
+                node + 1, is_heir(stage, node, shard) ? "an heir" : "a guest", shard, state.keys);
             say_clock(stage, store_clock(store, shard), stage->out);
             buffer_add_format(stage->out, "\n");
             any = true;
         }
     }
     if (!any)
-        buffer_add_format(stage->out, "no fallback nodes\n");
+        buffer_add_format(stage->out, "no guests\n");
 }
 
 static void show_log(struct stage *stage)
@@ -272,7 +271,7 @@ static const char *node_unequal(struct stage *stage, uint32_t node, uint32_t sha
     if (!store || store_shards(store) != stage->topology->shards)
         return !is_owner(stage, node, shard) ? NULL : store ? "has other shards" : "is down";
     if (!is_owner(stage, node, shard) && store_clock(store, shard)->count)
-        return is_heir(stage, node, shard) ? "is a pending replica" : "is a fallback node";
+        return is_heir(stage, node, shard) ? "is an heir" : "is a guest";
     if (!is_owner(stage, node, shard))
         return NULL;
     if (*last >= 0)

@@ -187,7 +187,7 @@ static void on_message(void *data, uint32_t from, uint32_t to, const struct mess
     }
     snprintf(text, sizeof text, "n%" PRIu32 " %s n%" PRIu32 " %s%s%s%s%s", from + 1,
              wire->cut ? "-x" : "->", to + 1, message_name(message->kind),
-             message_has(message, BODY_REPLICA) && message->replica.guest ? ", as a fallback" : "",
+             message_has(message, BODY_REPLICA) && message->replica.guest ? ", as a guest" : "",
              sim_is_read_repair(message) ? ", a repair" : "", message->err ? ": " : "",
              message->err ? err_code(message->err) : "");
     event = event_note(stage, text, false);

@@ -22,6 +22,11 @@ mapfile -t commands < <(
     quorate-sim --help | sed -n 's/^  \([a-z]\+\) .*/quorate-sim \1/p'
 )
 [[ ${commands[*]} == *'quorate ping'*'quorate-sim check'* ]] || fail "commands: ${commands[*]}"
+# A scenario keeps its released words in a pipe, and has the standard terms on a terminal.
+story=tests/scenario/quorum/guests.txt
+[ "$(quorate-sim story $story)" = "$(<$story)" ] || fail 'a piped scenario differs from its file'
+out=$(script -qec "quorate-sim story $story" /dev/null </dev/null)
+has ' (fallback)'
 cd "${TMPDIR:?}" || exit 1
 export QUORATE_PASSWORD=a-long-password
 declare -A is_checked=(['quorate access']=1) # its example locks out the others, so it comes last
@@ -60,7 +65,7 @@ run_example() {
     'quorate watch'*) keeps_running "$1" grep user:1 output ;;
     'quorate-sim explore'*) keeps_running "$1" grep http:// output ;;
     *)
-        [[ ${QUORATE_SCALE:-} = full || ! $1 =~ quorate(-sim|\ (bench|demo|user|access)) ]] || return
+        [[ ${QUORATE_SCALE:-} = full || ! $1 =~ quorate(-sim\ (cluster|check|gossip|reproduce)|\ (bench|demo|user|access)) ]] || return
         [[ $1 != *forecast* ]] || says 0 bench a --keys 100 --rate 200 --duration 1 # it needs a load
         [[ $1 != 'quorate user'* ]] || input=$QUORATE_PASSWORD
         timeout 200 bash -o pipefail -c "$1" >output 2>&1 <<<"$input" ||

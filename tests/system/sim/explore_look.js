@@ -50,7 +50,7 @@ function replicasOf(output) {
             /^([n\d ]+?)(?: \((.*)\))? {2}(\{.*?\}) \| (.*) \| /.exec(line) || [];
 
         return nodes?.split(' ').map((node) =>
-            [node, ['fallback', 'pending'].includes(role) ? role : 'owner',
+            [node, {guest: 'fallback', heir: 'pending'}[role] || 'owner',
                 versions.replace(/\\(.)/g, '$1'), clock]) || [];
     }).sort();
 }
