@@ -339,8 +339,8 @@ int store_verify(struct store *store, const struct key *key);
 bool store_suspects_strays(const struct store *store);
 
 // Others say that the shard's digest is wrong: all of its blocks are looked at, and if they are
-// whole its objects are counted anew. Takes as long as reading the shard. Does nothing while
-// store_unknown_next or store_broken_next has a result.
+// whole its objects are counted anew. A large uncached shard is read in the background. Does
+// nothing while store_unknown_next or store_broken_next has a result.
 void store_recount(struct store *store, uint32_t shard);
 
 // ---------------------------------------------------------------- sync

@@ -14,6 +14,7 @@
 #include "node/store/checkpoint/checkpoint.h"
 #include "node/store/checkpoint/compact.h"
 #include "node/store/checkpoint/compression.h"
+#include "node/store/checkpoint/purge.h"
 #include "node/store/checkpoint/reclaim.h"
 #include "node/store/checkpoint/relax.h"
 #include "node/store/feed/feed_log.h"
@@ -206,6 +207,8 @@ uint64_t store_deadline(const struct store *store)
         deadline = room_due_ms(store);
     if (reclaim_due(store) < deadline)
         deadline = reclaim_due(store);
+    if (purge_due(store) < deadline)
+        deadline = purge_due(store);
     if (relax_due(store) < deadline)
         deadline = relax_due(store);
     if (compression_due(store) < deadline)

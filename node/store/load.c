@@ -7,6 +7,7 @@
 #include "base/rng.h"
 #include "node/store/checkpoint/checkpoint.h"
 #include "node/store/checkpoint/compression.h"
+#include "node/store/checkpoint/purge.h"
 #include "node/store/checkpoint/reclaim.h"
 #include "node/store/checkpoint/spool.h"
 #include "node/store/feed/feed_log.h"
@@ -455,6 +456,7 @@ int store_load(struct store *store, struct store_found *found)
     int err = tree_load(store, found);
     bool fresh = store->id == 0;
     bool clean = store->marked_clean;
+    uint32_t purges = err ? 0 : purge_load(store); // even a clean stop logs their erasures
 
     store->tree_bytes = store->tree->calls->used(store->tree);
     room_look(store);
@@ -463,7 +465,7 @@ int store_load(struct store *store, struct store_found *found)
     if (!err) {
         store_totals(store, &totals);
         found->fresh = fresh && recovered.store == 0;
-        found->clean = clean && recovered.replayed == 0;
+        found->clean = clean && recovered.replayed <= purges;
         found->actor = store->settings.actor;
         found->keys = totals.keys;
         found->replayed = recovered.replayed;
@@ -473,6 +475,7 @@ int store_load(struct store *store, struct store_found *found)
             store->log.segments.size > LIVES_MAX * sizeof(struct log_segment);
         // The last life may have ended before it stripped what it could.
         strip_again(store);
+        purge_start(store);
     }
     store->checkpoint.is_wanted = store->spool.bytes > 0;
     views_end(store);

@@ -11,6 +11,7 @@
 #include "base/err.h"
 #include "node/store/checkpoint/checkpoint_job.h"
 #include "node/store/checkpoint/compression.h"
+#include "node/store/checkpoint/purge.h"
 #include "node/store/checkpoint/reclaim.h"
 #include "node/store/checkpoint/relax.h"
 #include "node/store/feed/feed_log.h"
@@ -192,19 +193,6 @@ static void dots_gather(struct store *store, struct checkpoint_load *load)
     store->dot_log.gone = (struct buffer){0};
 }
 
-static void voids_gather(struct store *store, struct checkpoint_load *load)
-{
-    for (uint32_t shard = 0; shard < store->shards; shard++) {
-        const struct replica *replica = &store->replicas[shard];
-
-        if (!replica->tree_void)
-            continue;
-        load->voids = memory_grow(load->voids, (load->void_count + 1) * sizeof *load->voids);
-        load->voids[load->void_count++] =
-            (struct checkpoint_void){shard_range(shard, store->shards), replica->erasures};
-    }
-}
-
 static void objects_gather(struct store *store, struct checkpoint_load *load)
 {
     load->objects = memory_new(memtable_keys(store->frozen) * sizeof *load->objects);
@@ -234,7 +222,6 @@ void checkpoint_freeze(struct store *store)
     *load = (struct checkpoint_load){.position = log_cut(&store->log)};
     store->frozen = store->active;
     store->active = memtable_new(&store->extents);
-    voids_gather(store, load);
     objects_gather(store, load);
     dots_gather(store, load);
     replicas_gather(store, load);
@@ -243,6 +230,7 @@ void checkpoint_freeze(struct store *store)
     dictionaries_gather(store, load);
     metas_gather(store, load);
     sums_gather(store, load->position, &load->sums);
+    purge_gather(store, load);
     checkpoint->sums = store->sums;
     load->spool.side = !store->spool.side;
     store->checkpoint.state = CHECKPOINT_FROZEN;
@@ -311,14 +299,14 @@ bool checkpoint_due(const struct store *store)
     return memtable_is_due(store) || feed_log_presses(store) ||
            ((store->checkpoint.requested || store->checkpoint.is_wanted) &&
             checkpoint_is_behind(store)) ||
-           store->now_ms >= room_due_ms(store);
+           store->now_ms >= room_due_ms(store) || store->now_ms >= purge_due(store);
 }
 
 static void run(struct store *store)
 {
     struct checkpoint *checkpoint = &store->checkpointer->checkpoint;
 
-    check(store->frozen && checkpoint->load.position <= store->log.synced);
+    check(store->frozen && checkpoint->load.needs_synced <= store->log.synced);
     store->checkpoint.state = CHECKPOINT_RUNNING;
     checkpoint->tight = room_is_short(store);
     checkpoint->load.prefetches = store_cache(store)->is_partial && store->tree->calls->prefetch;
@@ -335,17 +323,7 @@ static void position_adopt(struct store *store)
     store->covered = load->position;
     store->spool = load->spool;
     store->marked_clean = store->checkpointer->checkpoint.clean;
-    for (size_t i = 0; i < load->void_count; i++) {
-        struct key_range left = load->voids[i].range;
-
-        while (!range_is_empty(&left)) {
-            struct replica *replica = &store->replicas[range_pass_shard(&left, store->shards)];
-
-            if (replica->erasures == load->voids[i].erasures)
-                replica->tree_void = false;
-        }
-    }
-    load->void_count = 0;
+    purge_adopt(store, load);
     index_written(store, &load->index);
     feed_log_written(store);
     log_drop(&store->log, store->covered);
@@ -424,6 +402,7 @@ static void finish(struct store *store)
     struct checkpoint *checkpoint = &store->checkpointer->checkpoint;
 
     store->checkpoints += 1;
+    checkpoint->ended_ms = store->now_ms;
     strip_again(store);
     store->tree_bytes = store->tree->calls->used(store->tree);
     compression_written(store);
@@ -486,7 +465,7 @@ void checkpoint_begin(struct store *store)
     if (store->checkpoint.state != CHECKPOINT_FROZEN)
         return;
     store->log.want_sync = true;
-    if (store->log.synced >= checkpoint->load.position)
+    if (store->log.synced >= checkpoint->load.needs_synced)
         run(store);
 }
 
@@ -514,7 +493,7 @@ void checkpoint_spread(struct store *store)
 
 uint64_t checkpoint_position(const struct store *store)
 {
-    return store->checkpointer->checkpoint.load.position;
+    return store->checkpointer->checkpoint.load.needs_synced;
 }
 
 uint64_t checkpoint_retry_due(const struct store *store)

@@ -38,7 +38,7 @@ bool checkpoint_is_behind(const struct store *store);
 // True when a checkpoint should begin.
 bool checkpoint_due(const struct store *store);
 
-// The log position up to which the current checkpoint goes.
+// The log position that must be synced before the current checkpoint runs.
 uint64_t checkpoint_position(const struct store *store);
 
 // When a checkpoint that waits for disk space is tried again; UINT64_MAX: none waits.

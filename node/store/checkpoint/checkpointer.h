@@ -42,9 +42,10 @@ struct checkpoint_load {
     size_t size_at; // in `records`: of the last one, see load_begin
     size_t record_at;
     uint64_t position;
-    bool prefetches;   // the data file is not fully cached
-    size_t prefetched; // objects whose pages have been requested
-    bool is_tidy;      // STEP_TIDY found room for its transactions
+    bool prefetches;       // the data file is not fully cached
+    size_t prefetched;     // objects whose pages have been requested
+    bool is_tidy;          // STEP_TIDY found room for its transactions
+    uint64_t needs_synced; // the position, or the end of the erasures that were logged again
 };
 
 struct checkpoint {
@@ -55,11 +56,18 @@ struct checkpoint {
     struct spread spread;
     struct checkpoint_load load;
     uint64_t retry_at_ms;
-    uint32_t done;    // of `spread` when the checkpoint was last seen to be further
-    bool urgent;      // the running one was requested
-    bool clean;       // the next one marks a clean end
-    bool tight;       // of the running one: there is little room, see pages_free
-    bool is_stopping; // see checkpoint_stop
+    uint32_t done;     // of `spread` when the checkpoint was last seen to be further
+    bool urgent;       // the running one was requested
+    bool clean;        // the next one marks a clean end
+    bool tight;        // of the running one: there is little room, see pages_free
+    bool is_stopping;  // see checkpoint_stop
+    uint64_t ended_ms; // of the previous one
+};
+
+// See purge.h.
+struct purge {
+    bool may_slice;
+    bool is_unfinished; // after the current checkpoint, if there is one
 };
 
 enum compact_phase {
@@ -157,6 +165,7 @@ struct checkpointer {
     struct compact compact;
     struct reclaim reclaim;
     struct relax relax;
+    struct purge purge;
 };
 
 #endif

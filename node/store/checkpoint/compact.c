@@ -208,7 +208,8 @@ int compact_turn(struct store *store)
         end(store, ERR_DISK_FULL);
     if (store->checkpoint.state != CHECKPOINT_IDLE)
         return 0;
-    if (compact->phase == COMPACT_WANTED && store->covered >= compact->position)
+    if (compact->phase == COMPACT_WANTED && store->covered >= compact->position &&
+        !store->checkpointer->purge.is_unfinished)
         copy_begin(store);
     if (compact->phase == COMPACT_COPYING)
         step_submit(store, compact_work);

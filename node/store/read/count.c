@@ -98,15 +98,22 @@ void count_restart(struct store *store)
     store->reads->count = (struct count){0};
 }
 
-void shard_recount_later(struct store *store, uint32_t shard)
+// A running count continues and is then repeated. If each repair restarted it, it would read the
+// beginning of the shard once for every corrupt record that it finds.
+bool shard_recount_later(struct store *store, uint32_t shard)
 {
+    enum { RECORD_BYTES = 100 }; // besides its value
     struct replica *replica = &store->replicas[shard];
     struct count *count = &store->reads->count;
 
+    if (!store_cache(store)->is_partial ||
+        replica->bytes + replica->keys * RECORD_BYTES < store->settings.step_bytes / 2)
+        return false;
     replica->uncounted = replica->changed = true;
     replica->timetable.survey_ms = 0;
-    count->running &= count->shard != shard;
+    count->is_outdated |= count->shard == shard;
     count->over = false;
+    return true;
 }
 
 // A hidden record would count as none. The repair of its block causes another count.
@@ -141,12 +148,13 @@ static void count_begin(struct store *store)
 
 static void count_end(struct store *store)
 {
-    const struct replica *counted = &store->reads->count.so_far;
-    struct replica *replica = &store->replicas[store->reads->count.shard];
+    struct count *count = &store->reads->count;
+    struct replica *replica = &store->replicas[count->shard];
 
-    store->reads->count.running = false;
-    if (replica->uncounted) // not erased, nor counted for another reason
-        counts_adopt(replica, counted);
+    count->running = false;
+    replica->unlisted &= count->has_overflowed;
+    if (replica->uncounted && !count->is_outdated) // not erased, nor counted for another reason
+        counts_adopt(replica, &count->so_far);
 }
 
 // A step takes some tenths of a millisecond, or many where its pages have to be read. A request

@@ -18,7 +18,8 @@ uint64_t count_due(const struct store *store);
 void shard_recount(struct store *store, uint32_t shard);
 
 // The same in the background, which also verifies blocks. Digests are not compared meanwhile.
-void shard_recount_later(struct store *store, uint32_t shard);
+// Returns false and does nothing if the shard is cached or small enough to be read at once.
+bool shard_recount_later(struct store *store, uint32_t shard);
 
 // Where a change of the key counts as well, when it has been counted already; else NULL.
 struct replica *count_of_key(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE]);

@@ -32,9 +32,11 @@ void read_state_done(struct store *store)
 void damage_note(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE])
 {
     store->damaged += 1;
-    if (!key_set_add(&store->damaged_keys, tree_key) &&
-        !key_set_has(&store->damaged_keys, tree_key))
-        replica_of(store, tree_key)->unlisted = true;
+    if (key_set_add(&store->damaged_keys, tree_key) || key_set_has(&store->damaged_keys, tree_key))
+        return;
+    replica_of(store, tree_key)->unlisted = true;
+    if (key_tree_shard(tree_key, store->shards) == store->reads->count.shard)
+        store->reads->count.has_overflowed = true;
 }
 
 struct memtable_entry *entry_find(const struct store *store, const struct memtable *table,

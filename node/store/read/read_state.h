@@ -31,6 +31,8 @@ struct count {
     uint32_t shard;
     struct key_range left;
     struct replica so_far; // its counts alone
+    bool is_outdated;      // a repair has changed records that it may have counted
+    bool has_overflowed;   // it has met a corrupt key for which the list had no room
 };
 
 // See recount.h.

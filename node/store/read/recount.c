@@ -75,8 +75,12 @@ static void part_compare(struct store *store)
         return;
     recount->lacking += 1;
     left = recount->part;
-    while (!range_is_empty(&left))
-        shard_recount(store, range_pass_shard(&left, store->shards));
+    while (!range_is_empty(&left)) {
+        uint32_t shard = range_pass_shard(&left, store->shards);
+
+        if (!shard_recount_later(store, shard))
+            shard_recount(store, shard);
+    }
 }
 
 static void part_take(struct store *store)

@@ -84,6 +84,7 @@ struct memtable_order;
 struct checkpoint_void {
     struct key_range range; // several shards, when it was split since
     uint32_t erasures;      // as of the freezing: when it was erased again since, it is void still
+    bool is_slice;          // the range is only the shard's first blocks, so the shard stays void
 };
 
 // What one transaction of a checkpoint changes.

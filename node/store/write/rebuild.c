@@ -14,7 +14,7 @@
 // What a damaged record counted with cannot be known: all is counted anew once all is known again.
 // That meets every record, those too that had no room among the damaged keys. Hidden ones would
 // count as none: not while a block is broken.
-static void shard_count(struct store *store, uint32_t shard)
+static void shard_settle(struct store *store, uint32_t shard)
 {
     struct replica *replica = &store->replicas[shard];
     struct key_range range = shard_range(shard, store->shards);
@@ -24,24 +24,10 @@ static void shard_count(struct store *store, uint32_t shard)
         return;
     if (replica->unlisted && key_set_count(&store->damaged_keys) > KEY_SET_MAX / 2)
         return; // too little room to list them yet
-    if (absence_check_range(store, &range, &broken) || broken)
+    if (shard_recount_later(store, shard) || absence_check_range(store, &range, &broken) || broken)
         return;
     replica->unlisted = false;
     shard_recount(store, shard);
-}
-
-// After a repair. Reading a large uncached shard at once would block the loop for minutes.
-static void shard_settle(struct store *store, uint32_t shard)
-{
-    enum { RECORD_BYTES = 100 }; // besides its value
-    const struct replica *replica = &store->replicas[shard];
-    struct key_range range = shard_range(shard, store->shards);
-
-    if (!store_cache(store)->is_partial || replica->unlisted ||
-        replica->bytes + replica->keys * RECORD_BYTES < store->settings.step_bytes / 2)
-        shard_count(store, shard);
-    else if (!key_set_next(&store->damaged_keys, &range) && !key_set_next(&store->broken, &range))
-        shard_recount_later(store, shard);
 }
 
 // The counts already include a corrupt record, so they stay until shard_settle corrects them.
@@ -183,5 +169,7 @@ int store_broken_whole(struct store *store, const struct store_broken *broken)
 void store_recount(struct store *store, uint32_t shard)
 {
     check(shard < store->shards);
-    shard_count(store, shard);
+    // A count that is due already will find the same, and repeated calls must not outdate it.
+    if (!store->replicas[shard].uncounted)
+        shard_settle(store, shard);
 }

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The sizes of buckets: exact on a healthy cluster, and marked as estimates otherwise.
 #include "base/err.h"
+#include "node/data/pacing/passes.h"
 #include "node/store/engine.h"
+#include "node/store/tree/cache_memory.h"
 #include "node/store/tree/tree_memory.h"
 #include "tests/lib/typed.h"
 
@@ -150,6 +152,44 @@ static void a_large_node_counts_in_the_background(void **state)
     world_free(world);
 }
 
+static void run_uncached(struct world *world, struct cache_memory *cache, int seconds)
+{
+    for (int i = 0; i < 100 * seconds; i++) {
+        cache->resident &= 3; // the branches
+        (void)cache_memory_complete(cache);
+        world_run(world, 10000);
+    }
+}
+
+static void a_slow_routine_count_passes_nothing_old_as_exact(void **state)
+{
+    struct world *world = world_of(1, 1);
+    struct host *host = world_node(world, 0);
+    struct cache_memory cache;
+    const struct reply *reply;
+
+    (void)state;
+    fill(world, "b", 0, 12000);
+    (void)ask(world, 0, (struct request){0});
+    world_run(world, 50000000);
+    cache_memory_init(&cache, 1, 0);
+    host->tree->cache = &cache.cache;
+    store_passes(host->turn.store)->reads_per_s = 1;
+    assert_false(ask(world, 0, (struct request){0})->sizes.is_estimate);
+    run_uncached(world, &cache, 30);
+    cache.resident = UINT64_MAX;
+    fill(world, "b", 12000, 12100);
+    reply = ask(world, 0, (struct request){0});
+    assert_true(reply->sizes.is_estimate);
+    assert_int_equal(reply->sizes.items[0].keys, 12000); // the previous count
+    (void)ask(world, 0, (struct request){.list.recount = true});
+    run_uncached(world, &cache, 10);
+    reply = ask(world, 0, (struct request){0});
+    assert_false(reply->sizes.is_estimate);
+    assert_int_equal(reply->sizes.items[0].keys, 12100);
+    world_free(world);
+}
+
 static void many_buckets_come_in_pages(void **state)
 {
     struct world *world = world_of(2, 1);
@@ -174,6 +214,7 @@ int main(void)
         cmocka_unit_test(a_corrupt_record_makes_an_estimate),
         cmocka_unit_test(a_hash_is_one_group_and_expired_keys_do_not_count),
         cmocka_unit_test(a_large_node_counts_in_the_background),
+        cmocka_unit_test(a_slow_routine_count_passes_nothing_old_as_exact),
         cmocka_unit_test(many_buckets_come_in_pages),
     };
 

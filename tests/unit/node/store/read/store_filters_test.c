@@ -230,6 +230,55 @@ static void a_repaired_shard_is_counted_in_the_background(void **state)
     assert_int_equal(after.keys, before.keys - 1);
 }
 
+// The core repeats its request for as long as the shard has corrupt keys that are not listed.
+static void a_requested_recount_runs_in_the_background(void **state)
+{
+    struct replica *replica = &kit.store->replicas[0];
+    uint64_t digest = replica->digest++;
+
+    (void)state;
+    kit.store->settings.step_bytes = 2000;
+    replica->unlisted = true;
+    store_recount(kit.store, 0);
+    assert_true(replica->digest != digest && replica->unlisted);
+    for (int i = 0; i < 1000 && replica->unlisted; i++) {
+        store_recount(kit.store, 0);
+        kit_turn(&kit);
+        (void)cache_memory_complete(&cache);
+    }
+    assert_true(replica->digest == digest && !replica->unlisted && !replica->uncounted);
+}
+
+static void a_count_is_repeated_after_the_repairs_that_it_causes(void **state)
+{
+    struct replica *replica = &kit.store->replicas[0];
+    uint64_t keys = replica->keys;
+    uint8_t tree_key[TREE_KEY_SIZE];
+
+    (void)state;
+    kit.store->settings.step_bytes = 2000;
+    for (int i = 0; i < KEYS / 10; i++) {
+        struct key key = kit_key_number(i, (char[16]){0});
+
+        key_tree(&key, tree_key);
+        if (key.shard == 0)
+            keys -= tree_memory_flip(kit.tree, TREE_OBJECTS, slice_of(tree_key, TREE_KEY_SIZE), 12);
+    }
+    store_recount(kit.store, 0);
+    for (int i = 0; i < 1000; i++) {
+        kit_turn(&kit);
+        (void)cache_memory_complete(&cache);
+        while (store_unknown_next(kit.store, 0, NULL, tree_key)) {
+            struct key key = key_of_tree(tree_key, KIT_SHARDS);
+
+            assert_int_equal(store_rebuild(kit.store, &key, &(struct object){0}, &(uint64_t){0}),
+                             0);
+        }
+    }
+    assert_false(replica->uncounted);
+    assert_int_equal(replica->keys, keys);
+}
+
 static void the_scrub_resumes_unless_its_position_is_corrupt(void **state)
 {
     struct key_range left;
@@ -261,6 +310,8 @@ int main(void)
         TEST(corrupt_filters_are_learned_again_during_a_checkpoint),
         TEST(a_crash_or_a_full_disk_at_any_commit_hides_no_key),
         TEST(a_repaired_shard_is_counted_in_the_background),
+        TEST(a_requested_recount_runs_in_the_background),
+        TEST(a_count_is_repeated_after_the_repairs_that_it_causes),
         TEST(the_scrub_resumes_unless_its_position_is_corrupt),
     };
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The cost of the expiry sweep, counted in examined records, and what interrupts it.
+#include "base/err.h"
 #include "base/rng.h"
 #include "node/store/read/lookup.h"
 #include "node/store/tree/cache_memory.h"
@@ -258,6 +259,34 @@ static void the_patrol_removes_what_the_timetable_lacks(void **state)
     assert_int_equal(keys_stored(), 2 * PERMANENT);
 }
 
+static int next_fails(struct tree *tree, enum tree_table table, struct slice after,
+                      struct slice out[2])
+{
+    (void)tree, (void)table, (void)after, (void)out;
+    return ERR_IO;
+}
+
+// The store's own clock hardly advances, so the patrol cannot find the keys.
+static void a_read_error_causes_a_survey_despite_the_patrol(void **state)
+{
+    const struct tree_calls *plain = kit.tree->calls;
+    struct tree_calls failing = *plain;
+
+    (void)state;
+    put_many(SESSIONS, 2 * PERMANENT, 0);
+    put_many(0, SESSIONS, DEADLINE_MS);
+    cache_memory_init(&cache, 1, 0);
+    kit.tree->cache = &cache.cache;
+    failing.next = next_fails;
+    kit.tree->calls = &failing;
+    (void)round_finish(NOW_MS);
+    kit.tree->calls = plain;
+    assert_int_equal(round_finish(DEADLINE_MS), 0);
+    (void)round_finish(NOW_MS + 60000);
+    (void)round_finish(NOW_MS + 60000);
+    assert_int_equal(keys_stored(), 2 * PERMANENT);
+}
+
 static void uncached_surveys_take_several_rounds(void **state)
 {
     enum { KEYS = 3 * PERMANENT };
@@ -288,6 +317,7 @@ int main(void)
         TEST(a_checkpoint_waits_only_within_a_margin),
         TEST(the_queue_finds_each_deadline_once),
         TEST(an_overflow_loses_no_deadline),
+        TEST(a_read_error_causes_a_survey_despite_the_patrol),
         TEST(uncached_surveys_take_several_rounds),
         TEST(cells_do_not_grow_with_the_store),
         TEST(an_uncached_key_waits_in_its_queue),
