@@ -457,6 +457,10 @@ struct store_cache {
 
 const struct store_cache *store_cache(const struct store *store);
 
+// Reads complete in order, so a page of scattered keys for anti-entropy or a feed starts only about
+// this many at a time. That page then ends before its first key that is still not cached.
+enum { STORE_BURST_READS = 32 };
+
 // The newest ticket that has been reached. Tickets are reached in order.
 uint64_t store_fetched(struct store *store);
 

@@ -41,6 +41,7 @@ evict() { sync -f "$disk" && find "$disk" -type f -exec dd if={} iflag=nocache c
 reads() { awk '{ print $1 }' "/sys/dev/block/$device/stat"; }
 requests() { awk '{ print $1 + $5 }' "/sys/dev/block/$device/stat"; }
 pages() { awk '{ print int($3 / 8) }' "/sys/dev/block/$device/stat"; }
+blocking() { awk '{ print $12 }' "/proc/$pid/task/$pid/stat"; } # major faults of the event loop
 metric() { curl -s --noproxy '*' 127.0.0.1:7402/metrics | awk -v m="quorate_$1" '$1 == m { print int($2) }'; }
 
 confined() {
@@ -81,7 +82,7 @@ create() {
     [ -z "$pid" ] || bench_kill "$pid"
     rm -rf "$disk/n1"
     limit "${MB:-8000}"
-    settings=(--memory "$2")
+    settings=(--memory "$2" --reclaim-min 1000G) # unlike 0, this ends the pacing of an idle checkpoint
     start
     { quorate cluster init --nodes 1 --replicas 1 --shards "$1" >"$out" && bench_await quorate cluster status; } ||
         bench_fail 'no cluster' "$bench_dir/log"
@@ -89,12 +90,13 @@ create() {
 
 load() { bench_load -e 127.0.0.1:7400 --value-size "$size" --connections 8 --depth 32 --timeout 60s "$@"; }
 
+# A start loads the spool into the memtable, and its first checkpoint empties both.
+is_placed() { [ "$(metric checkpoints_total)" -gt 0 ] || [ "$(metric memory_bytes)" -lt 200000 ]; }
+
 # shrink MIB SETTING...: restarts the node with so much memory, and with everything in its place.
 shrink() {
     restart
-    cluster_dir=$disk
-    sleep 2
-    bench_await tree_is_calm
+    bench_await is_placed
     bench_stop "$pid"
     evict
     limit "$1"
@@ -126,8 +128,7 @@ step_restart() {
     bench_kill "$pid"
     evict
     start
-    result 'blocking reads after a crash, per 100 writes' \
-        "100 * $(awk '{ print $12 }' "/proc/$pid/task/$pid/stat") / $answered" 10
+    result 'blocking reads after a crash, per 100 writes' "100 * $(blocking) / $answered" 10
     shrink 48 "${settings[@]}"
     before=$(reads)
     load --bucket new --keys $new
@@ -143,8 +144,7 @@ step_restart() {
 place() {
     bench_stop "$pid"
     serve
-    sleep 2
-    bench_await tree_is_calm
+    bench_await is_placed
 }
 
 # The first scrub starts after an hour. The second jump puts it behind its schedule.
@@ -200,10 +200,20 @@ throttle() {
     echo "$device $2" >"$blkio/blkio.throttle.write_iops_device"
 }
 
+# predicted TITLE EXPRESSION LOW [HIGH]: docs/guide/size.md must be right within a factor of 1.5.
+predicted() {
+    local value low high verdict=''
+    { value=$(calc "$2") && low=$(calc "($3) / 1.5") && high=$(calc "(${4:-$3}) * 1.5"); } ||
+        bench_fail "$1: no result" "$out"
+    [ "$(calc "($low <= $value && $value <= $high)" %d)" = 1 ] || verdict=' (missed)' failed=1
+    row "$1" "$keys" "$value" "$low to $high$verdict"
+}
+
+# timed TITLE REQUESTS COMMAND...: the command needs up to so many reads, or so many writes.
 timed() {
     local began=$EPOCHREALTIME
-    "${@:2}"
-    result "$1, seconds" "$EPOCHREALTIME - $began"
+    "${@:3}"
+    predicted "$1, seconds" "$EPOCHREALTIME - $began" 0 "($2) / ($iops / 2)"
 }
 
 # Clients with the default timeout use about a third of the disk.
@@ -213,57 +223,119 @@ beside() {
     client --timeout 2s --rate $((iops / 6)) --duration "$duration" mixed=80
     [ "$answered" != 0 ] || bench_fail "no request was answered beside $1" "$out"
     result "beside $1: failed requests" "$(got run failed)" 0
+    result "beside $1: slowest request, ms" "$(got run latency.all.max_us) / 1000"
     result "beside $1: disk reads per second" "($(reads) - $before) / $duration"
 }
 
-step_throttled() {
-    local mb=${MB:-10000} iops=${IOPS:-3000} duration=${DURATION:-20} before
-    keys=$((mb * 1000000 / (size > 2000 ? size : 2 * size)))
-    create 256 4G
-    load --keys "$keys"
-    shrink $((mb / 10)) --memory $((mb / 80))M
-    result 'bytes of data file per key' "$(stat -c %s "$disk/n1/tree/data.mdb") / $keys"
+# beside_command TITLE ARGUMENT...
+beside_command() {
+    bench_spawn "$bench_dir/job" "$bench_bin/quorate" -e 127.0.0.1:7400 "${@:2}"
+    beside "$1"
+    kill -0 "$bench_pid" || bench_fail "$1 has ended" "$bench_dir/job"
+    bench_kill "$bench_pid"
+}
+
+throttled_reads() {
+    local before
+    predicted 'bytes of data file per key' "$(stat -c %s "$disk/n1/tree/data.mdb") / $keys" \
+        "1.6 * ($size + 82)" "1.9 * ($size + 82)"
     client --operations $((keys / 50)) read # loads the branch pages
     throttle "$iops" "$iops"
     client --duration "$duration" read
-    result 'gets per second' "$(got run rate)"
+    predicted 'gets per second' "$(got run rate)" "$iops"
+    before=$(reads)
+    client --bucket none --operations 20000 read
+    predicted 'reads per missing key' "($(reads) - $before) / $answered" 0 0.3
+    before=$(reads)
+    quorate dump --timeout 60s 2>/dev/null | head -n $((keys / 100)) >/dev/null
+    predicted 'reads of a dump, per 4 KiB' \
+        "($(reads) - $before) * 100 * 4096 / $(stat -c %s "$disk/n1/tree/data.mdb")" 1
     scrub_begin
+    before=$(reads)
+    sleep "$duration"
+    result 'reads of the scrub, per second' "($(reads) - $before) / $duration" 120
     client --duration "$duration" read
-    result 'gets per second beside the scrub' "$(got run rate)"
-    throttle $((iops / 2)) $((iops / 2))
+    predicted 'gets per second beside the scrub' "$(got run rate)" "$iops - 100"
+}
+
+throttled_writes() {
+    local before unsaved
+    quorate watch --cursor "$bench_dir/cursor" --once >/dev/null || bench_fail 'no feed'
     beside 'no job but the scrub'
     client --duration "$duration" write
     before=$(requests)
     client --duration $((3 * duration)) write
-    result 'overwrites per second' "$(got run rate)"
-    result 'requests per overwrite' "($(requests) - $before) / $answered"
-    timed stop bench_stop "$pid"
-    timed start serve
+    predicted 'overwrites per second' "$(got run rate)" "$iops / 4" "$iops / 3"
+    predicted 'requests per overwrite' "($(requests) - $before) / $answered" 3 4
+    unsaved=$(metric memory_bytes)
+    timed stop "$unsaved / 4096" bench_stop "$pid"
+    evict
+    timed 'cold start' "$keys / 1000 + $unsaved / 4096" start
+    bench_await quorate cluster status
     beside 'the checkpoint after a start'
     client --duration "$duration" write
+    unsaved=$(metric memory_bytes)
     bench_kill "$pid"
     evict
-    timed 'cold start after a crash' serve
-    throttled_jobs
+    timed 'cold start after a crash' "$keys / 1000 + $unsaved / 4096 + $unsaved / $size" start
+    result 'its blocking reads, per 100 writes' \
+        "100 * $(blocking) / $(sed -n 's/.* \([0-9]*\) log records.*/\1/p' "$bench_dir/log")" 10
+    bench_await quorate cluster status
 }
 
 throttled_jobs() {
-    bench_spawn /dev/null "$bench_bin/quorate" -e 127.0.0.1:7400 dump --timeout 60s
-    beside 'a dump'
-    bench_kill "$bench_pid"
+    beside_command 'a dump' dump --timeout 60s
+    beside_command 'a first backup' backup "$bench_dir/backup" --follow
+    # A continuous backup reads the same feed.
+    beside_command 'a feed that is behind' watch --cursor "$bench_dir/cursor"
     bench_spawn /dev/null "$bench_bin/quorate" -e 127.0.0.1:7400 compact
+    bench_await test -d "$disk/n1/tree/data.mdb-new" || bench_fail 'no compaction'
     beside 'a compaction'
     bench_stop "$bench_pid" "$pid"
     rm -r "$disk/n1/index"
     serve
     beside 'an index rebuild'
+}
+
+has_given_away() { [ "$(metric keys)" -lt $((keys - keys / 128)) ]; }
+
+# The index rebuild and the recompression continue.
+throttled_join() {
     bench_spawn "$bench_dir/n2.log" "$bench_bin/quorate-node" --data "$bench_dir/n2" --name n2 --memory 256M \
         --listen 127.0.0.1:7410 --gossip 127.0.0.1:7411 --peer 127.0.0.1:0 --join 127.0.0.1:7401 \
         --value-max 1M --gossip-profile local
     { bench_await quorate cluster plan join n2 && quorate cluster plan commit; } >"$out" 2>&1 ||
         bench_fail 'n2 cannot join' "$out"
-    duration=$((3 * duration))
-    beside 'a join and that rebuild'
+    beside 'a join'
+    bench_await has_given_away || bench_fail 'no shard has moved' "$bench_dir/n2.log"
+    restart # its checkpoint starts the purge
+    duration=$((3 * duration)) beside 'a join and a purge'
+}
+
+# Values that share a random part make the node train a dictionary, whose age then starts the pass.
+throttled_recompression() {
+    seq -f "%g $(head -c 700 /dev/urandom | base64 -w0)" 5000 >"$bench_dir/values"
+    place
+    bench_stop "$pid"
+    serve
+    bench_load -e 127.0.0.1:7400 --bucket text --keys 5000 --values-from "$bench_dir/values" --timeout 60s
+    settings+=(--dictionary-age 1s)
+    place
+    beside 'a recompression'
+}
+
+step_throttled() {
+    local mb=${MB:-10000} iops=${IOPS:-3000} duration=${DURATION:-20}
+    keys=$((mb * 1000000 / (2 * size)))
+    create 256 4G
+    load --keys "$keys"
+    shrink $((mb / 10)) --memory $((mb / 80))M
+    throttled_reads
+    throttle $((iops / 2)) $((iops / 2))
+    throttled_writes
+    throttled_jobs
+    throttled_recompression
+    throttled_join
 }
 
 say "$(bench_machine)"

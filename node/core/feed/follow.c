@@ -51,6 +51,8 @@ static enum delivery key_deliver(struct following *following, struct cursor_plac
     if (!giving_has_room(giving, following->keys_max))
         return NO_ROOM;
     err = giving_read(giving, &key);
+    if (err == ERR_AGAIN)
+        return NO_ROOM;
     place->is_damaged |= err == ERR_DAMAGED || err == ERR_IO; // a later read may succeed
     if (err)
         return WITHHELD;

@@ -57,12 +57,19 @@ int giving_read(struct giving *giving, const struct key *key)
 {
     struct node *node = giving->node;
     struct store_view view;
+    uint64_t before = store_cache(node->store)->reads, ticket;
     size_t bytes = 0;
     int err;
 
+    if (giving->reads >= STORE_BURST_READS)
+        return ERR_AGAIN;
+    ticket = store_fetch_key(node->store, key, &bytes);
+    ticket = ticket_join(ticket, store_fetch_verify(node->store, key));
+    if (ticket && giving->keys && !giving->only_fetches)
+        return ERR_AGAIN;
     if (giving->only_fetches) {
-        giving->ticket = ticket_join(giving->ticket, store_fetch_key(node->store, key, &bytes));
-        giving->ticket = ticket_join(giving->ticket, store_fetch_verify(node->store, key));
+        giving->ticket = ticket_join(giving->ticket, ticket);
+        giving->reads += store_cache(node->store)->reads - before;
         giving->keys += 1;
         giving->bytes += bytes;
         return 0;

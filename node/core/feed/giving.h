@@ -14,6 +14,7 @@ struct giving {
     size_t bytes;
     bool only_fetches; // the keys are counted and their pages loaded, but nothing is read
     uint64_t ticket;   // for those pages
+    uint64_t reads;    // that they have started
     bool is_quiet;     // the next key needs no event if it is absent; cleared if it is present
 };
 
@@ -26,7 +27,8 @@ bool giving_has_room(const struct giving *giving, uint32_t keys_max);
 // Adds a key with its stored object. It fails if a member's expiry register cannot be read.
 int giving_add(struct giving *giving, const struct key *key, const struct object *stored);
 
-// Reads a key and adds it. Errors are those of store_read and store_verify.
+// Reads a key and adds it. Errors are those of store_read and store_verify, or ERR_AGAIN if
+// the key must wait for a later answer (see STORE_BURST_READS).
 int giving_read(struct giving *giving, const struct key *key);
 
 #endif

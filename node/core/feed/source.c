@@ -189,14 +189,20 @@ static bool shard_scan(struct giving *giving, struct feed_shard *shard, struct e
     return true;
 }
 
+// Clients' reads would queue behind the pages of many uncached records.
+static uint32_t scan_records_max(const struct giving *giving)
+{
+    return store_cache(giving->node->store)->is_partial ? 2 * SCAN_PAGE : SCAN_RECORDS;
+}
+
 static void shard_send(struct giving *giving, struct feed_shard *shard, struct effort *effort)
 {
     struct cursor_place *place = &shard->place;
 
     shard->outcome = FED_MORE;
     for (bool is_first = true; place->state != CURSOR_LOG; is_first = false) {
-        if (!giving_has_room(giving, giving->ask.keys_max) || effort->records >= SCAN_RECORDS ||
-            effort->bytes >= SCAN_BYTES)
+        if (!giving_has_room(giving, giving->ask.keys_max) ||
+            effort->records >= scan_records_max(giving) || effort->bytes >= SCAN_BYTES)
             return;
         if (!shard_scan(giving, shard, effort)) {
             shard->outcome = is_first ? FED_DAMAGED : FED_MORE;
@@ -211,7 +217,8 @@ static void shard_send(struct giving *giving, struct feed_shard *shard, struct e
 static void shard_fetch(struct giving *giving, struct feed_shard *shard, struct effort *effort)
 {
     const struct feed_ask *ask = &giving->ask;
-    uint32_t most = ask->bucket.size ? SCAN_RECORDS : ask->keys_max + SCAN_PAGE;
+    uint32_t limit = scan_records_max(giving);
+    uint32_t most = (ask->bucket.size || ask->keys_max > limit ? limit : ask->keys_max) + SCAN_PAGE;
     struct store_scan scan = {shard->shard, shard->place.has_after ? shard->place.after : NULL,
                               .bytes_max = ask->bucket.size ? SCAN_BYTES : ask->bytes_max};
     struct store_shard state;

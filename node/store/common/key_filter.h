@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A Bloom filter for the keys of one block. With 12 keys, 5% of other keys are false positives.
+// A Bloom filter for the keys of one block. With 12 keys, 1.3% of other keys are false positives.
 // One thread may add keys while others test for them.
 #ifndef NODE_STORE_COMMON_KEY_FILTER_H
 #define NODE_STORE_COMMON_KEY_FILTER_H
@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { KEY_FILTER_WORDS = 5 };
+enum { KEY_FILTER_WORDS = 7 };
 
 struct key_filter {
     uint16_t words[KEY_FILTER_WORDS]; // a key sets one bit in each

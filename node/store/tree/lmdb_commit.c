@@ -60,10 +60,10 @@ static int pages_walk(struct walk *walk, const struct lmdb_table *table)
         if (next[level] == 0)
             path[level] = lmdb_page_open_child(walk->view, level ? path[level - 1] : NULL, number,
                                                kind, walk->flaw);
+        if (path[level] && walk->prefetches && next[level] == 0)
+            children_prefetch(walk->view, path[level]);
         if (!path[level] || (kind == LMDB_LEAF && leaf_walk(walk, path[level])))
             return ERR_DAMAGED;
-        if (walk->prefetches && next[level] == 0)
-            children_prefetch(walk->view, path[level]);
         if (kind == LMDB_BRANCH && next[level] < lmdb_page_nodes(path[level])) {
             number = lmdb_node_page(lmdb_page_node(path[level], next[level]++));
             next[++level] = 0;
@@ -169,10 +169,10 @@ static int tables_open(struct lmdb_commit *commit, struct lmdb_flaw *flaw)
     return commit->tables ? 0 : ERR_DAMAGED;
 }
 
-static int free_check(struct lmdb_commit *commit, struct lmdb_flaw *flaw)
+static int free_check(struct lmdb_commit *commit, bool prefetches, struct lmdb_flaw *flaw)
 {
     const struct lmdb_view *view = &commit->view;
-    struct free_list list = {.walk = {view, flaw, free_visit, false}};
+    struct free_list list = {.walk = {view, flaw, free_visit, prefetches}};
     int err = table_walk(&list.walk, &view->meta.free);
 
     if (err)
@@ -196,7 +196,7 @@ int lmdb_commit_open(const uint8_t *bytes, uint64_t size, uint64_t free_max,
     if (!err)
         err = tables_open(out, flaw);
     if (!err && (free->leaf_pages + free->overflow_pages) * out->view.page_size <= free_max)
-        err = free_check(out, flaw);
+        err = free_check(out, free_max == UINT64_MAX, flaw); // only a start has no limit
     return err;
 }
 

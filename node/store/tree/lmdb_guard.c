@@ -119,6 +119,7 @@ static int route_beside(struct lmdb_guard *guard, struct lmdb_route *route, stru
             err = beside_open(guard, page, index + 1, kind, &right);
     }
     route->beside = !err;
+    route->right = right ? right->number : 0;
     return err;
 }
 
@@ -182,6 +183,34 @@ int lmdb_guard_remove(struct lmdb_guard *guard, enum tree_table table, struct sl
     route->is_inline =
         leaf_is_inline(page_of(&guard->commit.view, route->pages[route->table.depth - 1]));
     return route_beside(guard, route, key);
+}
+
+// LMDB rebalances a leaf that is less than a quarter full.
+static bool leaf_can_spare(const struct lmdb_view *view, uint64_t number, struct slice key)
+{
+    const struct lmdb_page *leaf = page_of(view, number);
+    const struct lmdb_node *node = lmdb_page_find(leaf, key);
+    uint64_t used = view->page_size - leaf->upper;
+
+    return node && used > lmdb_node_size(node, LMDB_LEAF) + view->page_size / 4;
+}
+
+// The committed leaf shows its fill only if the transaction has neither changed it, nor rebalanced
+// its left neighbour with it.
+int lmdb_guard_remove_object(struct lmdb_guard *guard, struct slice key)
+{
+    struct lmdb_route *route = &guard->routes[TREE_OBJECTS];
+
+    if (route->table.root != LMDB_NO_PAGE && !route_has(route, key)) {
+        int err = route_go(guard, route, key);
+        uint64_t leaf = route->pages[route->table.depth - 1];
+
+        if (err)
+            return err;
+        if (leaf != route->right && leaf_can_spare(&guard->commit.view, leaf, key))
+            return value_check(guard, route, key);
+    }
+    return lmdb_guard_remove(guard, TREE_OBJECTS, key);
 }
 
 static uint64_t table_pages(const struct lmdb_table *table)

@@ -17,6 +17,7 @@ struct lmdb_route {
     struct slice from, below;       // keys of the leaf; empty: no such bound
     bool beside;                    // the pages beside it were looked at as well
     bool is_inline;                 // the leaf is known to have no large value
+    uint64_t right;                 // the last leaf that was validated as a right neighbour
 };
 
 struct lmdb_guard {
@@ -42,5 +43,10 @@ int lmdb_guard_put(struct lmdb_guard *guard, enum tree_table table, struct slice
 
 // Before a key that is there is removed: pages that grow empty are merged with those beside them.
 int lmdb_guard_remove(struct lmdb_guard *guard, enum tree_table table, struct slice key);
+
+// The same for an object, whose keys must ascend within the transaction. If the leaf stays full
+// enough, this does not read its neighbours, and the route's `beside` stays false. The caller must
+// then close its cursor, which LMDB may have moved to one of them.
+int lmdb_guard_remove_object(struct lmdb_guard *guard, struct slice key);
 
 #endif

@@ -32,7 +32,10 @@ int lmdb_keys_sum(MDB_cursor *cursor, const struct key_range *range, uint32_t ke
     MDB_val found[2] = {{TREE_KEY_SIZE, (void *)(uintptr_t)range->first}};
     struct tree_sum sum = {0};
     const struct slice last = slice_of(sum.last, TREE_KEY_SIZE);
-    int code = lmdb_keys_go(cursor, TREE_OBJECTS, (struct slice){0}, MDB_SET_RANGE, found);
+    // A search for a range reads the next leaf too if its key is beyond the last one of its own.
+    bool is_lookup = !keys_max && tree_key_compare(range->first, range->last) == 0;
+    int code = lmdb_keys_go(cursor, TREE_OBJECTS, (struct slice){0},
+                            is_lookup ? MDB_SET_KEY : MDB_SET_RANGE, found);
 
     // Callers continue after the last key, so a key that is out of order would make them loop.
     if (!code && tree_key_compare(found[0].mv_data, range->first) < 0)

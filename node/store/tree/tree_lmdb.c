@@ -127,8 +127,11 @@ static int lmdb_remove(struct tree *tree, enum tree_table table, struct slice ke
     if (!code)
         code = mdb_cursor_get(lmdb->writers[table], &name, &value, MDB_SET);
     if (!code) {
-        guard_must(lmdb, lmdb_guard_remove(&lmdb->guard, table, key));
+        guard_must(lmdb, table == TREE_OBJECTS ? lmdb_guard_remove_object(&lmdb->guard, key)
+                                               : lmdb_guard_remove(&lmdb->guard, table, key));
         code = mdb_cursor_del(lmdb->writers[table], 0);
+        if (!lmdb->guard.routes[table].beside)
+            writer_close(lmdb, table);
         lmdb_copy_mirror(&lmdb->copying, table, key, NULL);
     }
     return code == MDB_NOTFOUND ? 0 : write_err(lmdb, code);
@@ -138,6 +141,25 @@ static bool is_behind(const struct key_range *range, const MDB_val *key)
 {
     return slice_compare(slice_of(key->mv_data, key->mv_size),
                          slice_of(range->last, TREE_KEY_SIZE)) > 0;
+}
+
+static int range_visit(void *range, struct slice key, struct slice value)
+{
+    MDB_val name = val_of(key);
+
+    (void)value;
+    return is_behind(range, &name) ? ERR_AGAIN : 0;
+}
+
+// LMDB reads each page of a spool to free it, one at a time. A scan loads them in parallel.
+static void spool_prefetch(struct tree_lmdb *lmdb, struct key_range range, uint32_t pieces)
+{
+    (void)lmdb_scan_run(&(struct lmdb_scan){.env = &lmdb->env,
+                                            .table = TREE_META,
+                                            .after = slice_of(range.first, TREE_KEY_SIZE),
+                                            .budget = (int64_t)pieces * lmdb->tree.page_bytes,
+                                            .visit = range_visit,
+                                            .data = &range});
 }
 
 static int lmdb_remove_some(struct tree *tree, enum tree_table table, const struct key_range *range,
@@ -150,6 +172,8 @@ static int lmdb_remove_some(struct tree *tree, enum tree_table table, const stru
 
     if (code)
         return lmdb_err(lmdb, code);
+    if (table == TREE_META)
+        spool_prefetch(lmdb, *range, max);
     // Sought anew each time: where a cursor stands behind a removal differs between LMDB versions.
     while (!code && removed < max) {
         MDB_val name = val_of(slice_of(range->first, TREE_KEY_SIZE));

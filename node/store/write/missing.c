@@ -120,11 +120,13 @@ static int dots_gather(struct gathering *gathering, const struct clock *missing)
 
             if (clock_contains(&done, dot))
                 continue;
-            gathering->out.more = page_is_full(gathering);
-            if (gathering->out.more)
-                return 0;
             tree_key = dot_log_find(&store->dot_log, gathering->ask->shard, dot);
             check(tree_key != NULL);
+            gathering->out.more =
+                page_is_full(gathering) ||
+                (gathering->out.count && fetch_object_proven(store, tree_key, &(size_t){0}));
+            if (gathering->out.more)
+                return 0;
             err = key_gather(gathering, tree_key, NULL);
             if (err || gathering->out.below_floor)
                 return err;
@@ -162,6 +164,7 @@ uint64_t store_fetch_missing(struct store *store, const struct store_ask *ask, s
 {
     const struct replica *replica = &store->replicas[ask->shard];
     struct clock missing = clock_in(arena);
+    uint64_t reads_max = store_cache(store)->reads + STORE_BURST_READS;
     uint64_t ticket = 0;
     size_t bytes = 0;
 
@@ -176,7 +179,8 @@ uint64_t store_fetch_missing(struct store *store, const struct store_ask *ask, s
         struct clock dots = clock_in(arena);
         size_t size;
 
-        if (!tree_key || !key_dots(store, tree_key, NULL, &dots))
+        if (!tree_key || store_cache(store)->reads >= reads_max ||
+            !key_dots(store, tree_key, NULL, &dots))
             break;
         ticket = ticket_join(ticket, fetch_object_proven(store, tree_key, &size));
         bytes += size;

@@ -161,11 +161,15 @@ static uint32_t spooled_stops;
 
 static void step_close(struct world *world)
 {
+    uint32_t purges = 0;
+
     assert_int_equal(store_close(world->store), 0);
     random_start(world);
     assert_true(world->found.clean);
     spooled_stops += world->store->spool.bytes > 0;
-    assert_int_equal(world->found.replayed, 0);
+    for (uint32_t shard = 0; shard < world->store->shards; shard++)
+        purges += world->store->replicas[shard].tree_void;
+    assert_in_range(world->found.replayed, 0, world->tree->cache ? purges : 0);
     random_compare(world);
 }
 

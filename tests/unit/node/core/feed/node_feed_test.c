@@ -3,6 +3,8 @@
 #include "base/err.h"
 #include "node/data/item_mark.h"
 #include "node/data/typed.h"
+#include "node/store/engine.h"
+#include "node/store/tree/cache_memory.h"
 #include "tests/lib/consumer.h"
 #include "tests/lib/people.h"
 #include "tests/lib/typed.h"
@@ -29,6 +31,35 @@ static void a_feed_from_now_has_later_changes_only(void **state)
     assert_int_equal(consumer->counts[FEED_PUT], 45);
     assert_int_equal(consumer->counts[FEED_DELETE], 5);
     assert_int_equal(consumer_get(consumer, 2)->count, 0);
+    consumer_free(consumer);
+}
+
+static void uncached_changes_are_read_in_short_bursts(void **state)
+{
+    struct consumer *consumer = consumer_new(1, 1, LOG_BYTES);
+    struct host *host = world_node(consumer->world, 0);
+    struct cache_memory cache;
+    struct world_reply reply;
+    uint64_t ticket;
+
+    (void)state;
+    assert_int_equal(consumer_get(consumer, 0)->count, 0);
+    consumer_write(consumer, 0, 0, KEYS, "one");
+    store_checkpoint(host->turn.store);
+    world_run(consumer->world, SECOND_US);
+    cache_memory_init(&cache, 1, 0);
+    host->tree->cache = &cache.cache;
+    ticket = world_request(consumer->world, 0, &consumer->request);
+    while (!(reply = world_reply(consumer->world, ticket)).came) {
+        assert_in_range(cache.cache.status.reads_in_flight, 0, STORE_BURST_READS);
+        while (cache_memory_complete(&cache))
+            continue;
+        world_run(consumer->world, 10000);
+    }
+    assert_int_equal(reply.err, 0);
+    assert_true(cache.cache.status.reads > STORE_BURST_READS);
+    host->tree->cache = NULL;
+    consumer_expect_mirror(consumer, 0);
     consumer_free(consumer);
 }
 
@@ -289,6 +320,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_feed_from_now_has_later_changes_only),
+        cmocka_unit_test(uncached_changes_are_read_in_short_bursts),
         cmocka_unit_test(a_snapshot_keeps_to_the_limit_while_keys_change),
         cmocka_unit_test(a_backlog_costs_an_event_for_each_key),
         cmocka_unit_test(a_small_limit_goes_to_owners_with_a_backlog),

@@ -123,6 +123,20 @@ static void a_stop_purges_nothing_and_logs_the_erasure(void **state)
     assert_int_equal(records_left(), 0);
 }
 
+// Recovery cannot tell a corrupt end of the log from a torn write.
+static void no_key_returns_if_the_logged_erasure_is_lost(void **state)
+{
+    struct disk *older = disk_memory_clone(kit.disk, 1);
+
+    (void)state;
+    assert_int_equal(store_close(kit.store), 0);
+    kit.disk->calls->close(kit.disk);
+    kit.disk = older;
+    reopen();
+    assert_int_equal(kit.found.replayed, 0);
+    assert_contents();
+}
+
 static void a_shard_in_use_again_keeps_its_new_keys(void **state)
 {
     (void)state;
@@ -174,6 +188,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(slices_continue_by_themselves_and_a_compaction_waits),
         TEST(a_stop_purges_nothing_and_logs_the_erasure),
+        TEST(no_key_returns_if_the_logged_erasure_is_lost),
         TEST(a_shard_in_use_again_keeps_its_new_keys),
         TEST(both_halves_of_a_doubled_shard_are_purged),
         TEST(a_crash_or_a_full_disk_at_any_commit_revives_no_key),

@@ -276,12 +276,29 @@ static void fetched_missing_writes_are_read_without_the_disk(void **state)
     size_t pages;
 
     (void)state;
-    ask = (struct store_ask){1, store_clock(site.store, 1), NULL, 100, 1 << 20};
+    ask = (struct store_ask){1, store_clock(site.store, 1), NULL, 20, 1 << 20};
     evict();
     pages = fetch_all(missing_fetch, 0);
     assert_int_equal(store_missing(site.store, &ask, &site.arena, &effects), 0);
-    assert_int_equal(effects.count, 100);
+    assert_int_equal(effects.count, 20);
     assert_true(resident_pages() <= pages);
+}
+
+static void many_missing_writes_are_read_in_short_bursts(void **state)
+{
+    struct store_effects effects;
+
+    (void)state;
+    ask = (struct store_ask){1, store_clock(site.store, 1), NULL, 512, 16 << 20};
+    evict();
+    for (int round = 0; round < 5; round++) {
+        assert_true(missing_fetch(0));
+        assert_in_range(store_cache(site.store)->reads_in_flight, 1, 2 * STORE_BURST_READS);
+        reads_complete();
+    }
+    assert_int_equal(store_missing(site.store, &ask, &site.arena, &effects), 0);
+    assert_true(effects.more);
+    assert_in_range(effects.count, 2, 200);
 }
 
 static void the_scrub_keeps_to_its_budget_without_lagging(void **state)
@@ -329,6 +346,7 @@ int main(void)
         cmocka_unit_test(a_fetched_scan_is_read_without_the_disk),
         cmocka_unit_test(a_fetched_listing_is_read_without_the_disk),
         cmocka_unit_test(fetched_missing_writes_are_read_without_the_disk),
+        cmocka_unit_test(many_missing_writes_are_read_in_short_bursts),
         cmocka_unit_test(the_scrub_keeps_to_its_budget_without_lagging),
         cmocka_unit_test(a_replay_reads_its_pages_in_parallel),
         cmocka_unit_test(a_cached_file_needs_no_checks),

@@ -5,6 +5,7 @@
 // afterwards is known before the commit.
 #include "base/err.h"
 #include "base/rng.h"
+#include "node/store/tree/lmdb_state.h"
 #include "node/store/tree/tree_lmdb.h"
 #include "tests/lib/files.h"
 
@@ -138,10 +139,97 @@ static void test_a_sound_tree_passes(void **state)
     files_remove_folder(path);
 }
 
+// ---- the neighbours of a removal ----------------------------------------------------------------
+
+static struct slice ordered_key(uint32_t number)
+{
+    static uint8_t key[TREE_KEY_SIZE];
+
+    bytes_put_u32_big(key, number);
+    return slice_of(key, sizeof key);
+}
+
+// As of the last commit.
+static uint64_t leaf_of(const struct lmdb_guard *guard, uint32_t number)
+{
+    return lmdb_ahead_leaf(&guard->commit.view, &guard->routes[TREE_OBJECTS].table,
+                           ordered_key(number).data, (uint8_t[TREE_KEY_SIZE]){0});
+}
+
+// Marks the keys of a key's leaf, and those of `reach` more leaves on each side.
+static void leaves_mark(const uint64_t *leaves, int key, int reach, bool *marks)
+{
+    marks[key] = true;
+    for (int step = -1; step <= 1; step += 2) {
+        for (int at = key + step, passed = 0; at >= 0 && at < KEYS; at += step) {
+            passed += leaves[at] != leaves[at - step];
+            if (passed > reach)
+                break;
+            marks[at] = true;
+        }
+    }
+}
+
+// Changes a fifth of the keys. Returns how many removals did not read their neighbours.
+static uint32_t round_check(struct tree *tree, struct rng *rng, bool *is_stored)
+{
+    static const uint8_t value[1500];
+    const struct lmdb_guard *guard = &lmdb_of(tree)->guard;
+    bool may_change[KEYS] = {0};
+    uint64_t leaves[KEYS];
+    int reach = 0;
+    uint32_t cheap = 0;
+
+    for (uint32_t i = 0; i < KEYS; i++)
+        leaves[i] = leaf_of(guard, i);
+    for (uint32_t i = 0; i < KEYS; i += 1 + (uint32_t)rng_below(rng, 9)) {
+        struct slice content = slice_of(value, rng_below(rng, sizeof value));
+
+        is_stored[i] = !is_stored[i] || rng_below(rng, 2);
+        assert_int_equal(is_stored[i]
+                             ? tree->calls->put(tree, TREE_OBJECTS, ordered_key(i), content)
+                             : tree->calls->remove(tree, TREE_OBJECTS, ordered_key(i)),
+                         0);
+        // Each removal can merge the leaf with one more neighbour.
+        reach = guard->routes[TREE_OBJECTS].beside ? reach + 1 : 0;
+        leaves_mark(leaves, (int)i, reach, may_change);
+        cheap += !is_stored[i] && !guard->routes[TREE_OBJECTS].beside;
+    }
+    assert_int_equal(tree->calls->commit(tree), 0);
+    assert_int_equal(tree->calls->begin(tree), 0);
+    for (uint32_t i = 0; i < KEYS; i++)
+        assert_true(!is_stored[i] || may_change[i] || leaf_of(guard, i) == leaves[i]);
+    return cheap;
+}
+
+static void test_neighbours_that_were_not_read_stay_unchanged(void **state)
+{
+    struct store_settings settings = {.map_bytes = 64 << 20};
+    struct engine_place place = {.no_sync = true};
+    bool is_stored[KEYS] = {0};
+    char path[FILES_PATH_SIZE];
+    struct tree *tree;
+    struct rng rng;
+    uint32_t cheap = 0;
+
+    (void)state;
+    files_make_folder(path);
+    rng_init(&rng, 1);
+    assert_int_equal(tree_lmdb_open(path, &place, &settings, NULL, &tree), 0);
+    assert_int_equal(tree->calls->begin(tree), 0);
+    for (int round = 0; round < 40; round++)
+        cheap += round_check(tree, &rng, is_stored);
+    assert_true(cheap > 1000);
+    tree->calls->abort(tree);
+    tree->calls->close(tree);
+    files_remove_folder(path);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_sound_tree_passes),
+        cmocka_unit_test(test_neighbours_that_were_not_read_stay_unchanged),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
