@@ -18,10 +18,12 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "node/store/common/os.h"
+#include "node/store/tree/cache.h"
 #include "node/store/tree/lmdb_cache.h"
 #include "node/store/tree/lmdb_copy.h"
 #include "node/store/tree/lmdb_keys.h"
 #include "node/store/tree/lmdb_read.h"
+#include "node/store/tree/lmdb_retain.h"
 #include "node/store/tree/lmdb_scan.h"
 
 #include <malloc.h>
@@ -72,6 +74,7 @@ static int lmdb_begin(struct tree *tree)
     if (err)
         return err;
     lmdb->put_bytes = 0;
+    lmdb->retained.size = 0;
     memset(lmdb->prefetched, 0, TREE_KEY_SIZE);
     guard_must(lmdb,
                lmdb_guard_begin(&lmdb->guard, lmdb->env.seen, file_size(lmdb), lmdb_env_names));
@@ -110,6 +113,8 @@ static int lmdb_put(struct tree *tree, enum tree_table table, struct slice key, 
 
     guard_must(lmdb, lmdb_guard_put(&lmdb->guard, table, key));
     lmdb->put_bytes += key.size + value.size;
+    if (table == TREE_META && lmdb->is_partial)
+        lmdb_retain_note(&lmdb->retained, key);
     code = writer_open(lmdb, table);
     if (!code)
         code = mdb_cursor_put(lmdb->writers[table], &name, &content, 0);
@@ -243,6 +248,7 @@ static void commit_seal(struct tree_lmdb *lmdb)
                                       &lmdb->guard.flaw));
     lmdb->seal = commit.seal;
     lmdb->tree.written_bytes += lmdb_guard_written(&lmdb->guard, &commit, lmdb_env_names);
+    lmdb_retain(&lmdb->env, &commit, buffer_slice(&lmdb->retained));
     if (lmdb->seal.commit)
         lmdb_seal_write(lmdb->path, &lmdb->seal);
 }
@@ -363,6 +369,7 @@ static void lmdb_submit(struct tree *tree, struct tree_job *job)
 
     check(!lmdb->job);
     lmdb->job = job;
+    lmdb->is_partial = tree_is_partial(tree);
     lmdb->work.run = job_run;
     workers_give(&lmdb->workers, 0, &lmdb->work);
 }
@@ -402,6 +409,7 @@ static void lmdb_close(struct tree *tree)
     lmdb_copy_discard(&lmdb->copying, ERR_SHUTDOWN);
     lmdb_env_close(&lmdb->copy);
     lmdb_env_close(&lmdb->env);
+    buffer_done(&lmdb->retained);
     lmdb_places_free(lmdb->ahead.places);
     free(lmdb->path);
     free(lmdb);
