@@ -378,6 +378,10 @@ enum { STORE_ITEM_RUNS_MAX = 4096 };
 int store_missing(struct store *store, const struct store_ask *ask, struct arena *arena,
                   struct store_effects *out);
 
+// The same, but the page also ends before any further key that is not cached.
+int store_missing_cached(struct store *store, const struct store_ask *ask, struct arena *arena,
+                         struct store_effects *out);
+
 // Whether the dot log proves that none of these dots is a write of this key.
 bool store_dots_exclude(struct store *store, const struct key *key, const struct clock *dots);
 
@@ -687,6 +691,9 @@ void store_compaction(const struct store *store, struct compaction *out);
 
 // Gives the result of the last one that has ended. Returns false if it has been taken already.
 bool store_compaction_take(struct store *store, struct compaction *out);
+
+// Returns true once whenever the background deletion of erased shards has begun or ended.
+bool store_purge_take(struct store *store, bool *out_is_running);
 
 struct store_totals {
     uint64_t actor; // of this life

@@ -245,7 +245,7 @@ throttled_reads() {
     predicted 'gets per second' "$(got run rate)" "$iops"
     before=$(reads)
     client --bucket none --operations 20000 read
-    predicted 'reads per missing key' "($(reads) - $before) / $answered" 0 0.3
+    predicted 'reads per missing key' "($(reads) - $before) / $answered" 0 0.1
     before=$(reads)
     quorate dump --timeout 60s 2>/dev/null | head -n $((keys / 100)) >/dev/null
     predicted 'reads of a dump, per 4 KiB' \
@@ -260,7 +260,7 @@ throttled_reads() {
 
 throttled_writes() {
     local before unsaved
-    quorate watch --cursor "$bench_dir/cursor" --once >/dev/null || bench_fail 'no feed'
+    quorate watch -b bench --cursor "$bench_dir/cursor" --once >/dev/null || bench_fail 'no feed'
     beside 'no job but the scrub'
     client --duration "$duration" write
     before=$(requests)
@@ -287,7 +287,8 @@ throttled_jobs() {
     beside_command 'a dump' dump --timeout 60s
     beside_command 'a first backup' backup "$bench_dir/backup" --follow
     # A continuous backup reads the same feed.
-    beside_command 'a feed that is behind' watch --cursor "$bench_dir/cursor"
+    beside_command 'a feed that is behind' watch -b bench --cursor "$bench_dir/cursor"
+    grep -q '^{' "$bench_dir/job" || bench_fail 'the feed has no events' "$bench_dir/job"
     bench_spawn /dev/null "$bench_bin/quorate" -e 127.0.0.1:7400 compact
     bench_await test -d "$disk/n1/tree/data.mdb-new" || bench_fail 'no compaction'
     beside 'a compaction'
@@ -310,6 +311,7 @@ throttled_join() {
     bench_await has_given_away || bench_fail 'no shard has moved' "$bench_dir/n2.log"
     restart # its checkpoint starts the purge
     duration=$((3 * duration)) beside 'a join and a purge'
+    grep -q 'deleting former shards' "$bench_dir/log" || bench_fail 'there was no purge'
 }
 
 # Values that share a random part make the node train a dictionary, whose age then starts the pass.

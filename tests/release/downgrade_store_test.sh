@@ -3,13 +3,14 @@
 #
 # This build stops with a spool and stored filters. Release 0.7 opens that directory, and adds and
 # deletes keys. This build must then find exactly the right keys, although it trusts its filters.
+# Release 0.7 must also finish a purge that this build has left.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/released.sh
 . tests/lib/released.sh
 released_build 7001c635 quorate-node
-old=build/released/7001c635/quorate-node new=${QUORATE_BIN:?}/quorate-node data=$TMPDIR/data pid=''
-trap '[ -z "$pid" ] || kill "$pid"' EXIT
+old=build/released/7001c635/quorate-node new=${QUORATE_BIN:?}/quorate-node data=$TMPDIR/data pid='' second=''
+trap '[ -z "$pid" ] || kill "$pid" $second' EXIT
 
 fail() {
     echo "$1"
@@ -31,7 +32,8 @@ await() {
 start() {
     rm -f "$TMPDIR/ports"
     "$1" --data "$data" --name n1 --listen 127.0.0.1:0 --gossip 127.0.0.1:0 --peer 127.0.0.1:0 \
-        --port-file "$TMPDIR/ports" --memory 128M --gossip-profile local >"$TMPDIR/log" 2>&1 &
+        --port-file "$TMPDIR/ports" --memory 128M --gossip-profile local --reclaim-min 0 \
+        --http 127.0.0.1:0 >"$TMPDIR/log" 2>&1 &
     pid=$!
     await test -s "$TMPDIR/ports"
 }
@@ -66,3 +68,22 @@ for bucket in a b c d; do
     grep -q '"missing":0' "$TMPDIR/out" || fail "keys of $bucket are missing"
 done
 [[ $(quorate dump 2>&1 >/dev/null) == '24000 records'* ]] || fail 'the dump has other keys'
+
+keys_are_below() {
+    [ "$(curl -s --noproxy '*' "$(sed -n 's/^http=//p' "$TMPDIR/ports")/metrics" |
+        sed -n 's/^quorate_keys //p')" -lt "$1" ]
+}
+
+# n1 gives half of its shards away.
+restart_uncached "$new"
+"$new" --data "$TMPDIR/n2" --name n2 --listen 127.0.0.1:0 --gossip 127.0.0.1:0 --peer 127.0.0.1:0 \
+    --memory 128M --gossip-profile local --join "$(sed -n 's/^gossip=//p' "$TMPDIR/ports")" 2>/dev/null &
+second=$!
+await quorate cluster plan join n2
+await quorate cluster plan commit
+await keys_are_below 12700
+restart_uncached "$old"
+grep -q 'not closed cleanly: 8 log records' "$TMPDIR/log" || fail 'the stop has left no purge'
+restart_uncached "$new"
+[[ $(quorate dump 2>&1 >/dev/null) == '24000 records'* ]] || fail 'the purge has changed the keys'
+! grep -E 'former shards|corrupt' "$TMPDIR/log" || fail 'release 0.7 has not finished the purge'

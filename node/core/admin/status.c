@@ -156,7 +156,13 @@ void status_request(struct node *node, const struct origin *origin, const struct
 void compaction_upkeep(struct node *node)
 {
     struct compaction ended;
+    bool is_purging;
 
+    if (store_purge_take(node->store, &is_purging))
+        node_log(node, LOG_INFO, "%s",
+                 is_purging ? "deleting former shards from the data file in the background; a "
+                              "compaction waits for that"
+                            : "deleted all former shards from the data file");
     if (!store_compaction_take(node->store, &ended))
         return;
     if (ended.err) {

@@ -53,7 +53,7 @@ void sync_asked(struct node *node, uint64_t from, const struct message *message)
         // "Concise Server-Wide Causality Management", DAIS 2015).
         clock_copy(&missing, &message->need->want);
         clock_subtract(&missing, &message->need->have);
-        answer.err = store_missing(node->store, &ask, &node->arena, &effects);
+        answer.err = store_missing_cached(node->store, &ask, &node->arena, &effects);
     }
     if (!answer.err && effects.below_floor)
         answer.err = ERR_STALE;

@@ -3,6 +3,7 @@
 
 enum {
     HURRIED_MS = 2,
+    UNCACHED_MS = 100,   // after the pause for a step that has read the disk
     RECORD_BYTES = 1024, // that the steps in pass_rows allow for
     ATTEMPTS_MAX = 16,   // a small cache can evict the pages of a step again and again
     WAITS_PER_HALVING = 16,
@@ -57,6 +58,10 @@ struct pass_step passes_next(const struct passes *passes, enum pass_kind kind, u
     work = is_hurried ? (work / pass->weight) >> (pass->waits / WAITS_PER_HALVING) : 0;
     if (work * row->gentle_ms <= (uint64_t)row->gentle * HURRIED_MS)
         return (struct pass_step){row->gentle, row->gentle_ms, is_hurried};
+    // A large uncached step would spend the budget of many seconds at once, ahead of any client.
+    if (work > row->gentle && pass->reads.is_routine &&
+        (pass->reads.count || (pass->reads.due_ms && now_ms < pass->reads.due_ms + UNCACHED_MS)))
+        work = row->gentle;
     return (struct pass_step){(uint32_t)work, HURRIED_MS, true};
 }
 

@@ -68,6 +68,7 @@ struct checkpoint {
 struct purge {
     bool may_slice;
     bool is_unfinished; // after the current checkpoint, if there is one
+    bool is_reported;   // as running
 };
 
 enum compact_phase {

@@ -28,6 +28,13 @@ static bool range_limit(const struct store *store, struct key_range *range, uint
     return true;
 }
 
+static int erasure_log(struct store *store, uint32_t shard)
+{
+    const struct log_record record = {.type = LOG_ERASE, .number = shard};
+
+    return log_append(&store->log, &record, LOG_USE_RESERVE, &(uint64_t){0});
+}
+
 uint32_t purge_load(struct store *store)
 {
     uint32_t count = 0;
@@ -44,9 +51,27 @@ uint32_t purge_load(struct store *store)
     return count;
 }
 
+// A lost erasure is logged again, because a whole purge clears the checksums before the records.
 void purge_start(struct store *store)
 {
     store->checkpointer->purge.may_slice = true;
+    for (uint32_t shard = 0; shard < store->shards; shard++) {
+        const struct replica *replica = &store->replicas[shard];
+
+        if (replica->tree_void && !replica->erasures && replica_is_blank(replica))
+            (void)erasure_log(store, shard);
+    }
+}
+
+bool store_purge_take(struct store *store, bool *out_is_running)
+{
+    struct purge *purge = &store->checkpointer->purge;
+
+    if (purge->is_reported == purge->is_unfinished ||
+        (purge->is_reported && store->checkpointer->checkpoint.load.void_count))
+        return false;
+    *out_is_running = purge->is_reported = purge->is_unfinished;
+    return true;
 }
 
 // A full disk needs the pages at once.
@@ -77,14 +102,13 @@ void purge_gather(struct store *store, struct checkpoint_load *load)
 
     purge->is_unfinished = false;
     for (uint32_t shard = 0; shard < store->shards; shard++) {
-        const struct log_record record = {.type = LOG_ERASE, .number = shard};
         struct checkpoint_void gone = {.erasures = store->replicas[shard].erasures};
 
         if (!store->replicas[shard].tree_void)
             continue;
         gone.range = shard_range(shard, store->shards);
         gone.is_slice = may_slice(store, shard) && range_limit(store, &gone.range, &blocks) &&
-                        log_append(&store->log, &record, LOG_USE_RESERVE, &(uint64_t){0}) == 0;
+                        erasure_log(store, shard) == 0;
         purge->is_unfinished |= gone.is_slice;
         if (!gone.is_slice)
             gone.range = shard_range(shard, store->shards);

@@ -70,6 +70,7 @@ struct gathering {
     struct clock dots; // of the last key
     struct store_effects out;
     size_t bytes;
+    bool needs_cached;
 };
 
 // Takes a key in, with the dots that the receiver lacks (`known`: those it has).
@@ -123,8 +124,8 @@ static int dots_gather(struct gathering *gathering, const struct clock *missing)
             tree_key = dot_log_find(&store->dot_log, gathering->ask->shard, dot);
             check(tree_key != NULL);
             gathering->out.more =
-                page_is_full(gathering) ||
-                (gathering->out.count && fetch_object_proven(store, tree_key, &(size_t){0}));
+                page_is_full(gathering) || (gathering->needs_cached && gathering->out.count &&
+                                            fetch_object_proven(store, tree_key, &(size_t){0}));
             if (gathering->out.more)
                 return 0;
             err = key_gather(gathering, tree_key, NULL);
@@ -136,11 +137,12 @@ static int dots_gather(struct gathering *gathering, const struct clock *missing)
     return 0;
 }
 
-int store_missing(struct store *store, const struct store_ask *ask, struct arena *arena,
-                  struct store_effects *out)
+static int missing_gather(struct store *store, const struct store_ask *ask, struct arena *arena,
+                          bool needs_cached, struct store_effects *out)
 {
     const struct replica *replica = &store->replicas[ask->shard];
-    struct gathering gathering = {.store = store, .ask = ask, .arena = arena};
+    struct gathering gathering = {
+        .store = store, .ask = ask, .arena = arena, .needs_cached = needs_cached};
     struct clock missing = clock_in(arena);
     int err = 0;
 
@@ -158,6 +160,18 @@ int store_missing(struct store *store, const struct store_ask *ask, struct arena
         gathering.out = (struct store_effects){.below_floor = true};
     *out = gathering.out;
     return 0;
+}
+
+int store_missing(struct store *store, const struct store_ask *ask, struct arena *arena,
+                  struct store_effects *out)
+{
+    return missing_gather(store, ask, arena, false, out);
+}
+
+int store_missing_cached(struct store *store, const struct store_ask *ask, struct arena *arena,
+                         struct store_effects *out)
+{
+    return missing_gather(store, ask, arena, true, out);
 }
 
 uint64_t store_fetch_missing(struct store *store, const struct store_ask *ask, struct arena *arena)

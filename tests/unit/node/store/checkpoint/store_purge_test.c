@@ -96,15 +96,18 @@ static void run_seconds(int seconds)
 static void slices_continue_by_themselves_and_a_compaction_waits(void **state)
 {
     struct compaction compaction;
+    bool is_running;
 
     (void)state;
     store_compact(kit.store);
     run_seconds(4);
     assert_in_range(records_left(), 1, KEYS / KIT_SHARDS - 16);
+    assert_true(store_purge_take(kit.store, &is_running) && is_running);
     assert_false(store_compaction_take(kit.store, &compaction));
     assert_contents();
     run_seconds(60);
     assert_int_equal(records_left(), 0);
+    assert_true(store_purge_take(kit.store, &is_running) && !is_running);
     assert_true(store_compaction_take(kit.store, &compaction));
     assert_contents();
 }
@@ -135,6 +138,10 @@ static void no_key_returns_if_the_logged_erasure_is_lost(void **state)
     reopen();
     assert_int_equal(kit.found.replayed, 0);
     assert_contents();
+    assert_int_equal(store_flush(kit.store), 0);
+    kit_crash(&kit, DISK_CRASH_LOSE);
+    reopen();
+    assert_int_equal(kit.found.replayed, 1);
 }
 
 static void a_shard_in_use_again_keeps_its_new_keys(void **state)

@@ -296,9 +296,13 @@ static void many_missing_writes_are_read_in_short_bursts(void **state)
         assert_in_range(store_cache(site.store)->reads_in_flight, 1, 2 * STORE_BURST_READS);
         reads_complete();
     }
-    assert_int_equal(store_missing(site.store, &ask, &site.arena, &effects), 0);
+    assert_int_equal(store_missing_cached(site.store, &ask, &site.arena, &effects), 0);
     assert_true(effects.more);
     assert_in_range(effects.count, 2, 200);
+    // The repair of corruption must not depend on the cache.
+    assert_int_equal(store_missing(site.store, &ask, &site.arena, &effects), 0);
+    assert_int_equal(effects.count, 512);
+    reads_complete();
 }
 
 static void the_scrub_keeps_to_its_budget_without_lagging(void **state)
