@@ -463,6 +463,7 @@ int store_load(struct store *store, struct store_found *found)
     if (!err)
         err = log_start(store, found, &recovered);
     if (!err) {
+        purge_start(store);
         store_totals(store, &totals);
         found->fresh = fresh && recovered.store == 0;
         found->clean = clean && recovered.replayed <= purges;
@@ -475,7 +476,6 @@ int store_load(struct store *store, struct store_found *found)
             store->log.segments.size > LIVES_MAX * sizeof(struct log_segment);
         // The last life may have ended before it stripped what it could.
         strip_again(store);
-        purge_start(store);
     }
     store->checkpoint.is_wanted = store->spool.bytes > 0;
     views_end(store);

@@ -51,11 +51,9 @@ static enum delivery key_deliver(struct following *following, struct cursor_plac
     if (!giving_has_room(giving, following->keys_max))
         return NO_ROOM;
     err = giving_read(giving, &key);
-    if (err == ERR_AGAIN)
-        return NO_ROOM;
     place->is_damaged |= err == ERR_DAMAGED || err == ERR_IO; // a later read may succeed
     if (err)
-        return WITHHELD;
+        return err == ERR_AGAIN ? NO_ROOM : WITHHELD;
     table_set(giving->is_quiet ? &following->quiet : &following->given, key.high, following);
     return is_unsure && giving->is_quiet ? WITHHELD : DELIVERED;
 }

@@ -374,6 +374,10 @@ static int object_gather(struct store *store)
     uint32_t broken;
     int err;
 
+    if (store->shards && replica_of(store, passed.first)->tree_void) {
+        (void)range_pass_shard(&index->left, store->shards);
+        return range_is_empty(&index->left) ? ERR_NOT_FOUND : 0;
+    }
     memcpy(before, index->left.first, TREE_KEY_SIZE);
     if (key_down(before))
         after = slice_of(before, TREE_KEY_SIZE);

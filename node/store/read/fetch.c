@@ -90,13 +90,16 @@ uint64_t fetch_range(struct store *store, const struct key_range *range, uint32_
     struct cache *cache = store->tree->cache;
     uint64_t ticket;
 
-    if (!store_cache(store)->is_partial || range_is_empty(range) ||
-        !is_on_disk(store, range->first))
+    if (!store_cache(store)->is_partial || !store->sums)
+        return 0;
+    while (!range_is_empty(&span.keys) && !is_on_disk(store, span.keys.first))
+        (void)range_pass_shard(&span.keys, store->shards); // passes skip an erased shard too
+    if (range_is_empty(&span.keys))
         return 0;
     ticket = cache->calls->fetch_span(cache, &span);
     if (!ticket) // only now is the end known
         ticket = fetch_block(store, span.keys.last);
-    return ticket_join(ticket, fetch_block(store, range->first));
+    return ticket_join(ticket, fetch_block(store, span.keys.first));
 }
 
 uint64_t fetch_records(struct store *store, const struct key_range *range, uint32_t items_max)
