@@ -87,7 +87,7 @@ BEGIN {
     public("node/store/index", "index")
     public("node/store/feed", "feed_files feed_log")
     public("node/store/write", "acceptors change fill provisional rebuild registry split strip sweep")
-    public("node/store/checkpoint", "checkpoint compact compression reclaim relax spool")
+    public("node/store/checkpoint", "checkpoint compact compression purge reclaim relax spool")
     public("node/io/config", "address command_line dev known log_text memory_shares places " \
            "processes settings")
     public("node/io/auth", "admin admission certificates exposures keys logins")
