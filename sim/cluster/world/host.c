@@ -21,6 +21,7 @@
 // A Tuesday in November 2023.
 #define WALL_MS UINT64_C(1700000000000)
 
+enum { TICK_DELAY_US_MAX = 20000 };
 enum { HOST_LINGER_US = 1000, STALL_LOOK_US = 20000, DRAIN_POLL_US = 10000 };
 
 // ---- the turn -----------------------------------------------------------------------------------
@@ -183,8 +184,13 @@ static void arm_tick(struct sim *sim, struct host *host)
 {
     uint64_t due_us = turn_deadline(&host->turn) + host->lost_us;
 
-    if (due_us <= sim->now_us)
-        due_us = sim->now_us + HOST_LINGER_US;
+    if (due_us > sim->now_us || !host->tick.place)
+        host->tick_limit_us = (due_us > sim->now_us ? due_us : sim->now_us) + TICK_DELAY_US_MAX;
+    if (due_us <= sim->now_us) {
+        if (host->tick_limit_us > sim->now_us + TICK_DELAY_US_MAX)
+            host->tick_limit_us = sim->now_us + TICK_DELAY_US_MAX;
+        due_us = sim->now_us + (sim->now_us < host->tick_limit_us ? HOST_LINGER_US : 0);
+    }
     if (host->tick.place && host->tick.key == due_us)
         return;
     heap_remove(&sim->ticks, &host->tick);

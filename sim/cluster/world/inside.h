@@ -140,6 +140,7 @@ struct host {
     struct tree *image_tree;
     struct feed_files *feed, *image_feed; // the change log, and its copy in the image
     uint64_t queue_full_us;
+    uint64_t tick_limit_us; // until which frequent events may postpone an overdue tick
 };
 
 struct sim {
