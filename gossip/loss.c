@@ -14,7 +14,7 @@
 
 enum {
     BURST = 16,
-    LOST_MIN = 2,     // pings of a burst
+    LOST_MIN = 4,     // pings of a burst; less loss only makes a node slow, which is a warning
     LOSSY_ROUNDS = 3, // until a check reports a fault
     QUIET_ROUNDS = 4, // in a row, until the loss has ended
     SETTLED_ROUNDS = 3
@@ -61,7 +61,6 @@ static void check_start(struct swim *swim, const struct swim_member *member, uin
         return;
     *check =
         (struct loss_check){.target = member->name_hash,
-
                             .pings = pings,
                             .sequence = machine_sequence(swim),
                             .lossy_ms = check->target == member->name_hash ? check->lossy_ms : 0};
