@@ -53,10 +53,10 @@ static struct owner_counts owners_count(const struct node *node, uint32_t shard,
     return counts;
 }
 
-// With `must_report`, the request gets a report even if the owners suffice.
 static bool offer_admit(struct node *node, const struct origin *origin,
-                        const struct request *request, uint32_t shard, bool must_report)
+                        const struct request *request, uint32_t shard)
 {
+    bool is_check = request->owners == OWNERS_CHECK;
     bool is_deaf = owners_unheard(node, shard); // even a strict request would then time out
     struct bucket_properties bucket;
     struct owner_counts counts;
@@ -64,22 +64,22 @@ static bool offer_admit(struct node *node, const struct origin *origin,
     uint64_t waits_for;
     int level;
 
-    if (!must_report && !is_deaf &&
+    if (!is_check && !is_deaf &&
         (!guests_allowed(node, request->strict) || request_is_led(request) ||
          owners_reachable(node, shard) == replicas_count(node)))
         return true;
     // The bucket's level may be `local`. Other requests wait in locality_admit, and return here.
     if (cluster_has_regions(node) &&
         bucket_lookup(node, request->bucket, &bucket, &waits_for) == ERR_AGAIN) {
-        if (must_report)
+        if (is_check)
             park_request(node, origin, request, waits_for);
-        return !must_report;
+        return !is_check;
     }
     bucket = *bucket_last_known(node, request->bucket);
     level = method_writes(request->method) ? level_pick(request->w, bucket.w, LEVEL_QUORUM)
                                            : level_pick(request->r, bucket.r, LEVEL_QUORUM);
     counts = owners_count(node, shard, level);
-    if (!must_report && ((bucket.strict && !is_deaf) || counts.reachable == counts.needed))
+    if (!is_check && ((bucket.strict && !is_deaf) || counts.reachable == counts.needed))
         return true;
     reply = reply_new(node, request->method);
     reply->err = ERR_UNAVAILABLE;
@@ -94,29 +94,47 @@ static bool offer_admit(struct node *node, const struct origin *origin,
     return false;
 }
 
+// The counts are equal, because the client need not look for another node.
+static void follower_decline(struct node *node, const struct origin *origin,
+                             const struct request *request, uint32_t shard)
+{
+    struct reply *reply = reply_new(node, request->method);
+
+    reply->err = ERR_UNAVAILABLE;
+    reply->owners.needed = reply->owners.reachable = MAX(owners_reachable(node, shard), 1);
+    reply->text = slice_of_text(arena_text(
+        &node->arena,
+        "%s: this write could overtake one that %s has declined: nothing was done; send it again "
+        "without the owners option",
+        method_title(request->method), node->settings.self.name));
+    reply_send(node, origin, reply);
+}
+
 // A client may have pipelined further writes of the key before it learns of a decline. They are
 // declined too, whatever their level, until the client sends one without the option.
 bool owners_first_admit(struct node *node, const struct origin *origin,
                         const struct request *request, const struct key *key)
 {
     enum { REMEMBER_US = 2000000 };
-    struct declined_writes *declined = &node->route->declined;
-    bool is_check = request->owners == OWNERS_CHECK, follows;
-    uint64_t hash = rng_mix(key->low + origin->client_port);
-    uint32_t *slot = &declined->tags[hash % DECLINED_SLOTS], tag = (uint32_t)(hash >> 32) | 1;
+    uint64_t tag = rng_mix(key->low + origin->client_port);
+    struct declined_write *slot = &node->route->declined[tag % DECLINED_SLOTS];
+    bool is_live = node->now_us < slot->until_us;
 
-    if (is_check || !method_writes(request->method))
-        return offer_admit(node, origin, request, key->shard, is_check);
-    follows = node->now_us < declined->until_us && *slot == tag && origin->kind == ORIGIN_CLIENT;
-    if (follows)
-        *slot = 0;
-    if (!request->owners || offer_admit(node, origin, request, key->shard, follows))
+    if (request->owners == OWNERS_CHECK || !method_writes(request->method))
+        return offer_admit(node, origin, request, key->shard);
+    if (request->owners && !offer_admit(node, origin, request, key->shard)) {
+        slot->tag = is_live && slot->tag != tag ? 0 : tag;
+        slot->until_us = node->now_us + REMEMBER_US;
+        return false;
+    }
+    // A restarted request has been counted, and may be older than the declined write.
+    if (!is_live || !node->uncounted || (slot->tag && slot->tag != tag))
         return true;
-    if (node->now_us >= declined->until_us)
-        *declined = (struct declined_writes){0};
-    declined->until_us = node->now_us + REMEMBER_US;
-    *slot = tag;
-    return false;
+    if (request->owners)
+        follower_decline(node, origin, request, key->shard);
+    else if (slot->tag)
+        slot->until_us = 0;
+    return !request->owners;
 }
 
 int unheard_refusal(struct node *node, const struct request *request, uint32_t shard,

@@ -35,10 +35,10 @@ struct hold {
 
 enum { DECLINED_SLOTS = 1024 };
 
-// The writes that this node has declined, and that their clients have not sent again.
-struct declined_writes {
-    uint64_t until_us;             // all are forgotten then
-    uint32_t tags[DECLINED_SLOTS]; // hashes of the key and the connection; 0: none
+// A write that this node has declined, and that its client has not sent again.
+struct declined_write {
+    uint64_t until_us;
+    uint64_t tag; // a hash of the key and the connection; 0 after a collision, which matches all
 };
 
 struct route_state {
@@ -58,7 +58,7 @@ struct route_state {
     uint64_t work, busy_until_us; // the replicas' reads and writes; when the node counts as idle
     uint64_t log_end;             // at the last upkeep
     struct table region_locks;    // by the ticket of their program, plus one
-    struct declined_writes declined;
+    struct declined_write declined[DECLINED_SLOTS];
     uint64_t next_scan_us; // see succession_tick
 };
 
