@@ -58,11 +58,11 @@ func (c *Client) ownersFirst(ctx context.Context, req request) (*response, *Erro
 // allowDecline lets a node answer with a report if it reaches too few owners. A read allows that
 // only in doubt, because a node serves plain reads in batches.
 func (req *request) allowDecline(state nodeState) {
-	wasIdle := time.Since(state.answeredAt) > wholeTimeout
 	if req.isKeyRead {
-		req.mayDecline = !req.isSearch && (state.isDegraded || wasIdle)
+		req.mayDecline = !req.isSearch &&
+			(state.isDegraded || time.Since(state.answeredAt) > wholeTimeout)
 	} else if req.mayDecline = len(req.body) <= maxResend; !req.mayDecline {
-		req.isCheck = state.isDegraded || wasIdle && state.region != "" // 0.7 has no checks
+		req.isCheck = state.isDegraded
 	}
 }
 

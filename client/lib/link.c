@@ -106,8 +106,8 @@ static bool follows_offer(const struct link *link, const struct question *questi
 }
 
 // A declined write is sent again, and must still meet its deadline. So a large value is not offered
-// but preceded by a check, and only in doubt. Frequent reads also wait for signs of a fault,
-// because the option keeps them off the node's fastest path.
+// but preceded by a check, and only when the cluster shows signs of a fault. Frequent reads also
+// wait for those signs, because the option keeps them off the node's fastest path.
 static enum owners_rule owners_rule_of(const struct link *link, const struct question *question,
                                        uint32_t left_ms)
 {
@@ -119,8 +119,7 @@ static enum owners_rule owners_rule_of(const struct link *link, const struct que
         (speed_is_known(speed) && speed_round_trip_us(speed) / 1000 > left_ms / 3))
         return OWNERS_ANY;
     if (request_write(question->request)->value.size > LARGE_VALUE)
-        return client->is_degraded || was_idle || follows_offer(link, question) ? OWNERS_CHECK
-                                                                                : OWNERS_ANY;
+        return client->is_degraded ? OWNERS_CHECK : OWNERS_ANY;
     return client->is_degraded || was_idle || method_writes(question->request->method)
                ? OWNERS_FIRST
                : OWNERS_ANY;
@@ -137,8 +136,13 @@ static void question_send(struct link *link, struct question *question)
         waited_ms < request.timeout_ms ? request.timeout_ms - (uint32_t)waited_ms : 1;
     if (request.about == link->node)
         request.about = 0;
-    if (request.owners == OWNERS_FIRST)
+    if (request.owners == OWNERS_FIRST) {
         request.owners = owners_rule_of(link, question, request.timeout_ms);
+        // Without the option, the node would take this write for the resend of a declined one.
+        if (!request.owners && link->has_owners_option && method_writes(request.method) &&
+            follows_offer(link, question))
+            request.owners = OWNERS_FIRST;
+    }
     if (request.owners == OWNERS_CHECK && request.method == METHOD_PUT)
         request.write.value.size = 0;
     request_encode(question->id, &request, out);

@@ -33,7 +33,9 @@
 
 enum { SURVEYS_MAX = 3 };
 
+static void attempt_start(struct operation *operation);
 static void attempt_undo(struct operation *operation);
+static void survey_end(struct operation *operation);
 static void kept_reply_take(struct operation *operation);
 
 static void enter(struct operation *operation, enum operation_state state, uint64_t due_ms)
@@ -141,8 +143,7 @@ static bool order_blocks(const struct operation *operation)
     const struct operation *other = operation;
 
     if (client_now_ms(operation->client) >= operation->client->ordering_until_ms ||
-        !operation->wish.has_key || operation->goal != GOAL_ANSWER || operation->hedged->link ||
-        operation_is_late(operation))
+        !operation->wish.has_key || operation->goal != GOAL_ANSWER || operation->hedged->link)
         return false;
     while ((other = TAILQ_PREV(other, operation_list, entry))) {
         if ((is_unsent(other) || other->question->owners == OWNERS_CHECK) &&
@@ -152,12 +153,35 @@ static bool order_blocks(const struct operation *operation)
     return false;
 }
 
+// Sends the key's earlier requests now, without waiting for their checks and surveys.
+static void order_flush(const struct operation *operation)
+{
+    struct operation *other = TAILQ_FIRST(&operation->client->operations);
+
+    for (; other != operation; other = TAILQ_NEXT(other, entry)) {
+        if (other->goal != GOAL_ANSWER || !has_same_key(operation, other))
+            continue;
+        if (other->state == OPERATION_SURVEYING)
+            survey_end(other);
+        else if (other->state == OPERATION_WAITING && other->is_in_line)
+            attempt_start(other);
+        if (other->question->link && other->question->owners == OWNERS_CHECK) {
+            other->next_site = other->question->site->id;
+            attempt_undo(other);
+            attempt_start(other);
+        }
+    }
+}
+
 static bool order_holds(struct operation *operation)
 {
     enum { LOOK_MS = 2 };
 
     operation->is_in_line = order_blocks(operation);
-    if (operation->is_in_line) {
+    if (operation->is_in_line && operation_is_late(operation)) {
+        order_flush(operation);
+        operation->is_in_line = false;
+    } else if (operation->is_in_line) {
         order_extend(operation);
         enter(operation, OPERATION_WAITING, client_now_ms(operation->client) + LOOK_MS);
     }

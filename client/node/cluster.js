@@ -26,7 +26,7 @@ const DOUBT_MS = 500; // silent so long, its connection is given up too
 const PAUSE_MS_MAX = 400;
 const ATTEMPTS_MAX = 6; // that reach a node
 const SURVEYS_MAX = 3;
-const RESEND_MAX = 64 << 10; // a larger request is never sent to a node that may decline it
+const RESEND_MAX = 64 << 10; // a larger request should not be sent twice
 const CHANGES = ['put', 'delete', 'expire', 'add', 'bucket_set'];
 const KEYED = ['get', 'put', 'delete', 'expire', 'add', 'group'];
 const REGIONAL = [...KEYED, 'changes'];
@@ -122,6 +122,8 @@ class Operation {
         this.seeksOwners = Boolean(this.route) && !only &&
             (cluster.discovery.isOn || cluster.directory.endpoints.length > 1);
         this.mayDecline = false; // the node that has the request now
+        this.isCheck = false; // that node got a check instead of the value
+        this.endSurvey = null; // while a survey runs, a function that stops waiting for it
         this.hasSurveyed = false;
         this.surveysLeft = this.seeksOwners ? SURVEYS_MAX : 0;
         this.number = cluster.created++;
@@ -183,7 +185,8 @@ class Operation {
     // Takes the request back from its link if an earlier call of its key has yet to be sent.
     hold(now) {
         const { order } = this.cluster;
-        if (!order.blocks(this) || this.only || this.firstReply || now >= this.halfTime)
+        if (!order.blocks(this) || this.only || this.firstReply ||
+            now >= this.halfTime && (this.keyLine || this.isSent))
             return false;
         order.join(this);
         this.link.forget(this);
@@ -199,6 +202,23 @@ class Operation {
         if (site)
             [this.seeksOwners, this.hasSurveyed] = [false, true];
         this.try(now, site);
+    }
+
+    // Sends the key's calls up to this one now, without waiting for their checks and surveys.
+    flushLine(now) {
+        const line = this.keyLine;
+        for (const other of line.operations.filter(({ number }) => number <= this.number)) {
+            if (other.isCheck && other.isSent && other.link) {
+                line.site = line.site || other.link.site;
+                other.link.forget(other);
+                other.tried.pop();
+                other.follow(now);
+            } else if (other.isHeld) {
+                other.follow(now);
+            } else if (other.endSurvey) {
+                other.endSurvey(null);
+            }
+        }
     }
 
     // The bytes to write. From now on the node may have them.
@@ -217,17 +237,18 @@ class Operation {
     // A node that reaches too few owners declines, and reports how many it reaches. A read allows
     // that only in doubt, because a node serves plain reads in batches.
     bytesFor({ hello, isPinging }) {
-        const isInDoubt = hello.degraded || isPinging || this.cluster.directory.topology?.down.size;
+        const isDegraded = hello.degraded || this.cluster.directory.topology?.down.size;
         const isSmall = this.bytes.length <= RESEND_MAX;
         this.mayDecline = this.seeksOwners && !this.firstReply && hello.owners_option &&
-            (isInDoubt || !this.isRead && (isSmall || KeyOrder.followsOffer(this)));
-        if (this.mayDecline && !isSmall)
+            (isDegraded || (this.isRead ? isPinging : isSmall || KeyOrder.followsOffer(this)));
+        this.isCheck = Boolean(this.mayDecline && isDegraded && !isSmall);
+        if (this.isCheck)
             this.cluster.order.join(this);
         else
             this.cluster.order.leave(this);
         if (!this.mayDecline)
             return this.bytes;
-        if (isSmall)
+        if (!this.isCheck)
             return withOwnersFirst(this.bytes, this.optionsAt);
         const options = { ...this.request.options, owners: 'check' };
         return pack(this.method, this.keyParams, options, true);
@@ -252,12 +273,17 @@ class Operation {
     async declined(site, { owners_reachable: reached = 0, owners_needed: needed, region }) {
         const line = this.cluster.order.join(this);
         [this.alarm, this.tried, this.attempts] = [Infinity, [], 0];
+        this.endSurvey = (best) => {
+            this.endSurvey = null;
+            if (!line.site || line.site === site)
+                line.site = best || site;
+            this.surveysLeft = best ? this.surveysLeft - 1 : 0;
+            if (!this.isOver)
+                this.follow(performance.now());
+        };
         const best = reached < needed ? await survey(this, site, reached, region) : site;
-        if (!line.site || line.site === site)
-            line.site = best || site;
-        this.surveysLeft = best ? this.surveysLeft - 1 : 0;
-        if (!this.isOver)
-            this.follow(performance.now());
+        if (this.endSurvey)
+            this.endSurvey(best);
     }
 
     // The node has said its first word: true where this may leave.
@@ -314,7 +340,7 @@ class Operation {
         if (this.mayLeaveInSearch())
             this.searchSilent(now);
         else if (this.isHeld)
-            this.follow(now);
+            this.flushLine(now);
         else if (this.link === null)
             this.try(now);
         else if (now >= this.deadline)

@@ -30,7 +30,9 @@ IN_FLIGHT_MAX = 1024  # further requests wait in a queue
 REFRESH = 30.0  # the topology is fetched at this interval,
 REFRESH_UNSETTLED = 2.0  # or at this one while it is unknown or a member is down,
 REFRESH_OUTDATED = 0.25  # or at this one after signs of a change
-RESEND_MAX = 64 << 10  # a larger value is never sent to a node that may decline it
+# An interrupted check counts as a report that the owners suffice.
+CHECK_SKIPPED: Outcome = ("UNAVAILABLE", {"owners_reachable": 1, "owners_needed": 1}, None)
+RESEND_MAX = 64 << 10  # a larger value should not be sent twice
 KEYED = {"get", "put", "delete", "expire", "add", "group"}
 REGIONAL = KEYED | {"changes"}
 TIMED = KEYED | {"bucket_set", "bucket_show"}
@@ -330,11 +332,12 @@ class Cluster:
             return await self._attempt(ask, node)
         assert node.link
         ask.owners = rule = self._owners_rule(ask, node.link)
-        if rule == "check":
-            self.lines.join(ask.key, ask.number)
         self.offered.add(ask)
         try:
-            outcome = error, report, _ = await self._attempt(ask, node)
+            attempt = self._attempt(ask, node)
+            if rule == "check":
+                attempt = self.lines.join(ask.key, ask.number).search(attempt, CHECK_SKIPPED)
+            outcome = error, report, _ = await attempt
         finally:
             self.offered.remove(ask)
         ask.owners = ""
@@ -349,7 +352,7 @@ class Cluster:
         best: Node | None = node
         if (reached := count_of(report, "owners_reachable")) < report["owners_needed"]:
             ask.link.hello["degraded"] = True
-            best = await self._survey(ask, node, reached, report.get("region"))
+            best = await line.search(self._survey(ask, node, reached, report.get("region")), None)
         if line.node in (None, node):
             line.node = best or node
         # One refusal on the owners' side of a partition is no reason to change sides.
@@ -361,11 +364,12 @@ class Cluster:
     def _owners_rule(self, ask: Ask, link: Link) -> str:
         """A read allows a decline only in doubt, because a node serves plain reads in batches."""
         topology = self.directory.topology
-        is_in_doubt = topology and topology.down or link.hello.get("degraded") or link.is_pinging
+        is_degraded = topology and topology.down or link.hello.get("degraded")
         if ask.method != "put" or len(ask.params[2]) <= RESEND_MAX:
-            return "first" if is_in_doubt or not ask.is_read else ""
-        follows_offer = any(other.owners and other.key == ask.key for other in self.offered)
-        return "check" if (is_in_doubt or follows_offer) and "owners_option" in link.hello else ""
+            return "first" if is_degraded or link.is_pinging or not ask.is_read else ""
+        if is_degraded and "owners_option" in link.hello:
+            return "check"
+        return "first" if any(one.owners and one.key == ask.key for one in self.offered) else ""
 
     def _reserve_line(self, ask: Ask) -> Line:
         """The node declines the key's later writes too, so they keep their place. It may serve the
@@ -384,6 +388,9 @@ class Cluster:
         send before it yields, because the next call of the key is then free to go."""
         line = self.lines.join(ask.key, ask.number)
         await line.wait(ask.number, ask.half_time)
+        if line.numbers[0] != ask.number:  # The earlier calls must now be sent first.
+            line.interrupt()
+            await line.wait(ask.number, (asyncio.get_running_loop().time() + ask.deadline) / 2)
         ask.tried[-1] = node = line.node or node
         if not node.link:
             ask.tried.pop()

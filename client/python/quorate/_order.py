@@ -5,10 +5,13 @@ from __future__ import annotations
 import asyncio
 import bisect
 import contextlib
+from collections.abc import Awaitable
+from typing import TypeVar
 
 from quorate._link import Node
 
 Key = tuple[bytes, bytes]
+T = TypeVar("T")
 
 
 class Line:
@@ -18,6 +21,23 @@ class Line:
         self.numbers: list[int] = []  # oldest first
         self.node: Node | None = None  # that a check or survey has chosen for them all
         self.moved = asyncio.Event()
+        self.searches: set[asyncio.Timeout] = set()
+
+    async def search(self, step: Awaitable[T], default: T) -> T:
+        """Awaits a check or survey. Returns `default` if it is interrupted."""
+        with contextlib.suppress(TimeoutError):
+            async with asyncio.timeout(None) as timeout:
+                self.searches.add(timeout)
+                try:
+                    return await step
+                finally:
+                    self.searches.remove(timeout)
+        return default
+
+    def interrupt(self) -> None:
+        for timeout in self.searches:
+            if not timeout.expired():
+                timeout.reschedule(0)
 
     async def wait(self, number: int, until: float) -> None:
         with contextlib.suppress(TimeoutError):

@@ -558,14 +558,19 @@ withNodes('calls that were sent follow a write that seeks owners', [
     assert.deepStrictEqual(node.served, ['get', 1, 'get', 3, 100000]);
 }, { timeout: 20000 });
 
-withNodes('an idle client checks the owners before a large put', [
-    reaching(1, 0, false), reaching(2, 0, false),
-], async (client, nodes) => {
-    await connect(client, nodes);
-    await new Promise((resolve) => { setTimeout(resolve, 1100); });
-    await client.put('k', Buffer.alloc(100000));
-    assert.deepStrictEqual(nodes.map(({ served }) => served), [[], [100000]]);
-}, { timeout: 20000 });
+for (const [name, degraded, ...reached] of [['idle', false, 2], ['check', true, 2],
+    ['survey', true, 1, 2]]) {
+    const sides = reached.map((owners) => reaching(owners, 0, degraded));
+    withNodes(`a short timeout keeps the order for owners: ${name}`, sides, async (client) => {
+        let checks = 0;
+        sides.at(-1).onCheck = () => new Promise(() => { checks++; });
+        await connect(client, sides);
+        await new Promise((resolve) => { setTimeout(resolve, degraded ? 0 : 1100); });
+        await Promise.all([client.put('k', Buffer.alloc(100000)), client.put('k', '1'),
+            client.put('k', '333', { timeout: 2000 })]);
+        assert.deepStrictEqual([sides[0].served, checks], [[100000, 1, 3], Number(degraded)]);
+    }, { timeout: 20000 });
+}
 
 // ---- arguments ----------------------------------------------------------------------------------
 

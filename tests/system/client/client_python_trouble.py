@@ -241,6 +241,8 @@ class Trouble(unittest.TestCase):
         def handler(fake: Fake, guest: socket.socket, number: int, method: str) -> None:
             nonlocal refusals
             owners, rule = reached[fakes.index(fake)], fake.params[-1].get("owners")
+            if rule == "check" and owners == 3:  # This node never answers a check.
+                return
             if rule == "check" or rule and owners < 2 and method == "put":
                 time.sleep(0.1 if rule == "check" else 0.3 if fake.params[2] == b"22" else 0)
                 answer(guest, number, "UNAVAILABLE declined",
@@ -301,13 +303,24 @@ class Trouble(unittest.TestCase):
         asyncio.run(calls())
         self.assertEqual([call for _, call in served], ["get", 1, "get", 3, 100000])
 
-    def test_owners_are_checked_before_an_idle_large_put(self) -> None:
+    def test_owners_are_not_checked_before_an_idle_large_put(self) -> None:
         fakes, _ = self.sides(2, degraded=False)
         client = self.client(fakes, timeout=20)
         client.get("k")
         time.sleep(1.1)
         client.put("k", bytes(100000))
-        self.assertEqual(fakes[0].asked, ["get", "put", "put"])
+        self.assertEqual(fakes[0].asked, ["get", "put"])
+
+    def test_owners_search_ends_before_a_short_call_is_sent(self) -> None:
+        async def calls() -> None:
+            async with quorate.AsyncClient([one.address for one in fakes], timeout=20) as client:
+                await asyncio.gather(client.put("k", bytes(100000)), client.put("k", "1"),
+                                     client.put("k", "333", timeout=2))
+
+        for reached in (3,), (1, 3):
+            fakes, served = self.sides(*reached)
+            asyncio.run(calls())
+            self.assertEqual([call for _, call in served], [100000, 1, 3])
 
     def test_cancelled_calls_leave_the_lock_free(self) -> None:
         def store(fake: Fake, guest: socket.socket, number: int, method: str) -> None:

@@ -217,6 +217,8 @@ static void pipeline_check(struct asker *asker, const char *calls, const char *e
     for (const char *call = calls; *call; call++) {
         if (*call == '.')
             resend_wait(asker);
+        else if (*call == '!') // a small put with a short timeout
+            asker_put(asker, "k", 2000);
         else if (*call == 'g')
             quorate_get_start(asker->client, quorate_key("b", "k"),
                               &(struct quorate_get_options){.timeout_ms = TIMEOUT_MS_MAX}, done);
@@ -315,16 +317,33 @@ static void sent_calls_follow_a_declined_put(void **state)
     }
 }
 
-static void an_idle_client_checks_before_a_large_put(void **state)
+static void an_idle_client_sends_no_check(void **state)
 {
     struct asker asker;
 
     (void)state;
     asker_open(&asker, answer_degraded);
     asker.fakes[0].greet = greet_healthy;
-    pipeline_check(&asker, "L", "L");
+    pipeline_check(&asker, "sLs", "sLs");
     uv_sleep(600);
-    pipeline_check(&asker, "L", "cL");
+    pipeline_check(&asker, "Ls", "Ls");
+    asker_close(&asker);
+}
+
+static void answer_no_check(struct guest *guest, const struct wire_request *wire)
+{
+    if (wire->request.owners != OWNERS_CHECK)
+        answer_degraded(guest, wire);
+}
+
+static void a_call_that_stops_waiting_sends_the_earlier_ones_first(void **state)
+{
+    struct asker asker;
+
+    (void)state;
+    asker_open(&asker, answer_no_check);
+    asker.fakes[0].greet = answer_degraded;
+    pipeline_check(&asker, "LgL!", "LgLs");
     asker_close(&asker);
 }
 
@@ -338,7 +357,8 @@ int main(void)
         cmocka_unit_test(held_calls_keep_their_order),
         cmocka_unit_test(a_call_follows_a_declined_put),
         cmocka_unit_test(sent_calls_follow_a_declined_put),
-        cmocka_unit_test(an_idle_client_checks_before_a_large_put),
+        cmocka_unit_test(an_idle_client_sends_no_check),
+        cmocka_unit_test(a_call_that_stops_waiting_sends_the_earlier_ones_first),
         cmocka_unit_test(an_owner_is_avoided_while_it_asks_for_that),
         cmocka_unit_test(an_owner_that_waits_for_another_node_is_still_used),
     };
