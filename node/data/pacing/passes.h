@@ -35,6 +35,7 @@ struct pass_reads {
     uint64_t since_ms;   // when the first one started
     uint64_t due_ms;     // the next step starts no earlier
     uint64_t granted_ms; // by which the budget has lengthened the period
+    uint64_t ticket;     // of the last attempt
 };
 
 struct pass_progress {

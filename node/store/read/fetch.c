@@ -116,9 +116,12 @@ bool fetch_step(struct store *store, struct pass_reads *reads, const struct key_
     uint64_t before = store_cache(store)->reads;
     struct pass_fetch fetch;
 
-    if (store->now_ms < reads->due_ms)
+    // If each page that arrives caused an attempt, a slow disk would use them all up.
+    if (store->now_ms < reads->due_ms ||
+        (reads->ticket && store_cache(store)->is_partial && reads->ticket > store_fetched(store)))
         return false;
-    fetch.is_cached = !fetch_range(store, range, items_max, bytes_max);
+    reads->ticket = fetch_range(store, range, items_max, bytes_max);
+    fetch.is_cached = !reads->ticket;
     fetch.reads = store_cache(store)->reads - before;
     return passes_admit(store->passes, reads, fetch, store->now_ms);
 }

@@ -321,6 +321,8 @@ int sums_before_purge(struct tree *tree, struct sums *sums, const struct sums_ch
             struct tree_sum shown;
             int err;
 
+            if (tree->calls->read_ahead)
+                tree->calls->read_ahead(tree, &left);
             sums_find(sums, left.first, &block);
             err = tree->calls->sum_next(tree, &block.keys, UINT32_MAX, &shown);
             if (err)

@@ -46,8 +46,9 @@ struct tree_lmdb {
     struct work work;     // that it is given:
     struct tree_job *job; // until it is polled
     struct old old;
-    bool is_partial;        // when the job was submitted, the file was not fully cached
-    struct buffer retained; // see lmdb_retain.h
+    bool is_partial;             // when the job was submitted, the file was not fully cached
+    struct buffer retained;      // see lmdb_retain.h
+    struct key_range read_ahead; // the keys whose leaves the last read-ahead has requested
 };
 
 static inline struct tree_lmdb *lmdb_of(struct tree *tree)

@@ -149,6 +149,9 @@ struct tree_calls {
     uint64_t (*slack)(struct tree *tree);
     // Free bytes on its disk.
     uint64_t (*disk_free)(struct tree *tree);
+    // In a transaction that reads a range of objects in order: starts to load the next pages of
+    // what is left of it. May be NULL.
+    void (*read_ahead)(struct tree *tree, const struct key_range *left);
 };
 
 // What counts as `small`, by what each table has: of the dots only the newest are written together.

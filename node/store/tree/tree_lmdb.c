@@ -75,6 +75,7 @@ static int lmdb_begin(struct tree *tree)
         return err;
     lmdb->put_bytes = 0;
     lmdb->retained.size = 0;
+    lmdb->read_ahead = (struct key_range){.first = {1}};
     memset(lmdb->prefetched, 0, TREE_KEY_SIZE);
     guard_must(lmdb,
                lmdb_guard_begin(&lmdb->guard, lmdb->env.seen, file_size(lmdb), lmdb_env_names));
@@ -167,6 +168,48 @@ static void spool_prefetch(struct tree_lmdb *lmdb, struct key_range range, uint3
                                             .data = &range});
 }
 
+static void leaves_prefetch(struct tree *tree, const struct key_range *left)
+{
+    enum { LEAVES = 64 };
+    struct tree_lmdb *lmdb = lmdb_of(tree);
+    struct key_range *window = &lmdb->read_ahead;
+
+    if (!lmdb->is_partial || range_has(window, left->first))
+        return;
+    memcpy(window->first, left->first, TREE_KEY_SIZE);
+    memcpy(window->last, left->first, TREE_KEY_SIZE);
+    for (int i = 0; i < LEAVES && tree_key_compare(window->last, left->last) < 0; i++) {
+        struct key_range before = *window;
+        uint64_t leaf =
+            lmdb_ahead_leaf(&lmdb->guard.commit.view, &lmdb->guard.routes[TREE_OBJECTS].table,
+                            before.last, window->last);
+
+        if (leaf != LMDB_NO_PAGE)
+            lmdb_env_prefetch(&lmdb->env, leaf * tree->page_bytes, tree->page_bytes);
+    }
+}
+
+// A purge has reached a new leaf, which the guard has validated. To free a large value, LMDB reads
+// its first page.
+static void purge_prefetch(struct tree_lmdb *lmdb, struct key_range left)
+{
+    const struct lmdb_route *route = &lmdb->guard.routes[TREE_OBJECTS];
+    uint64_t page_bytes = lmdb->tree.page_bytes;
+    const struct lmdb_page *leaf =
+        (const void *)(lmdb->env.seen + route->pages[route->table.depth - 1] * page_bytes);
+
+    for (uint32_t i = 0; i < lmdb_page_nodes(leaf); i++) {
+        uint64_t number = lmdb_node_child(leaf, lmdb_page_node(leaf, i), &(uint64_t){0});
+
+        if (number != LMDB_NO_PAGE)
+            lmdb_env_prefetch(&lmdb->env, number * page_bytes, page_bytes);
+    }
+    if (route->below.size != TREE_KEY_SIZE)
+        return;
+    range_pass(&left, route->below.data);
+    leaves_prefetch(&lmdb->tree, &left);
+}
+
 static int lmdb_remove_some(struct tree *tree, enum tree_table table, const struct key_range *range,
                             uint32_t max, uint32_t *out_removed)
 {
@@ -182,6 +225,7 @@ static int lmdb_remove_some(struct tree *tree, enum tree_table table, const stru
     // Sought anew each time: where a cursor stands behind a removal differs between LMDB versions.
     while (!code && removed < max) {
         MDB_val name = val_of(slice_of(range->first, TREE_KEY_SIZE));
+        uint64_t opened = lmdb->guard.opened;
         MDB_val content;
 
         code = mdb_cursor_get(cursor, &name, &content, MDB_SET_RANGE);
@@ -189,6 +233,8 @@ static int lmdb_remove_some(struct tree *tree, enum tree_table table, const stru
             break;
         guard_must(lmdb,
                    lmdb_guard_remove(&lmdb->guard, table, slice_of(name.mv_data, name.mv_size)));
+        if (table == TREE_OBJECTS && lmdb->is_partial && lmdb->guard.opened != opened)
+            purge_prefetch(lmdb, *range);
         lmdb_copy_mirror(&lmdb->copying, table, slice_of(name.mv_data, name.mv_size), NULL);
         code = mdb_cursor_del(cursor, 0);
         removed += !code;
@@ -416,11 +462,11 @@ static void lmdb_close(struct tree *tree)
 }
 
 static const struct tree_calls lmdb_calls = {
-    lmdb_get,     lmdb_expect, lmdb_next,        lmdb_sum,      lmdb_turn_end, lmdb_submit,
-    lmdb_poll,    lmdb_wait,   lmdb_grow,        lmdb_adopt,    lmdb_reopen,   lmdb_begin,
-    lmdb_put,     lmdb_remove, lmdb_remove_some, lmdb_sum_next, lmdb_count,    lmdb_prefetch,
-    lmdb_changed, lmdb_commit, lmdb_abort,       lmdb_compact,  lmdb_used,     lmdb_room,
-    lmdb_close,   lmdb_slack,  lmdb_disk_free,
+    lmdb_get,     lmdb_expect, lmdb_next,        lmdb_sum,        lmdb_turn_end, lmdb_submit,
+    lmdb_poll,    lmdb_wait,   lmdb_grow,        lmdb_adopt,      lmdb_reopen,   lmdb_begin,
+    lmdb_put,     lmdb_remove, lmdb_remove_some, lmdb_sum_next,   lmdb_count,    lmdb_prefetch,
+    lmdb_changed, lmdb_commit, lmdb_abort,       lmdb_compact,    lmdb_used,     lmdb_room,
+    lmdb_close,   lmdb_slack,  lmdb_disk_free,   leaves_prefetch,
 };
 
 // ---------------------------------------------------------------- opening

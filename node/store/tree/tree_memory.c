@@ -515,7 +515,7 @@ static const struct tree_calls memory_calls = {
     memory_nothing,  memory_begin,     memory_put,  memory_remove,   memory_remove_some,
     memory_sum_next, memory_count,     NULL,        memory_changed,  memory_commit,
     memory_abort,    memory_compact,   memory_used, memory_room,     memory_close,
-    memory_slack,    memory_disk_free,
+    memory_slack,    memory_disk_free, NULL,
 };
 
 struct tree *tree_memory_new(void)
