@@ -161,6 +161,7 @@ void store_turn_end(struct store *store, uint64_t now_ms)
     store->now_ms = now_ms;
     if (store->fatal)
         return;
+    store->passes->is_partial = store_cache(store)->is_partial;
     strip_some(store);
     if (store->sums && !store->frozen)
         borders_cut(store, 1); // its pages may have to be read, and a request needs several turns

@@ -50,7 +50,7 @@ struct pass_step passes_next(const struct passes *passes, enum pass_kind kind, u
 {
     const struct pass_progress *pass = &passes->each[kind];
     const struct pass_row *row = &pass_rows[kind];
-    uint64_t work = passes->is_idle ? row->idle : row->busy;
+    uint64_t work = passes->is_idle && !passes->is_partial ? row->idle : row->busy;
     bool is_hurried = pass->is_running &&
                       ((passes->is_idle && row->is_awaited) ||
                        age_ms(pass, now_ms) > earned_ms(passes, pass) * 3 / 4 + row->gentle_ms);

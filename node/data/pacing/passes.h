@@ -54,6 +54,7 @@ struct passes {
     struct pass_progress each[PASS_KINDS];
     uint64_t reads_per_s; // the budget; not 0
     uint64_t spent_us;    // routine checks have used the budget up to this time
+    bool is_partial;      // the file is not fully cached, so even an idle node takes small steps
 };
 
 struct pass_size {

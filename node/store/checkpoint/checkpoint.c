@@ -481,7 +481,7 @@ void checkpoint_spread(struct store *store)
 
     if (store->checkpoint.state != CHECKPOINT_RUNNING)
         return;
-    done = atomic_load(&checkpoint->spread.done);
+    done = atomic_load(&checkpoint->spread.done) + atomic_load(&store->tree->read_aheads);
     if (done != checkpoint->done)
         store->checkpoint.moved_ms = store->now_ms;
     checkpoint->done = done;

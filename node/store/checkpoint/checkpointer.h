@@ -56,7 +56,7 @@ struct checkpoint {
     struct spread spread;
     struct checkpoint_load load;
     uint64_t retry_at_ms;
-    uint32_t done;     // of `spread` when the checkpoint was last seen to be further
+    uint32_t done;     // changes whenever the job has advanced
     bool urgent;       // the running one was requested
     bool clean;        // the next one marks a clean end
     bool tight;        // of the running one: there is little room, see pages_free

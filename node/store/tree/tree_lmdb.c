@@ -176,6 +176,7 @@ static void leaves_prefetch(struct tree *tree, const struct key_range *left)
 
     if (!lmdb->is_partial || range_has(window, left->first))
         return;
+    tree->read_aheads += 1;
     memcpy(window->first, left->first, TREE_KEY_SIZE);
     memcpy(window->last, left->first, TREE_KEY_SIZE);
     for (int i = 0; i < LEAVES && tree_key_compare(window->last, left->last) < 0; i++) {
