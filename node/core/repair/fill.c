@@ -111,10 +111,10 @@ uint32_t fill_items_max(const struct node *node, uint64_t to, const struct clock
     uint32_t shared = node->settings.fill_page_items_shared;
 
     // Requests wait while a page is read, and while it is taken. Across the WAN, the round trips
-    // of small pages cost more.
+    // of small pages cost more. Uncached pages also lengthen the disk's queue, which slows checkpoints.
     if (shared && fit > shared && budget_is_shared(&node->replicas->budget) &&
         !member_is_remote(node, to))
-        fit = shared;
+        fit = store_cache(node->store)->is_partial ? ITEMS_MIN : shared;
     if (fit > node->settings.repair_page_items)
         return node->settings.repair_page_items;
     return fit > ITEMS_MIN ? fit : ITEMS_MIN;

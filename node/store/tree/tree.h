@@ -175,7 +175,7 @@ struct tree {
         copy_spare_bytes; // a copy leaves at least this much of the disk free; set between jobs
     // Bytes written since the tree was opened: to its file, and to the copies of compactions.
     _Atomic uint64_t written_bytes, copied_bytes;
-    _Atomic uint32_t read_aheads; // shows that a purge advances
+    _Atomic uint32_t read_aheads; // shows that a job advances while it only reads
 };
 
 // Ends a transaction: commits it unless there was an error. Returns that, or the commit's.

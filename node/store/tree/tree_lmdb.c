@@ -253,6 +253,8 @@ static int lmdb_sum_next(struct tree *tree, const struct key_range *range, uint3
     struct tree_lmdb *lmdb = lmdb_of(tree);
     int code = writer_open(lmdb, TREE_OBJECTS);
 
+    if (keys_max)
+        leaves_prefetch(tree, range);
     if (!code)
         code = lmdb_keys_sum(lmdb->writers[TREE_OBJECTS], range, keys_max, NULL, out);
     return lmdb_err(lmdb, code);
