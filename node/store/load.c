@@ -380,6 +380,16 @@ static int replay(void *data, uint64_t position, const struct log_record *record
     return ERR_DAMAGED;
 }
 
+// A checkpoint during replay cannot slice a purge, so it would read all erased shards.
+static uint64_t checkpoint_cost(const struct store *store)
+{
+    for (uint32_t shard = 0; store_cache(store)->is_partial && shard < store->shards; shard++) {
+        if (store->replicas[shard].tree_void)
+            return UINT64_MAX;
+    }
+    return room_copied(store, store->active);
+}
+
 // A log longer than the memtable's budget is checkpointed on the way, unless a slow checkpoint can
 // wait until the node serves. What was read was synced first. On a full disk all of it stays in
 // memory, which the length of the log bounds.
@@ -395,7 +405,7 @@ static int group_end(void *data, uint64_t log, uint64_t position)
         return 0;
     store->log.filling_from = position;
     if (!checkpoint_due(store) ||
-        room_may_postpone(store, room_copied(store, store->active), memtable_bytes(store->active)))
+        room_may_postpone(store, checkpoint_cost(store), memtable_bytes(store->active)))
         return 0;
     checkpoint_freeze(store);
     store->log.synced = position;

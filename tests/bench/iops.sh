@@ -309,7 +309,6 @@ throttled_join() {
         bench_fail 'n2 cannot join' "$out"
     beside 'a join'
     bench_await has_given_away || bench_fail 'no shard has moved' "$bench_dir/n2.log"
-    restart # its checkpoint starts the purge
     duration=$((3 * duration)) beside 'a join and a purge'
     grep -q 'deleting former shards' "$bench_dir/log" || bench_fail 'there was no purge'
 }

@@ -148,26 +148,29 @@ static int sums_commit(struct checkpoint *checkpoint)
     return sums_write(checkpoint->tree, checkpoint->sums, &change, &checkpoint->load.sums);
 }
 
+// After a crash, records that have outlived their checksums count as strays. So a slice takes one
+// transaction, which leaves the checksums of later voids alone.
 static int void_purge(const struct checkpoint *checkpoint, const struct checkpoint_void *gone,
                       enum tree_table table)
 {
-    const struct sums_change change = change_of(checkpoint);
+    struct sums_change change = change_of(checkpoint);
     struct tree *tree = checkpoint->tree;
-    uint32_t removed;
+    uint32_t step = gone->is_slice ? UINT32_MAX : PURGE_STEP, removed;
     int err;
 
+    change.void_count = (size_t)(gone - change.voids) + 1;
     do {
         err = tree->calls->begin(tree);
         if (err)
             return err;
-        err = tree->calls->remove_some(tree, table, &gone->range, PURGE_STEP, &removed);
+        err = tree->calls->remove_some(tree, table, &gone->range, step, &removed);
         if (!err && removed && table == TREE_OBJECTS)
             err = sums_purge(tree, checkpoint->sums, &change);
         if (!err && removed)
             err = tree->calls->commit(tree);
         if (err || !removed)
             tree->calls->abort(tree);
-    } while (!err && removed == PURGE_STEP);
+    } while (!err && removed == step);
     return err;
 }
 

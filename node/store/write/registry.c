@@ -212,6 +212,9 @@ int store_meta_get(const struct store *store, const char *name, struct buffer *o
 // that is refused, all can still be told of the replica.
 enum { ERASE_DOTS = 4096 };
 
+// A smaller shard fits into one slice of a purge (checkpoint/purge.h).
+enum { PURGE_KEYS_MIN = 4096 };
+
 void erase_apply(struct store *store, uint32_t shard)
 {
     struct replica *replica = &store->replicas[shard];
@@ -260,6 +263,8 @@ int store_erase(struct store *store, uint32_t shard, uint64_t *out_position)
     err = record_append(store, &record, out_position);
     if (err)
         return err;
+    // A long purge starts now, so that the node reports it even if it gets no writes.
+    store->checkpoint.is_wanted |= store_cache(store)->is_partial && replica->keys > PURGE_KEYS_MIN;
     erase_apply(store, shard);
     replica->forgotten = replica->counter;
     return 0;

@@ -35,7 +35,10 @@ static int begin(void **state)
 
     (void)state;
     kit_init(&kit, 1 << 20);
-    store_finalize(kit.store, FORMAT_0_6);
+    kit_crash(&kit, DISK_CRASH_KEEP);
+    kit.settings.sum_pieces = 1;
+    kit.settings.chunk_blocks = 8;
+    reopen();
     for (int i = 0; i < KEYS; i++) {
         kit_key_number(i, name);
         assert_int_equal(kit_put(&kit, name, slice_of_text(name)), 0);
