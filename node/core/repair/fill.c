@@ -111,7 +111,7 @@ uint32_t fill_items_max(const struct node *node, uint64_t to, const struct clock
     uint32_t shared = node->settings.fill_page_items_shared;
 
     // Requests wait while a page is read, and while it is taken. Across the WAN, the round trips
-    // of small pages cost more. Uncached pages also lengthen the disk's queue, which slows checkpoints.
+    // of small pages cost more. Uncached pages also delay the reads of checkpoints.
     if (shared && fit > shared && budget_is_shared(&node->replicas->budget) &&
         !member_is_remote(node, to))
         fit = store_cache(node->store)->is_partial ? ITEMS_MIN : shared;
