@@ -20,7 +20,8 @@ HTTP_HEAD = re.compile(rb"HTTP/1.1 (?:200|(\d+)).*?content-length: (\d+).*?\r\n\
 
 
 def script(key: int) -> bytes:
-    return b"""EVAL "return redis.call('incr',KEYS[1])" 1 counter%d\r\n""" % key
+    words = b"EVAL", b"return redis.call('incr',KEYS[1])", b"1", b"counter%d" % key
+    return b"*4\r\n" + b"".join(b"$%d\r\n%s\r\n" % (len(word), word) for word in words)
 
 
 def put_item(key: int) -> bytes:

@@ -178,7 +178,8 @@ def failures(results: Results, chart: Path) -> None:
           f"{its['etcd']}. {int(its['rate']):,} requests per second on {int(its['records']):,} "
           f"records of {its['size']} bytes.\nEach fault lasts {its['fault_seconds']} s. "
           "The table covers "
-          f"{results.runs}, and the chart shows the latest. Latencies include failed requests.\n")
+          f"{results.runs}, and the chart shows the latest. Latencies include failed requests.\n"
+          f"The machine: {its['machine']}.\n")
     table(["Fault", "System", f"First {its['onset']} s: failed", "p99 (ms)", "p99.9 (ms)",
            "Later: failed", "p99 (ms)", "p99.9 (ms)"],
           ([*case, *cells(rows, 0), *cells(rows, 1)] for case, rows in cases.items()), 2)
