@@ -93,7 +93,8 @@ static bool credit_pays(struct node *node, const struct op *op)
 {
     enum { FREE_US = 400000 };
 
-    if (op_age_us(node, op) >= FREE_US && op_age_us(node, op) >= node->get_hedge.usual_us)
+    if (op_age_us(node, op) >= FREE_US + UINT64_C(1000) * node->pace.queue_ms &&
+        op_age_us(node, op) >= node->get_hedge.usual_us)
         return true;
     if (!hedge_is_earned(&node->get_hedge))
         return false;
@@ -101,10 +102,15 @@ static bool credit_pays(struct node *node, const struct op *op)
     return true;
 }
 
+// Under overload, the turns of both nodes' loops are so long that they would look like silence.
+static bool is_silent(const struct node *node, uint64_t id)
+{
+    return peer_is_silent(node, id, SILENT_US + UINT64_C(1000) * node->pace.queue_ms);
+}
+
 bool get_pay_hedge(struct node *node, const struct op *op, uint64_t late)
 {
-    return peer_is_silent(node, late, SILENT_US) || disk_is_stalled(node, late) ||
-           credit_pays(node, op);
+    return is_silent(node, late) || disk_is_stalled(node, late) || credit_pays(node, op);
 }
 
 // Pays for a question that should not be needed; false when that must wait.
@@ -114,8 +120,7 @@ static bool hedge_is_paid(struct node *node, const struct poll *poll)
         uint64_t id = poll->answers[rank].node;
 
         if (poll->answers[rank].state == ANSWER_WAITING &&
-            (disk_is_stalled(node, id) ||
-             (id != node->settings.self.id && peer_is_silent(node, id, SILENT_US))))
+            (disk_is_stalled(node, id) || (id != node->settings.self.id && is_silent(node, id))))
             return true;
     }
     return credit_pays(node, &poll->op);

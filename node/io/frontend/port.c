@@ -204,7 +204,8 @@ static void on_cooling_timer(uv_timer_t *timer)
     struct port *port = timer->data;
     uint64_t now_ms = loop_now_us() / 1000;
     struct port_conn *conn;
-    int left = RESUMED_MAX;
+    // Refusing a read costs almost as much as serving it, so a nearly full node takes even less.
+    int left = port->tickets->count > port->tickets->max / 4 * 3 ? RESUMED_MAX / 8 : RESUMED_MAX;
 
     while (left-- && (conn = TAILQ_FIRST(&port->cooling)) && conn->cool_until_ms <= now_ms) {
         cooling_end(conn);
