@@ -103,9 +103,10 @@ static bool credit_pays(struct node *node, const struct op *op)
 }
 
 // Under overload, the turns of both nodes' loops are so long that they would look like silence.
+// One turn can take several times the mean latency.
 static bool is_silent(const struct node *node, uint64_t id)
 {
-    return peer_is_silent(node, id, SILENT_US + UINT64_C(1000) * node->pace.queue_ms);
+    return peer_is_silent(node, id, SILENT_US + UINT64_C(4000) * node->pace.queue_ms);
 }
 
 bool get_pay_hedge(struct node *node, const struct op *op, uint64_t late)
