@@ -177,8 +177,8 @@ def failures(results: Results, chart: Path) -> None:
           f"Cassandra {its['cassandra']} after a warm-up of {its['warm_up']} s, and etcd "
           f"{its['etcd']}. {int(its['rate']):,} requests per second on {int(its['records']):,} "
           f"records of {its['size']} bytes.\nEach fault lasts {its['fault_seconds']} s. "
-          "The table covers "
-          f"{results.runs}, and the chart shows the latest. Latencies include failed requests.\n"
+          f"Runs for each row: {max(map(len, cases.values()))}. The chart shows the latest. "
+          "Latencies include failed requests.\n"
           f"The machine: {its['machine']}.\n")
     table(["Fault", "System", f"First {its['onset']} s: failed", "p99 (ms)", "p99.9 (ms)",
            "Later: failed", "p99 (ms)", "p99.9 (ms)"],
