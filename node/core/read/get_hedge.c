@@ -103,15 +103,18 @@ static bool credit_pays(struct node *node, const struct op *op)
 }
 
 // Under overload, the turns of both nodes' loops are so long that they would look like silence.
-// One turn can take several times the mean latency.
-static bool is_silent(const struct node *node, uint64_t id)
+// One turn can take several times the mean latency, but the read keeps half of its time.
+static bool is_silent(const struct node *node, const struct op *op, uint64_t id)
 {
-    return peer_is_silent(node, id, SILENT_US + UINT64_C(4000) * node->pace.queue_ms);
+    uint64_t turn_us = UINT64_C(4000) * node->pace.queue_ms;
+    uint64_t half_us = (op_age_us(node, op) + op_left_us(node, op)) / 2;
+
+    return peer_is_silent(node, id, SILENT_US + (turn_us < half_us ? turn_us : half_us));
 }
 
 bool get_pay_hedge(struct node *node, const struct op *op, uint64_t late)
 {
-    return is_silent(node, late) || disk_is_stalled(node, late) || credit_pays(node, op);
+    return is_silent(node, op, late) || disk_is_stalled(node, late) || credit_pays(node, op);
 }
 
 // Pays for a question that should not be needed; false when that must wait.
@@ -121,7 +124,8 @@ static bool hedge_is_paid(struct node *node, const struct poll *poll)
         uint64_t id = poll->answers[rank].node;
 
         if (poll->answers[rank].state == ANSWER_WAITING &&
-            (disk_is_stalled(node, id) || (id != node->settings.self.id && is_silent(node, id))))
+            (disk_is_stalled(node, id) ||
+             (id != node->settings.self.id && is_silent(node, &poll->op, id))))
             return true;
     }
     return credit_pays(node, &poll->op);
