@@ -338,9 +338,9 @@ int store_verify(struct store *store, const struct key *key);
 // Whether the data file may hold such a deleted record, visible or hidden. Reads nothing.
 bool store_suspects_strays(const struct store *store);
 
-// Others say that the shard's digest is wrong: all of its blocks are looked at, and if they are
-// whole its objects are counted anew. A large uncached shard is read in the background. Does
-// nothing while store_unknown_next or store_broken_next has a result.
+// Call this when other replicas report a different digest. It verifies the shard's blocks, and
+// recounts the objects if none is corrupt. It reads a large uncached shard in the background, and
+// does nothing while store_unknown_next or store_broken_next has a result.
 void store_recount(struct store *store, uint32_t shard);
 
 // ---------------------------------------------------------------- sync
