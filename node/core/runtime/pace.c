@@ -3,6 +3,10 @@
 
 #include <sys/param.h>
 
+// For this long after a refusal, the node is known to be overloaded and admits more cautiously. A
+// burst or a stall alone must not cause that, because its requests may all succeed.
+enum { CAUTION_WINDOWS = 10 };
+
 enum { LEARN_SHIFT = 2, QUEUE_MS_MAX = 500, SECOND_US = 1000000, SECOND_MS = 1000 };
 
 void pace_init(struct pace *pace, uint64_t now_us)
@@ -35,6 +39,8 @@ void pace_turn(struct pace *pace, uint64_t now_us)
     pace->sum_us = 0;
     pace->answered = 0;
     pace->pressed = false;
+    if (pace->caution)
+        pace->caution -= 1;
 }
 
 // The last window says nothing about a flood that has begun since. If that keeps the node too busy
@@ -42,7 +48,8 @@ void pace_turn(struct pace *pace, uint64_t now_us)
 static bool is_quick(const struct pace *pace, uint64_t now_us, uint64_t quick_us)
 {
     return pace->mean_us < quick_us &&
-           (now_us < pace->since_us + PACE_WINDOW_US || pace->sum_us < pace->answered * quick_us);
+           (!pace->caution || now_us < pace->since_us + PACE_WINDOW_US ||
+            pace->sum_us < pace->answered * quick_us);
 }
 
 bool pace_allows(struct pace *pace, uint64_t now_us, uint32_t in_flight, uint32_t timeout_ms)
@@ -53,7 +60,11 @@ bool pace_allows(struct pace *pace, uint64_t now_us, uint32_t in_flight, uint32_
     if (is_quick(pace, now_us, (uint64_t)timeout_ms * 1000 / PACE_QUICK))
         return true;
     // Replies come in bursts under overload, which inflates the rate. Their latency corrects that.
-    if (pace->mean_us != UINT64_MAX && pace->mean_us > (uint64_t)timeout_ms * 1000 / PACE_SHARE)
+    if (pace->caution && pace->mean_us != UINT64_MAX &&
+        pace->mean_us > (uint64_t)timeout_ms * 1000 / PACE_SHARE)
         timeout_ms /= 2;
-    return (uint64_t)in_flight * SECOND_MS * PACE_SHARE < pace->per_s * timeout_ms;
+    if ((uint64_t)in_flight * SECOND_MS * PACE_SHARE < pace->per_s * timeout_ms)
+        return true;
+    pace->caution = CAUTION_WINDOWS;
+    return false;
 }

@@ -28,6 +28,7 @@ struct pace {
     uint64_t sum_us;   // in the window
     uint32_t answered; // in the window, of those that were in flight before
     bool pressed;      // in the window more than PACE_FREE were in flight when a request came
+    uint8_t caution;   // windows for which the latest refusal still makes admission stricter
     uint16_t queue_ms; // the latency in the last window if that was pressed, up to half a second
 };
 

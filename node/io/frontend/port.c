@@ -15,7 +15,8 @@ enum {
     HEAVY_BYTES = 16 << 10,
     PIECE_BYTES = 512,
     COOL_MS = 50,
-    RESUMED_MAX = 32 // connections whose pause ends in one turn of the loop
+    RESUMED_MAX = 32,    // connections whose pause ends in one turn of the loop
+    OVERDUE_MS_MAX = 175 // by which that limit may extend a pause
 };
 
 // ---- requests and logins ------------------------------------------------------------------------
@@ -198,16 +199,17 @@ static void cooling_arm(struct port *port)
 }
 
 // An admitted request needs several turns of the loop. If each turn also refused the backlog of
-// every connection, the turns would become so long that all admitted requests time out.
+// every connection, the turns would become so long that all admitted requests time out. The extra
+// wait is bounded, because a client that times out closes its connection with all its requests.
 static void on_cooling_timer(uv_timer_t *timer)
 {
     struct port *port = timer->data;
     uint64_t now_ms = loop_now_us() / 1000;
     struct port_conn *conn;
-    // Refusing a read costs almost as much as serving it, so a nearly full node takes even less.
-    int left = port->tickets->count > port->tickets->max / 4 * 3 ? RESUMED_MAX / 8 : RESUMED_MAX;
 
-    while (left-- && (conn = TAILQ_FIRST(&port->cooling)) && conn->cool_until_ms <= now_ms) {
+    for (int resumed = 0; (conn = TAILQ_FIRST(&port->cooling)); resumed++) {
+        if (now_ms < conn->cool_until_ms + (resumed < RESUMED_MAX ? 0 : OVERDUE_MS_MAX))
+            break;
         cooling_end(conn);
         port->protocol->cooled(conn);
     }

@@ -136,6 +136,7 @@ static void a_flood_in_one_long_turn_is_refused(void **state)
 
     (void)state;
     pace_init(&pace, 0);
+    assert_false(pace_allows(&pace, 0, 10000, TIMEOUT_MS));
     pace_answered(&pace, 900);
     pace_turn(&pace, 200000);
     assert_int_equal(pace.queue_ms, 0);
@@ -149,12 +150,37 @@ static void a_flood_in_one_long_turn_is_refused(void **state)
     assert_int_equal(pace.queue_ms, 300);
 }
 
+static void only_a_refusal_lowers_the_limit(void **state)
+{
+    struct pace pace;
+    uint32_t limit;
+
+    (void)state;
+    pace_init(&pace, 0);
+    pace_answered(&pace, 900);
+    pace_turn(&pace, 200000);
+    assert_true(pace_allows(&pace, 500000, 10000, TIMEOUT_MS)); // a burst in one long turn
+    pace_answered(&pace, 800000);                               // a stall
+    pace_turn(&pace, 1300000);
+    limit = (uint32_t)(pace.per_s * TIMEOUT_MS / 1000 / PACE_SHARE);
+    assert_true(pace_allows(&pace, 1300000, limit - 1, TIMEOUT_MS));
+    assert_false(pace_allows(&pace, 1300000, limit + 1, TIMEOUT_MS));
+    assert_false(pace_allows(&pace, 1300000, limit - 1, TIMEOUT_MS));
+    for (uint64_t now_us = 1500000; now_us <= 3300000; now_us += PACE_WINDOW_US) {
+        pace_answered(&pace, 800000);
+        pace_turn(&pace, now_us);
+    }
+    limit = (uint32_t)(pace.per_s * TIMEOUT_MS / 1000 / PACE_SHARE);
+    assert_true(pace_allows(&pace, 3300000, limit - 1, TIMEOUT_MS));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_fits_is_let_in),
         cmocka_unit_test(overload_leaves_the_goodput),
         cmocka_unit_test(a_flood_in_one_long_turn_is_refused),
+        cmocka_unit_test(only_a_refusal_lowers_the_limit),
         cmocka_unit_test(a_stall_is_forgotten),
         cmocka_unit_test(a_few_are_always_let_in),
         cmocka_unit_test(who_is_stuck_holds_nobody_up),
