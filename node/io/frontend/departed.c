@@ -88,7 +88,8 @@ bool port_conn_must_follow(struct port_conn *conn, void *write)
     if (stream->is_stale || (stream->tls && stream->tls->is_over)) // it cannot be offered again
         return false;
     TAILQ_FOREACH(other, &conn->port->departed, departure) {
-        bool listens = other->end == END_HALF_CLOSED && !other->stream.closing;
+        bool listens =
+            other->end == END_HALF_CLOSED && !other->ended_in_login && !other->stream.closing;
 
         if (other != conn && !listens && conn->port->protocol->is_writing(other, write)) {
             conn->is_following = true;

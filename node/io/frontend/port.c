@@ -278,21 +278,44 @@ static size_t take_in_turn(struct port_conn *conn, struct slice bytes)
 
 // ---- input of a closed connection ---------------------------------------------------------------
 
-// Whether another connection could be served while this input waited, for a reason other than the
-// connection's own pipeline. A single process that stalls reads its sockets in the order in which
-// they became ready.
-static bool may_be_overtaken(const struct port_conn *conn)
+static uint64_t *user_closed_ms(const struct port_conn *conn)
+{
+    return &conn->port->closed_ms[hash_64(login_identity(&conn->user).user) % PORT_USER_SLOTS];
+}
+
+// Whether the connection's user has another one, or has had one since this input arrived.
+static bool user_has_other_conn(const struct port_conn *conn)
+{
+    const struct port_conn *other;
+
+    TAILQ_FOREACH(other, &conn->port->all, entry) {
+        if (other != conn &&
+            slice_equal(login_identity(&other->user).user, login_identity(&conn->user).user))
+            return true;
+    }
+    return *user_closed_ms(conn) + conn->stream.wait.ms >= conn->stream.hub->running_ms;
+}
+
+// Classifies the end of a client's output. END_OVERTAKEN means that the client may have given up
+// while other connections were served, for a reason other than its own pipeline. A single process
+// that stalls reads its sockets in the order in which they became ready.
+static enum port_end end_classify(struct port_conn *conn)
 {
     const struct stream *stream = &conn->stream;
     bool has_advanced = stream->hub->running_ms - conn->served_ms <= stream->wait.ms;
 
     if (conn->is_following)
-        return conn->departed_ms;
+        return conn->departed_ms ? END_OVERTAKEN : END_SEEN;
     if (has_advanced)
-        return false;
-    if (conn->was_held)
-        return stream_end_delay_ms(stream) >= PORT_BATCH_END_MS;
-    return conn->port->listener.is_shared && stream->wait.ms >= PORT_CLOSE_GRACE_MS;
+        return END_SEEN;
+    // Later, the acknowledgement of a reply would hide the time of the end.
+    conn->is_batch |= stream_end_delay_ms(stream) < PORT_BATCH_END_MS;
+    conn->ended_in_login |= conn->was_held && !conn->is_batch;
+    // With TLS, the close itself sends bytes, so any client can look like a batch.
+    if (conn->was_held || (conn->is_batch && !stream->tls))
+        return END_SEEN;
+    return conn->port->listener.is_shared && stream->wait.ms >= PORT_CLOSE_GRACE_MS ? END_OVERTAKEN
+                                                                                    : END_SEEN;
 }
 
 // A closed socket answers a reply with a reset, and a half-closed one acknowledges it.
@@ -316,7 +339,10 @@ static bool delayed_input_admit(struct port_conn *conn)
         return false;
     }
     if ((remote == REMOTE_ENDED || is_last) && conn->end <= END_SEEN)
-        conn->end = may_be_overtaken(conn) ? END_OVERTAKEN : END_SEEN;
+        conn->end = end_classify(conn);
+    // A proxy acknowledges the reply to a login even if its client has given up and reconnected.
+    if (conn->ended_in_login && user_has_other_conn(conn))
+        conn->end = END_OVERTAKEN;
     conn->was_held = conn->is_following = false;
     stream->is_stale |= conn->end == END_OVERTAKEN;
     if (is_last || (conn->end != END_SEEN && conn->end != END_PROBING))
@@ -470,6 +496,8 @@ void port_conn_free(struct port_conn *conn)
     login_forget(conn->login);
     loop_forget(port->loop, &conn->turn);
     cooling_end(conn);
+    if (conn->user.size)
+        *user_closed_ms(conn) = port->loop->hub.running_ms;
     if (conn->departed_ms)
         TAILQ_REMOVE(&port->departed, conn, departure);
     if (conn->is_refused)

@@ -39,11 +39,13 @@ struct port_conn {
     uint64_t departed_ms;          // when its client gave up; 0: it is not in port->departed
     enum port_end end;
     bool has_turn;
-    bool was_held;     // since the last offer, for a login
-    bool is_following; // the same, for the write of a departed client
-    bool is_taking;    // the protocol's `take` is running
-    bool is_admitted;  // see port_conn_admit
-    bool is_refused;   // accepted beyond connections_max
+    bool was_held;       // since the last offer, for a login
+    bool is_following;   // the same, for the write of a departed client
+    bool is_taking;      // the protocol's `take` is running
+    bool is_admitted;    // see port_conn_admit
+    bool is_refused;     // accepted beyond connections_max
+    bool is_batch;       // its client stopped sending within PORT_BATCH_END_MS of its last byte
+    bool ended_in_login; // it stopped later than that, during a password check
     TAILQ_ENTRY(port_conn) entry;
     TAILQ_ENTRY(port_conn) cooling;
     TAILQ_ENTRY(port_conn) departure;
@@ -86,6 +88,8 @@ struct protocol {
     bool (*is_writing)(struct port_conn *departed, void *write);
 };
 
+enum { PORT_USER_SLOTS = 64 };
+
 struct port {
     struct loop *loop;
     struct tickets *tickets;
@@ -106,6 +110,7 @@ struct port {
     struct log_limit log;
     bool is_stopping;
     bool is_closed;
+    uint64_t closed_ms[PORT_USER_SLOTS]; // when a connection last closed, by the hash of its user
 };
 
 // Binds and listens. The caller has set the members before `protocol`. ERR_CONNECT: see

@@ -243,17 +243,18 @@ class Closed(unittest.TestCase):
         time.sleep(0.4)
         self.assertEqual(link.makefile("rb").read()[-5:], b":20\r\n")
 
-
-class OneProcess(Closed):
     def test_a_batch_that_ends_during_a_stall_runs(self):
         began = time.monotonic()
-        with paused(NODE, 0.3):
-            link = send("redis", b"INCR batch\r\n" * 3)
+        with paused(PEER, 0), paused(NODE, 0.3):
+            link = send("redis")
+            link.send(b"PING\r\n" + b"INCR batch\r\n" * 3, socket.MSG_MORE)  # with the end
             link.shutdown(socket.SHUT_WR)
         heard = link.makefile("rb").read()
         if time.monotonic() - began < 1.5:  # a longer pause rightly refuses it
-            self.assertEqual(heard, b":1\r\n:2\r\n:3\r\n")
+            self.assertEqual(heard, b"+PONG\r\n:1\r\n:2\r\n:3\r\n")
 
+
+class OneProcess(Closed):
     def test_the_next_write_uses_an_older_connection(self):
         pooled = send("redis", b"PING\r\n")
         pooled.recv(4096)
@@ -312,7 +313,7 @@ class OneProcess(Closed):
 class Logins(Waits):
     @classmethod
     def setUpClass(cls):
-        for user in "payments", "gateway", "orders", "proxied":
+        for user in "payments", "gateway", "orders", "proxied", "batch":
             cli("user", "add", user)
             cli("user", "grant", user, "admin", "--all")
         os.environ.update(QUORATE_USER="payments", QUORATE_PASSWORD="open-sesame")
@@ -348,7 +349,24 @@ class Logins(Waits):
             link = send("redis", b"AUTH proxied open-sesame\r\nSET proxied v\r\n")
             time.sleep(0.1)
             link.shutdown(socket.SHUT_WR)  # a proxy passes a close on like this
-        self.assertIn(LATE, link.makefile("rb").read())
+            again = send("redis", b"AUTH proxied open-sesame\r\nSET proxied newer\r\n")
+        with again.makefile("rb") as lines:
+            is_written = not has_failed(lines.readline() + lines.readline())
+        replies(again)
+        link.makefile("rb").read()
+        if is_written:
+            self.assertIn(b"newer",
+                          answered("redis", b"AUTH proxied open-sesame\r\nGET proxied\r\n"))
+
+    def test_a_late_half_close_during_a_login(self):
+        began = time.monotonic()
+        with paused(NODE, 0):
+            link = send("redis", b"AUTH batch open-sesame\r\n" + b"INCR alone\r\n" * 2)
+            time.sleep(0.1)
+            link.shutdown(socket.SHUT_WR)
+        heard = link.makefile("rb").read()
+        if time.monotonic() - began < 1.5:  # a slower login rightly refuses the commands
+            self.assertEqual(heard, b"+OK\r\n:1\r\n:2\r\n")
 
     def test_each_password_is_hashed_once(self):
         def ticks():
