@@ -359,8 +359,8 @@ export class Bucket {
     ): Promise<Buffer | undefined>;
     /**
      * Like `update`, but `change` works on decoded JSON values. `merge` still works on bytes.
-     * `change` sees integers beyond 2^53 rounded, but they keep their stored digits. Only if two of
-     * them round to the same Number are they written rounded, with a warning.
+     * `change` sees integers beyond 2^53 rounded, but they keep their stored digits, even if they
+     * move. A copy of one is written rounded, with a warning, as are two that round to one Number.
      */
     updateJson<T>(
         key: Bytes,

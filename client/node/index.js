@@ -86,28 +86,56 @@ function fromJson(bytes) {
 }
 
 // Replaces the numbers of a JSON text that are too large for a Number to hold every digit.
+// `replace` gets each one's digits, and a string that identifies its place in the document.
 function mapUnsafeNumbers(text, replace) {
-    let isInString = false;
-    return text.replace(/\\.|"|-?\d[\d.eE+-]*/g, (token) => {
-        isInString = isInString !== (token === '"');
-        return !isInString && Math.abs(token) > Number.MAX_SAFE_INTEGER ? replace(token) : token;
+    const path = []; // indexes and quoted keys; '' until an object's next key is known
+    let stringStart = -1;
+    return text.replace(/\\.|["[\]{},]|-?\d[\d.eE+-]*/g, (token, at) => {
+        const last = path.length - 1;
+        if (token === '"' && stringStart >= 0 && path[last] === '')
+            path[last] = text.slice(stringStart, at + 1);
+        if (token === '"')
+            stringStart = stringStart < 0 ? at : -1;
+        else if (stringStart >= 0)
+            return token;
+        else if (token === '[' || token === '{')
+            path.push(token === '[' ? 0 : '');
+        else if (token === ']' || token === '}')
+            path.pop();
+        else if (token === ',')
+            path[last] = typeof path[last] === 'number' ? path[last] + 1 : '';
+        return Math.abs(token) > Number.MAX_SAFE_INTEGER ? replace(token, String(path)) : token;
     });
 }
 
 // Gives the integers that JSON.parse has rounded the digits that they have in the stored value.
+// An equal Number in another place counts as new, unless the stored integer has left its place.
 function restoreIntegers(text, stored) {
     const originals = new Map();
     if (!/\d{16}/.test(stored))
         return text;
-    mapUnsafeNumbers(String(stored), (token) => {
-        originals.set(Number(token), (originals.get(Number(token)) || new Set()).add(token));
+    mapUnsafeNumbers(String(stored), (token, place) => {
+        const old = originals.get(Number(token)) ||
+            { digits: new Set(), places: new Set(), kept: 0 };
+        old.digits.add(token);
+        old.places.add(place);
+        originals.set(Number(token), old);
     });
-    return mapUnsafeNumbers(text, (token) => {
-        const [original, other] = originals.get(Number(token)) || [token];
-        if (other)
-            process.emitWarning(`updateJson: ${original} and ${other} are both written as ${
-                token}; store such integers as strings, or use update()`);
-        return other ? token : original;
+    mapUnsafeNumbers(text, (token, place) => {
+        const old = originals.get(Number(token));
+        if (old && old.places.has(place))
+            old.kept += 1;
+    });
+    return mapUnsafeNumbers(text, (token, place) => {
+        const old = originals.get(Number(token));
+        const [original, other] = old ? old.digits : [token];
+        if (!other && (original === token || old.places.has(place) || old.kept < old.places.size))
+            return original;
+        const what =
+            other ? `${original} and ${other} are both` : `a possible copy of ${original} is`;
+        process.emitWarning(`updateJson: ${what} written as ${token}; ` +
+            'store such integers as strings, or use update()');
+        return token;
     });
 }
 

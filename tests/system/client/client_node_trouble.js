@@ -485,6 +485,9 @@ withNodes('updateJson keeps large integers', [answering(silent)], async (client,
     stored = '[1318796827993409899,1318796827993409898]';
     await client.updateJson('a', (list) => list);
     assert.match((await warned).message, /both written as 1318796827993409800/);
+    stored = '{"a": [0, {"b,]": 9007199254740993}], "c": 0}';
+    await client.updateJson('a', ({ a }) => ({ c: 2 ** 53, a: [2 ** 53, a[1]] }));
+    assert.strictEqual(stored, `{"c":${2 ** 53},"a":[${2 ** 53},{"b,]":9007199254740993}]}`);
 });
 
 withNodes('a partly deleted hash is an unknown outcome', [
