@@ -61,11 +61,21 @@ def long_context(port, path):
     return base64.urlsafe_b64encode(head + b"\xac\2" + actors).rstrip(b"=")
 
 
+def is_down(server):
+    return Path("haproxy.log").read_text().split(f"Server {server} is ")[-1][:4] == "DOWN"
+
+
+def answers_ping(link):
+    with contextlib.suppress(ConnectionError):
+        link.sendall(b"PING\r\n")
+        return link.recv(16) == b"+PONG\r\n"
+    return False
+
+
 def pinged():
     """Returns a Redis connection through HAProxy that a node has answered."""
     link = socket.create_connection(("127.0.0.1", REDIS[1]), 90)
-    link.sendall(b"PING\r\n")
-    assert link.recv(16) == b"+PONG\r\n"
+    assert answers_ping(link)
     return link
 
 
@@ -158,11 +168,15 @@ for name, front in zip(NAMES, HTTP + REDIS):
     seen = Counter(outcome for one in clients if one.port == front for outcome in one.outcomes)
     print(f"note: {name}: {dict(seen)}", file=sys.stderr)
 
-# n1 stays up but is cut off, so HAProxy must close the connections to all three nodes.
+# n1 stays up but is cut off, so HAProxy must close only the connections to n2 and n3.
 # Before that, new connections already avoid n2.
 links, (n2, n3) = [pinged() for _ in range(6)], map(int, step.split()[1:])
 with paused([n2]):
-    until(lambda: Path("haproxy.log").read_text().split("Server http/n2 is ")[-1][:4] == "DOWN")
+    until(lambda: is_down("http/n2"))
     links += [pinged() for _ in range(6)]
     with paused([n3]):
-        assert not any(block_result(link) for link in links)
+        until(lambda: is_down("http/n1"))
+        time.sleep(8)  # seven checks
+        until(lambda: is_down("redis-health/n2") and is_down("redis-health/n3"))
+        assert 0 < sum(map(answers_ping, links)) < len(links)
+        assert not block_result(block_send(REDIS[1], "new")), "an unready node got a new client"

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Behind the proxies of deploy/proxy, replies stay true through a kill and a rolling restart.
-# HAProxy takes Redis clients off a node that is cut off.
+# HAProxy takes Redis clients off unready nodes, but leaves them on the last one that runs.
 set -u
 cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=tests/lib/says.sh
