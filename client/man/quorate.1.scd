@@ -361,7 +361,8 @@ context, which tables label _token_ and options call TOKEN. Colour and progress 
 	Exits with 0 if every shard keeps a majority of healthy, caught-up replicas without these nodes.
 	Otherwise it prints the reasons and exits with 3. A replica is caught up if it has every write that
 	any reachable member had a few seconds ago. *--wait* keeps trying for that long. The command reserves
-	nothing, and needs read permission for all buckets.
+	nothing, and needs read permission for all buckets. An unreliable network causes only a warning, as long
+	as the node's links are up and it has caught up.
 
 *cluster plan* STEP [*--dry-run*]
 	Changes the membership and the assignment of shards. Steps are staged one at a time, are visible to

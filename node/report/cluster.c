@@ -257,11 +257,12 @@ void cluster_report_evaluate(struct cluster_report *report)
         if (member->is_expected &&
             faults_include(report->diagnosis.members[i].faults, FAULT_CERTIFICATE))
             member->trouble = "certificate expired";
-        if (!*member->trouble && member->is_expected &&
-            report->diagnosis.members[i].faults & FAULTS_FLAKY)
-            member->trouble = "unreliable network";
         if (!*member->trouble && report->moves_are_stalled && has_move(topology, i))
             member->trouble = "stalled";
+        member->is_only_flaky = !*member->trouble && member->is_expected &&
+                                report->diagnosis.members[i].faults & FAULTS_FLAKY;
+        if (member->is_only_flaky)
+            member->trouble = "unreliable network";
         member->is_catching_up = member->is_expected && is_behind(&member->status);
         if (cluster_member_is_down(member) && member->view.state == MEMBER_UNKNOWN)
             member->view.state = MEMBER_DEAD; // for longer than gossip remembers

@@ -22,6 +22,7 @@ struct cluster_member {
     uint32_t broken_links; // that are down between it and other members that answered
     bool is_cut_off;       // it has at least as many of those as the other end of one of them
     bool is_catching_up;   // it serves requests, but lacks more than the writes in flight
+    bool is_only_flaky;    // an unreliable network is its only trouble
     const char *trouble;   // "": healthy. docs/guide/monitor.md lists the words.
 };
 

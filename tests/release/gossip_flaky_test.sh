@@ -87,6 +87,7 @@ case_loss() {
     start_all
     drop 4 'numgen random mod 100 < 30'
     named 'packet loss: n4'
+    await '*warning: n4 has an unreliable network*yes: ' net_in a quorate cluster can-stop n1
     heal 4
     has 'warning n4: packets were lost'
     net_wait 'exit code 0' 20 net_in a quorate-members --all 10.77.0.1

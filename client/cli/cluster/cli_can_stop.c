@@ -120,7 +120,7 @@ static const char *obstacle_of(const struct cluster_member *member, const struct
         return "was removed, and its replicas have not been rebuilt yet";
     if (member->err)
         return "is down";
-    if (*member->trouble)
+    if (*member->trouble && !member->is_only_flaky)
         return "is unhealthy";
     if (!copy)
         return "did not report its replicas";
@@ -200,6 +200,10 @@ static void shards_check(struct stop_check *check, const struct cluster_report *
         else if (found->missing)
             buffer_add_format(out, "%s is catching up and lacks %s\n", name,
                               count_of(found->missing, "write").text);
+        if (!check->short_shards && member->is_only_flaky && !found->stops)
+            complain("cluster can-stop: warning: %s has an unreliable network, so requests that "
+                     "need it can be slow or fail",
+                     name);
         check->may_catch_up |= found->missing > 0;
         is_network |= found->obstacle && member->is_cut_off;
     }
