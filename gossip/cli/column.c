@@ -241,9 +241,10 @@ static void write_topology(const struct report *report, struct buffer *out)
         buffer_add_format(out, "; %zu observer%s", report->observers, plural(report->observers));
 }
 
-static void write_agreement(const struct report *report, struct buffer *out)
+// Scripts match the piped summary, so it keeps its released wording.
+static void write_agreement(const struct report *report, bool is_terminal, struct buffer *out)
 {
-    size_t answered = report->survey->answered;
+    size_t answered = report->survey->answered, silent_count = 0;
     const struct diagnosis *diagnosis = &report->diagnosis;
     bool *is_silent = arena_new(diagnosis->arena, diagnosis->count * sizeof *is_silent);
     struct name_list silent;
@@ -252,20 +253,25 @@ static void write_agreement(const struct report *report, struct buffer *out)
         const struct observed *seen = report->rows[i].seen;
 
         is_silent[i] = seen->state == MEMBER_ALIVE && seen->was_asked && !seen->has_answered;
+        silent_count += is_silent[i];
     }
     silent = diagnosis_names(diagnosis, is_silent);
     for (size_t i = 0; i < report->count; i++) {
         if (is_silent[i] && !diagnosis->members[i].name) // it is not in the topology
             name_list_add(&silent, row_name(&report->rows[i]));
     }
-    if (silent.count)
+    if (silent_count && !is_terminal)
+        buffer_add_format(out, "; %zu of those alive did not answer", silent_count);
+    else if (silent.count)
         buffer_add_format(out, "; %s did not answer this query", silent.text);
     if (answered < report->survey->count)
         buffer_add_format(out, "; %zu of %zu queried members answered", answered,
                           report->survey->count);
     if (answered > 1 && report->disputed)
-        buffer_add_format(out, "; the queried members disagree about %zu state%s", report->disputed,
-                          plural(report->disputed));
+        buffer_add_format(out, "; the queried members disagree about %zu%s", report->disputed,
+                          !is_terminal            ? ""
+                          : report->disputed == 1 ? " state"
+                                                  : " states");
     else if (answered > 1)
         buffer_add_format(out, "; the %zu queried members agree", answered);
     if (report->shown_count < report->count)
@@ -283,7 +289,7 @@ static void write_owners(const struct report *report, struct buffer *out)
                           plural(report->absent));
 }
 
-static void write_counts(const struct report *report, struct buffer *out)
+static void write_counts(const struct report *report, bool is_terminal, struct buffer *out)
 {
     if (report->stalled_disks)
         buffer_add_format(out, "%zu disk%s stalled; ", report->stalled_disks,
@@ -296,7 +302,7 @@ static void write_counts(const struct report *report, struct buffer *out)
                               state_word((enum member_state)state));
     }
     write_topology(report, out);
-    write_agreement(report, out);
+    write_agreement(report, is_terminal, out);
 }
 
 static const char *clear_of(const struct grid_look *look)
@@ -339,7 +345,7 @@ void grid_write_verdict(const struct report *report, const struct grid_look *loo
 
     if (!look->is_terminal || !*fault || !report->diagnosis.shards)
         write_owners(report, &buffer);
-    write_counts(report, &buffer);
+    write_counts(report, look->is_terminal, &buffer);
     write_text(report->text.slow, &buffer);
     buffer_add_u8(&buffer, 0);
     counts = (const char *)buffer.data;

@@ -113,13 +113,16 @@ static bool is_on_loopback(const struct report *report, const struct row *row)
         return false;
     for (size_t i = 0; i < report->count; i++) {
         const struct observed *other = report->rows[i].seen;
+        bool is_elsewhere =
+            !*row->meta.host || strcmp(report->rows[i].meta.host, row->meta.host) != 0;
+        bool is_unlinked = reach_is_down(report->diagnosis.members[i].reach[row - report->rows]);
 
         if (strcmp(row_name(&report->rows[i]), row_name(row)) == 0 || other->state == MEMBER_LEFT ||
             !observed_has_address(other))
             continue;
         if (swim_address_is_loopback(&other->address)
                 ? is_host_name && swim_address_equal(&other->address, &seen->address)
-                : is_host_name || is_missed)
+                : is_elsewhere && (is_missed || (is_host_name && is_unlinked)))
             return true;
     }
     return false;
@@ -146,10 +149,12 @@ void report_diagnose(struct report *report)
         else if (row->seen->was_asked)
             member->contact = row->seen->has_refused ? CONTACT_REFUSED : CONTACT_SILENT;
         member->host = row->meta.host;
-        member->is_on_loopback = !row->observer && is_on_loopback(report, row);
         member->slow = row->seen->state <= MEMBER_SUSPECT ? row->meta.slow : 0;
         has_witness |= member->name && member->contact == CONTACT_ANSWERED;
     }
+    for (size_t i = 0; i < report->count; i++)
+        report->diagnosis.members[i].is_on_loopback =
+            !report->rows[i].observer && is_on_loopback(report, &report->rows[i]);
     if (has_witness)
         diagnose(diagnosis);
 }

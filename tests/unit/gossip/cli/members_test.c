@@ -30,8 +30,12 @@ struct told {
     const char *serf; // name of a Serf agent instead
 };
 
+enum { ON_LOOPBACK = 127 }; // a node
+
 static struct swim_address address_of(unsigned node)
 {
+    if (node == ON_LOOPBACK)
+        return swim_address_of(slice_of((uint8_t[]){127, 0, 1, 1}, 4), 7401);
     return swim_address_of(slice_of((uint8_t[]){10, 0, 0, (uint8_t)node}, 4), 7401);
 }
 
@@ -168,6 +172,7 @@ static void test_degraded(void **state)
 {
     (void)state;
     for (unsigned what = 0; what < 6; what++) {
+        struct buffer out = {0};
         struct survey survey = {0};
         struct report report;
 
@@ -185,6 +190,26 @@ static void test_degraded(void **state)
         make(&survey, NULL, &report);
         assert_int_equal(report.healthy, what == 0);
         assert_int_equal(report.disputed, what == 4);
+        assert_int_equal(strstr(shown(&report, 100, &out), "disagree about 1\n") != NULL,
+                         what == 4);
+        buffer_done(&out);
+        drop(&survey, &report);
+    }
+}
+
+static void test_loopback_is_a_fault_only_if_unreachable(void **state)
+{
+    (void)state;
+    for (int is_dead = 0; is_dead < 2; is_dead++) {
+        struct survey survey = {0};
+        struct report report;
+
+        TAKE(&survey, 1,
+             {{1, MEMBER_ALIVE, 1, "a", 7, NULL},
+              {ON_LOOPBACK, is_dead ? MEMBER_DEAD : MEMBER_ALIVE, 1, "a", 7, NULL}});
+        make(&survey, NULL, &report);
+        assert_string_equal(report.text.summary,
+                            is_dead ? "loopback address advertised: n127" : "");
         drop(&survey, &report);
     }
 }
@@ -596,6 +621,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_healthy),
         cmocka_unit_test(test_degraded),
+        cmocka_unit_test(test_loopback_is_a_fault_only_if_unreachable),
         cmocka_unit_test(test_owners_away),
         cmocka_unit_test(test_left),
         cmocka_unit_test(test_foreign),
