@@ -107,7 +107,8 @@ struct swim_settings {
     // For experiments on what they are good for; else on.
     bool tells_suspects; // with a ping that they are suspected (Lifeguard's buddy system)
     bool doubts; // itself before it accuses many (probe.c), and deaths of whom it heard (rules.c)
-    bool measures_loss; // for swim_path_to; off by default
+    // Whether the member with this meta takes part in the checks of loss.c. NULL: make no checks.
+    bool (*measures_loss)(struct slice meta);
 };
 
 // Everything set to its default; node_id, address, seed and meta are left to the caller.
