@@ -161,8 +161,8 @@ real gossip code; the others use a model of membership.
 	does. It then gives the mean number of first owners of *--scan* consecutive keys
 	(_scan-nodes_), and the replicas that move when a node joins (_join-moved_). Keys that are
 	all one prefix and a whole number sort by that number. Others sort by their bytes,
-	ignoring ASCII case. Without *--vnodes*, *key-split* uses one range per 200 keys,
-	limited to between 4 and 128 ranges per node.
+	ignoring ASCII case. If the default of *--vnodes* leaves few keys in each range of
+	*key-split*, a note suggests a lower value.
 
 *loss*
 	The chance that an outage of random nodes destroys all replicas of some data:

@@ -651,14 +651,28 @@ static void short_window_warn(struct grid *grid)
                                    : "and the replay measures no other: use a shorter --every");
 }
 
-// The default of --vnodes would cut a small trace into ranges of a few keys, which scatters
-// neighbouring keys as a hash does. A node still needs several ranges for an even share.
-static uint32_t ranges_per_node(const struct grid *grid, const struct trial *trial)
+// The default of --vnodes cuts a small trace into ranges of a few keys. The suggested value still
+// gives each node several ranges, which it needs for an even share.
+static void small_ranges_warn(struct grid *grid)
 {
     enum { RANGE_KEYS = 200, RANGES_MIN = 4 };
-    uint64_t keys = grid->traces.list[0]->keys;
 
-    return (uint32_t)MIN(trial->setup.vnodes, MAX(RANGES_MIN, keys / RANGE_KEYS / trial->nodes));
+    for (size_t i = 0; i < grid->count && grid->traces.count > 0; i++) {
+        const struct trial *trial = &grid->list[i].trial;
+        uint64_t suggested;
+
+        if (!(grid->list[i].question->uses & QUESTION_USES_SCAN) ||
+            !(trial->kind->uses & SCHEME_BY_RANK) || !vnodes_matter(trial->kind, false))
+            continue;
+        suggested = MAX(RANGES_MIN, grid->traces.list[0]->keys / RANGE_KEYS / trial->nodes);
+        if (2 * suggested > trial->setup.vnodes)
+            continue;
+        buffer_add_format(&grid->notes,
+                          "this trace is small for %u ranges per node, which scatter neighbouring "
+                          "keys: try --vnodes %u\n",
+                          trial->setup.vnodes, (unsigned)suggested);
+        return;
+    }
 }
 
 static int experiment_add(struct grid *grid, const struct options *options,
@@ -678,9 +692,6 @@ static int experiment_add(struct grid *grid, const struct options *options,
         return 0;
     if (question->uses & QUESTION_USES_STEPS)
         experiment->trial.nodes = growth_first(&options->growth, experiment->trial.nodes);
-    if (question->uses & QUESTION_USES_SCAN && workload->trace &&
-        experiment->trial.kind->uses & SCHEME_BY_RANK && !options_given(options, "vnodes"))
-        experiment->trial.setup.vnodes = ranges_per_node(grid, &experiment->trial);
     if (refuses_quorum(experiment, options, why)) {
         if (!sweeps_quorums(options))
             return ERR_INVALID;
@@ -799,6 +810,8 @@ int grid_make(struct grid *grid, const struct options *options, struct buffer *w
     if (!err && grid->traces.count > 0)
         portrait_add(&grid->traces, options->trace_path, &grid->notes);
     short_window_warn(grid);
+    if (!options_given(options, "vnodes"))
+        small_ranges_warn(grid);
     buffer_add_slice(&grid->notes, buffer_slice(&options->tables.notes));
     effects_find(options, &grid->notes);
     return err;

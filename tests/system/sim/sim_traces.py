@@ -301,11 +301,13 @@ class Inputs(unittest.TestCase):
             self.assertIn("é\\x1b[2J", notes)
             self.assertNotIn("\x1b", notes)
 
-    def test_ranges_of_a_small_trace_keep_neighbours_together(self):
+    def test_a_note_suggests_fewer_ranges_for_a_small_trace(self):
         command = "ranges -s key-split -n 5 -N 1 --repetitions 1"
         scans = [study(command + more, zip(range(2000)))(metric="scan-nodes")[0]
-                 for more in ("", " --vnodes 128")]
-        self.assertTrue(scans[0] < 2.5 and scans[1] > 4.5, scans)
+                 for more in (" --vnodes 4", " --vnodes 128", "")]
+        self.assertTrue(scans[0] < 2.5 and scans[1] == scans[2] > 4.5, scans)
+        self.assertIn("try --vnodes 4\n", run("placement --trace - " + command,
+                                              lines_of(zip(range(2000))), wants_notes=True))
 
     def test_the_setup_gives_the_means_of_delays(self):
         cluster = "cluster -n 3 --keys 9 --rate 9 --probes 0 --repetitions 1 -s static "

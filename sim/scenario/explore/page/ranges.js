@@ -33,7 +33,7 @@ const RANGES_LESSON = {name: 'ranges', title: 'Why hash at all?', draw: drawRang
         'An hour later, the busy range has split and its pieces have moved. That came too ' +
         'late: the new orders again fall into the last range.',
         'So quorate hashes, and gives up cheap scans across keys. To test your own keys, run ' +
-        'quorate-sim placement ranges --trace FILE.'],
+        'quorate-sim placement ranges --vnodes 4 --trace FILE.'],
 ]};
 
 const RANGE_SCHEMES = {'key-ranges': 'Fixed key ranges', 'key-split': 'Key ranges that split',
