@@ -393,7 +393,7 @@ static int step_fold(struct applying *applying, const struct words *words)
                         "the cluster has reached the maximum number of clock compactions");
 }
 
-#define NOT_FINALIZED "the upgrade is not finalized yet: run quorate cluster finalize"
+#define NOT_FINALIZED "the upgrade is not finalized yet: start a majority of the members, and retry"
 
 uint32_t step_finalizes_for(struct slice step)
 {
