@@ -9,6 +9,7 @@
 #include "node/core/runtime/peers.h"
 
 #include <inttypes.h>
+#include <sys/param.h>
 
 enum { SILENT_US = 20000 }; // hedging is free if a replica has sent nothing for this long
 
@@ -88,12 +89,19 @@ static bool hedge_by_guests(struct node *node, struct get *get)
     return true;
 }
 
+// Extends a wait by a multiple of the node's queueing delay, but not beyond `max_us`.
+static uint64_t wait_extend(const struct node *node, uint64_t us, uint64_t multiple,
+                            uint64_t max_us)
+{
+    return MAX(us, MIN(us + multiple * 1000 * node->pace.queue_ms, max_us));
+}
+
 // A node whose disk hangs is not silent, and takes a second to notice. Reads cannot wait that long.
 static bool credit_pays(struct node *node, const struct op *op)
 {
     enum { FREE_US = 400000 };
 
-    if (op_age_us(node, op) >= FREE_US + UINT64_C(1000) * node->pace.queue_ms &&
+    if (op_age_us(node, op) >= wait_extend(node, FREE_US, 1, op_time_us(op) / 4 * 3) &&
         op_age_us(node, op) >= node->get_hedge.usual_us)
         return true;
     if (!hedge_is_earned(&node->get_hedge))
@@ -106,10 +114,7 @@ static bool credit_pays(struct node *node, const struct op *op)
 // One turn can take several times the mean latency, but the read keeps half of its time.
 static bool is_silent(const struct node *node, const struct op *op, uint64_t id)
 {
-    uint64_t turn_us = UINT64_C(4000) * node->pace.queue_ms;
-    uint64_t half_us = (op_age_us(node, op) + op_left_us(node, op)) / 2;
-
-    return peer_is_silent(node, id, SILENT_US + (turn_us < half_us ? turn_us : half_us));
+    return peer_is_silent(node, id, wait_extend(node, SILENT_US, 4, op_time_us(op) / 2));
 }
 
 bool get_pay_hedge(struct node *node, const struct op *op, uint64_t late)
