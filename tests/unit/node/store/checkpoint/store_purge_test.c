@@ -191,6 +191,51 @@ static void a_crash_or_a_full_disk_at_any_commit_revives_no_key(void **state)
     }
 }
 
+static void a_long_purge_starts_without_a_write(void **state)
+{
+    enum { MANY_KEYS = 5000 };
+    bool is_running;
+    char name[16];
+
+    (void)state;
+    for (int i = 0, count = 0; count < MANY_KEYS; i++) {
+        if (kit_key_number(i, name).shard != erased)
+            continue;
+        assert_int_equal(kit_put(&kit, name, slice_of_text(name)), 0);
+        count += 1;
+    }
+    assert_int_equal(kit_checkpoint(&kit), 0);
+    restart();
+    run_seconds(4);
+    assert_int_equal(records_left(), MANY_KEYS);
+    assert_int_equal(store_erase(kit.store, erased, &(uint64_t){0}), ERR_AGAIN); // prunes dots
+    assert_int_equal(store_erase(kit.store, erased, &(uint64_t){0}), 0);
+    run_seconds(2);
+    assert_in_range(records_left(), 1, MANY_KEYS - 1);
+    assert_true(store_purge_take(kit.store, &is_running) && is_running);
+}
+
+// The log exceeds the memtable, but its one key alone would not make replay postpone a checkpoint.
+static void replay_leaves_the_purge_to_the_background(void **state)
+{
+    static const uint8_t value[96 << 10];
+    uint32_t before = records_left();
+    char name[16];
+
+    (void)state;
+    for (int i = KEYS; kit_key_number(i, name).shard == erased;)
+        i += 1;
+    assert_int_equal(kit_put(&kit, name, slice_of(value, sizeof value)), 0);
+    assert_int_equal(store_flush(kit.store), 0);
+    kit_crash(&kit, DISK_CRASH_LOSE);
+    kit.settings.memtable_bytes = sizeof value;
+    reopen();
+    assert_int_equal(records_left(), before);
+    assert_contents();
+    run_seconds(60);
+    assert_int_equal(records_left(), 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -202,6 +247,8 @@ int main(void)
         TEST(a_shard_in_use_again_keeps_its_new_keys),
         TEST(both_halves_of_a_doubled_shard_are_purged),
         TEST(a_crash_or_a_full_disk_at_any_commit_revives_no_key),
+        TEST(a_long_purge_starts_without_a_write),
+        TEST(replay_leaves_the_purge_to_the_background),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
