@@ -134,7 +134,8 @@ static int transaction_begin(struct lmdb_copy *copy)
     if (lmdb_guard_begin(&copy->guard, copy->to.seen, size, lmdb_env_names) ||
         !lmdb_seal_holds(&copy->seal, &copy->guard.commit.seal))
         return ERR_IO;
-    return copy_err(copy, mdb_txn_begin(copy->to.env, NULL, 0, &copy->write));
+    err = copy_err(copy, mdb_txn_begin(copy->to.env, NULL, 0, &copy->write));
+    return !err && lmdb_guard_attach(&copy->guard, &copy->to, copy->write) ? ERR_IO : err;
 }
 
 static int transaction_commit(struct lmdb_copy *copy)

@@ -4,6 +4,13 @@
 //
 // The order of keys is not looked at. A damaged key does LMDB no harm; it hides records, which is
 // found by other means.
+//
+// A removal can rebalance its leaf with an adjacent one. After a merge, that need not be the leaf
+// which was adjacent in the last commit, so the guard validates outwards until it reaches a leaf
+// that the transaction has not changed. It also validates the neighbours of the branches above each
+// leaf that it passes. That suffices, because LMDB rebalances a branch only when one child is left,
+// so it cannot reach past a branch whose leaves have not merged. It may then read one key of a
+// further leaf as a separator, but does not change that leaf.
 #include "node/store/tree/lmdb_guard.h"
 
 #include "base/err.h"
@@ -12,6 +19,21 @@
 static const struct lmdb_page *page_of(const struct lmdb_view *view, uint64_t number)
 {
     return (const struct lmdb_page *)(view->bytes + number * view->page_size);
+}
+
+static const struct lmdb_page *page_open(struct lmdb_guard *guard, const struct lmdb_page *parent,
+                                         uint64_t number, enum lmdb_page_kind kind)
+{
+    const struct lmdb_view *view = &guard->commit.view;
+    uint64_t *recent = &guard->recent[number % LMDB_GUARD_RECENT];
+    const struct lmdb_page *page;
+
+    if (number && *recent == number && page_of(view, number)->kind == kind)
+        return page_of(view, number);
+    page = lmdb_page_open_child(view, parent, number, kind, &guard->flaw);
+    if (page)
+        *recent = number;
+    return page;
 }
 
 // ---------------------------------------------------------------- the way to a key
@@ -35,7 +57,7 @@ static uint32_t branch_find(const struct lmdb_page *page, struct slice key)
 
 static bool route_has(const struct lmdb_route *route, struct slice key)
 {
-    return route->pages[0] && (!route->from.size || slice_compare(route->from, key) <= 0) &&
+    return route->path.pages[0] && (!route->from.size || slice_compare(route->from, key) <= 0) &&
            (!route->below.size || slice_compare(key, route->below) < 0);
 }
 
@@ -47,10 +69,10 @@ static const struct lmdb_page *route_open(struct lmdb_guard *guard, struct lmdb_
     enum lmdb_page_kind kind = level + 1 < route->table.depth ? LMDB_BRANCH : LMDB_LEAF;
     const struct lmdb_page *page;
 
-    if (route->pages[level] == number)
+    if (route->path.pages[level] == number)
         return page_of(&guard->commit.view, number);
-    page = lmdb_page_open_child(&guard->commit.view, parent, number, kind, &guard->flaw);
-    route->pages[level] = page ? number : 0;
+    page = page_open(guard, parent, number, kind);
+    route->path.pages[level] = page ? number : 0;
     guard->opened += 1;
     return page;
 }
@@ -73,6 +95,7 @@ static int route_go(struct lmdb_guard *guard, struct lmdb_route *route, struct s
         if (level + 1 == route->table.depth)
             break;
         index = branch_find(page, key);
+        route->path.at[level] = (uint16_t)index;
         if (index > 0)
             route->from = lmdb_node_key(lmdb_page_node(page, index));
         if (index + 1 < lmdb_page_nodes(page))
@@ -97,30 +120,117 @@ static int beside_open(struct lmdb_guard *guard, const struct lmdb_page *page, i
             return 0;
         index = index < 0 ? (int64_t)lmdb_page_nodes(parent) - 1 : 0;
     }
-    *beside = lmdb_page_open_child(&guard->commit.view, parent,
-                                   lmdb_node_page(lmdb_page_node(parent, (uint32_t)index)), kind,
-                                   &guard->flaw);
+    *beside =
+        page_open(guard, parent, lmdb_node_page(lmdb_page_node(parent, (uint32_t)index)), kind);
     return *beside ? 0 : ERR_DAMAGED;
 }
 
-static int route_beside(struct lmdb_guard *guard, struct lmdb_route *route, struct slice key)
+// Validates the left (-1) or right (1) neighbour of each page of the path, and moves the path to
+// the neighbouring leaf. Returns ERR_NOT_FOUND at the end of the table.
+static int path_step(struct lmdb_guard *guard, uint32_t depth, int step, struct lmdb_path *path)
 {
-    const struct lmdb_page *left = NULL;
-    const struct lmdb_page *right = NULL;
+    const struct lmdb_view *view = &guard->commit.view;
+    const struct lmdb_page *beside[LMDB_DEPTH_MAX];
+    uint32_t level;
+
+    beside[0] = NULL;
+    for (level = 0; level + 1 < depth; level++) {
+        beside[level + 1] = beside[level];
+        if (beside_open(guard, page_of(view, path->pages[level]), path->at[level] + step,
+                        level + 2 < depth ? LMDB_BRANCH : LMDB_LEAF, &beside[level + 1]))
+            return ERR_DAMAGED;
+    }
+    for (; beside[level]; level--) {
+        int index = path->at[level - 1] + step;
+
+        path->pages[level] = beside[level]->number;
+        path->at[level] = (uint16_t)(step < 0 ? lmdb_page_nodes(beside[level]) - 1 : 0);
+        if (index >= 0 && index < (int)lmdb_page_nodes(page_of(view, path->pages[level - 1]))) {
+            path->at[level - 1] = (uint16_t)index;
+            return 0;
+        }
+    }
+    return ERR_NOT_FOUND;
+}
+
+static bool path_is_before(const struct lmdb_path *left, const struct lmdb_path *right,
+                           uint32_t depth)
+{
+    for (uint32_t level = 0; level + 1 < depth; level++) {
+        if (left->at[level] != right->at[level])
+            return left->at[level] < right->at[level];
+    }
+    return false;
+}
+
+// Whether a key that LMDB has returned lies in this page of the last commit, and not in a copy.
+static bool page_has(const struct lmdb_guard *guard, uint64_t number, const void *key)
+{
+    return ((uintptr_t)key - guard->map) / guard->commit.view.page_size == number;
+}
+
+// An error counts as a change, which only makes the guard validate more.
+static bool leaf_is_changed(const struct lmdb_guard *guard, enum tree_table table, uint64_t number)
+{
+    MDB_val key = val_of(lmdb_node_key(lmdb_page_node(page_of(&guard->commit.view, number), 0)));
+    MDB_cursor *cursor;
+    int code = mdb_cursor_open(guard->write, guard->tables[table], &cursor);
+
+    if (!code) {
+        code = mdb_cursor_get(cursor, &key, NULL, MDB_SET_KEY);
+        mdb_cursor_close(cursor);
+    }
+    return code || !page_has(guard, number, key.mv_data);
+}
+
+// Skips the leaves between the previous ends, so that a long series of removals takes linear time.
+static int side_validate(struct lmdb_guard *guard, enum tree_table table, int step,
+                         struct lmdb_path *end)
+{
+    const struct lmdb_route *route = &guard->routes[table];
+    uint32_t depth = route->table.depth;
     int err = 0;
 
-    for (uint32_t level = 0; level + 1 < route->table.depth && !err; level++) {
-        const struct lmdb_page *page = page_of(&guard->commit.view, route->pages[level]);
-        enum lmdb_page_kind kind = level + 2 < route->table.depth ? LMDB_BRANCH : LMDB_LEAF;
-        int64_t index = branch_find(page, key);
+    do {
+        if (path_is_before(&route->ends[0], end, depth) &&
+            path_is_before(end, &route->ends[1], depth))
+            *end = route->ends[step > 0];
+        else
+            err = path_step(guard, depth, step, end);
+    } while (!err && route->has_merged && leaf_is_changed(guard, table, end->pages[depth - 1]));
+    return err == ERR_NOT_FOUND ? 0 : err;
+}
 
-        err = beside_open(guard, page, index - 1, kind, &left);
-        if (!err)
-            err = beside_open(guard, page, index + 1, kind, &right);
+static int route_beside(struct lmdb_guard *guard, enum tree_table table)
+{
+    struct lmdb_route *route = &guard->routes[table];
+    struct lmdb_path ends[2] = {route->path, route->path};
+
+    if (side_validate(guard, table, -1, &ends[0]) || side_validate(guard, table, 1, &ends[1]))
+        return ERR_DAMAGED;
+    memcpy(route->ends, ends, sizeof ends);
+    route->beside = true;
+    return 0;
+}
+
+static uint64_t leaves_count(const struct lmdb_guard *guard, enum tree_table table)
+{
+    MDB_stat stat = {0};
+
+    (void)mdb_stat(guard->write, guard->tables[table], &stat); // else the change fails too
+    return stat.ms_leaf_pages;
+}
+
+// Runs before every change, because a later split would hide a merge from the count.
+static void merge_detect(struct lmdb_guard *guard, enum tree_table table)
+{
+    struct lmdb_route *route = &guard->routes[table];
+
+    if (route->leaves && leaves_count(guard, table) < route->leaves) {
+        route->has_merged = true;
+        route->beside = false;
     }
-    route->beside = !err;
-    route->right = right ? right->number : 0;
-    return err;
+    route->leaves = 0;
 }
 
 // ---------------------------------------------------------------- a transaction
@@ -138,6 +248,23 @@ int lmdb_guard_begin(struct lmdb_guard *guard, const uint8_t *bytes, uint64_t si
     return err;
 }
 
+// LMDB does not report the address of its mapping, so this finds one record in both mappings.
+int lmdb_guard_attach(struct lmdb_guard *guard, const struct lmdb_env *env, MDB_txn *write)
+{
+    enum { LIST_OF_TABLES = 1 };
+    struct slice name = slice_of_text(lmdb_env_names[TREE_OBJECTS]);
+    const struct lmdb_node *node = lmdb_page_find(guard->commit.tables, name);
+    MDB_val key = val_of(name), value;
+
+    if (mdb_get(write, LIST_OF_TABLES, &key, &value))
+        return lmdb_damaged(&guard->flaw, LMDB_NO_PLACE, "a table is missing");
+    guard->write = write;
+    guard->tables = env->tables;
+    guard->map =
+        (uintptr_t)value.mv_data - (uintptr_t)(node->key + name.size - guard->commit.view.bytes);
+    return 0;
+}
+
 // A value that is replaced or removed gives its pages away, however many its first one tells of.
 static int value_check(struct lmdb_guard *guard, const struct lmdb_route *route, struct slice key)
 {
@@ -148,7 +275,7 @@ static int value_check(struct lmdb_guard *guard, const struct lmdb_route *route,
 
     if (route->table.root == LMDB_NO_PAGE || route->is_inline)
         return 0;
-    leaf = page_of(view, route->pages[route->table.depth - 1]);
+    leaf = page_of(view, route->path.pages[route->table.depth - 1]);
     node = lmdb_page_find(leaf, key);
     if (!node || !(node->flags & LMDB_NODE_LARGE))
         return 0;
@@ -161,6 +288,7 @@ int lmdb_guard_put(struct lmdb_guard *guard, enum tree_table table, struct slice
     struct lmdb_route *route = &guard->routes[table];
     int err = route_go(guard, route, key);
 
+    merge_detect(guard, table);
     return err ? err : value_check(guard, route, key);
 }
 
@@ -178,11 +306,14 @@ int lmdb_guard_remove(struct lmdb_guard *guard, enum tree_table table, struct sl
     struct lmdb_route *route = &guard->routes[table];
     int err = lmdb_guard_put(guard, table, key);
 
-    if (err || route->beside || route->table.root == LMDB_NO_PAGE)
+    if (err || route->table.root == LMDB_NO_PAGE)
         return err;
+    route->leaves = leaves_count(guard, table);
+    if (route->beside)
+        return 0;
     route->is_inline =
-        leaf_is_inline(page_of(&guard->commit.view, route->pages[route->table.depth - 1]));
-    return route_beside(guard, route, key);
+        leaf_is_inline(page_of(&guard->commit.view, route->path.pages[route->table.depth - 1]));
+    return route_beside(guard, table);
 }
 
 // LMDB rebalances a leaf that is less than a quarter full.
@@ -195,20 +326,19 @@ static bool leaf_can_spare(const struct lmdb_view *view, uint64_t number, struct
     return node && used > lmdb_node_size(node, LMDB_LEAF) + view->page_size / 4;
 }
 
-// The committed leaf shows its fill only if the transaction has neither changed it, nor rebalanced
-// its left neighbour with it.
+// The committed leaf shows its fill only if the transaction has not changed it.
 int lmdb_guard_remove_object(struct lmdb_guard *guard, struct slice key)
 {
     struct lmdb_route *route = &guard->routes[TREE_OBJECTS];
 
     if (route->table.root != LMDB_NO_PAGE && !route_has(route, key)) {
         int err = route_go(guard, route, key);
-        uint64_t leaf = route->pages[route->table.depth - 1];
+        uint64_t leaf = route->path.pages[route->table.depth - 1];
 
         if (err)
             return err;
-        if (leaf != route->right && leaf_can_spare(&guard->commit.view, leaf, key))
-            return value_check(guard, route, key);
+        if (page_has(guard, leaf, key.data) && leaf_can_spare(&guard->commit.view, leaf, key))
+            return lmdb_guard_put(guard, TREE_OBJECTS, key);
     }
     return lmdb_guard_remove(guard, TREE_OBJECTS, key);
 }

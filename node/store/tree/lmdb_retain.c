@@ -33,8 +33,8 @@ void lmdb_retain(const struct lmdb_env *env, const struct lmdb_commit *commit, s
 
         if (lmdb_guard_put(&guard, TREE_META, name))
             return;
-        if (leaf != route->pages[route->table.depth - 1]) {
-            leaf = route->pages[route->table.depth - 1];
+        if (leaf != route->path.pages[route->table.depth - 1]) {
+            leaf = route->path.pages[route->table.depth - 1];
             page_retain(env, leaf * page_size);
         }
         page = (const void *)(commit->view.bytes + leaf * page_size);

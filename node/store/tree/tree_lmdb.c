@@ -81,6 +81,7 @@ static int lmdb_begin(struct tree *tree)
                lmdb_guard_begin(&lmdb->guard, lmdb->env.seen, file_size(lmdb), lmdb_env_names));
     if (!lmdb_seal_holds(&lmdb->seal, &lmdb->guard.commit.seal))
         lmdb_fault_end(lmdb->path, LMDB_SEAL_BROKEN, LMDB_FAULT_NOWHERE);
+    guard_must(lmdb, lmdb_guard_attach(&lmdb->guard, &lmdb->env, lmdb->write));
     return 0;
 }
 
@@ -131,14 +132,18 @@ static int lmdb_remove(struct tree *tree, enum tree_table table, struct slice ke
     int code = writer_open(lmdb, table);
 
     if (!code)
-        code = mdb_cursor_get(lmdb->writers[table], &name, &value, MDB_SET);
+        code = mdb_cursor_get(lmdb->writers[table], &name, &value, MDB_SET_KEY);
     if (!code) {
-        guard_must(lmdb, table == TREE_OBJECTS ? lmdb_guard_remove_object(&lmdb->guard, key)
+        struct slice found = slice_of(name.mv_data, name.mv_size);
+
+        guard_must(lmdb, table == TREE_OBJECTS ? lmdb_guard_remove_object(&lmdb->guard, found)
                                                : lmdb_guard_remove(&lmdb->guard, table, key));
         code = mdb_cursor_del(lmdb->writers[table], 0);
         if (!lmdb->guard.routes[table].beside)
             writer_close(lmdb, table);
         lmdb_copy_mirror(&lmdb->copying, table, key, NULL);
+    } else if (lmdb->guard.routes[table].table.depth > 1) {
+        writer_close(lmdb, table); // its leaf was not validated, and could claim the next key
     }
     return code == MDB_NOTFOUND ? 0 : write_err(lmdb, code);
 }
@@ -197,7 +202,7 @@ static void purge_prefetch(struct tree_lmdb *lmdb, struct key_range left)
     const struct lmdb_route *route = &lmdb->guard.routes[TREE_OBJECTS];
     uint64_t page_bytes = lmdb->tree.page_bytes;
     const struct lmdb_page *leaf =
-        (const void *)(lmdb->env.seen + route->pages[route->table.depth - 1] * page_bytes);
+        (const void *)(lmdb->env.seen + route->path.pages[route->table.depth - 1] * page_bytes);
 
     for (uint32_t i = 0; i < lmdb_page_nodes(leaf); i++) {
         uint64_t number = lmdb_node_child(leaf, lmdb_page_node(leaf, i), &(uint64_t){0});
@@ -232,6 +237,10 @@ static int lmdb_remove_some(struct tree *tree, enum tree_table table, const stru
         code = mdb_cursor_get(cursor, &name, &content, MDB_SET_RANGE);
         if (code || is_behind(range, &name))
             break;
+        // The first key comes from a leaf that was not validated, so it may lead to another leaf.
+        if (!removed)
+            guard_must(lmdb, lmdb_guard_remove(&lmdb->guard, table,
+                                               slice_of(range->first, TREE_KEY_SIZE)));
         guard_must(lmdb,
                    lmdb_guard_remove(&lmdb->guard, table, slice_of(name.mv_data, name.mv_size)));
         if (table == TREE_OBJECTS && lmdb->is_partial && lmdb->guard.opened != opened)

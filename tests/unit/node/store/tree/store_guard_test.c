@@ -13,6 +13,8 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -141,95 +143,262 @@ static void test_a_sound_tree_passes(void **state)
 
 // ---- the neighbours of a removal ----------------------------------------------------------------
 
-static struct slice ordered_key(uint32_t number)
-{
-    static uint8_t key[TREE_KEY_SIZE];
+enum { MAP_BYTES = 64 << 20, PAGES = MAP_BYTES / 4096, LONG_KEY_SIZE = 500, ROUNDS = 400 };
 
-    bytes_put_u32_big(key, number);
-    return slice_of(key, sizeof key);
-}
-
-// As of the last commit.
-static uint64_t leaf_of(const struct lmdb_guard *guard, uint32_t number)
-{
-    return lmdb_ahead_leaf(&guard->commit.view, &guard->routes[TREE_OBJECTS].table,
-                           ordered_key(number).data, (uint8_t[TREE_KEY_SIZE]){0});
-}
-
-// Marks the keys of a key's leaf, and those of `reach` more leaves on each side.
-static void leaves_mark(const uint64_t *leaves, int key, int reach, bool *marks)
-{
-    marks[key] = true;
-    for (int step = -1; step <= 1; step += 2) {
-        for (int at = key + step, passed = 0; at >= 0 && at < KEYS; at += step) {
-            passed += leaves[at] != leaves[at - step];
-            if (passed > reach)
-                break;
-            marks[at] = true;
-        }
-    }
-}
-
-// Changes a fifth of the keys. Returns how many removals did not read their neighbours.
-static uint32_t round_check(struct tree *tree, struct rng *rng, bool *is_stored)
-{
-    static const uint8_t value[1500];
-    const struct lmdb_guard *guard = &lmdb_of(tree)->guard;
-    bool may_change[KEYS] = {0};
-    uint64_t leaves[KEYS];
-    int reach = 0;
-    uint32_t cheap = 0;
-
-    for (uint32_t i = 0; i < KEYS; i++)
-        leaves[i] = leaf_of(guard, i);
-    for (uint32_t i = 0; i < KEYS; i += 1 + (uint32_t)rng_below(rng, 9)) {
-        struct slice content = slice_of(value, rng_below(rng, sizeof value));
-
-        is_stored[i] = !is_stored[i] || rng_below(rng, 2);
-        assert_int_equal(is_stored[i]
-                             ? tree->calls->put(tree, TREE_OBJECTS, ordered_key(i), content)
-                             : tree->calls->remove(tree, TREE_OBJECTS, ordered_key(i)),
-                         0);
-        // Each removal can merge the leaf with one more neighbour.
-        reach = guard->routes[TREE_OBJECTS].beside ? reach + 1 : 0;
-        leaves_mark(leaves, (int)i, reach, may_change);
-        cheap += !is_stored[i] && !guard->routes[TREE_OBJECTS].beside;
-    }
-    assert_int_equal(tree->calls->commit(tree), 0);
-    assert_int_equal(tree->calls->begin(tree), 0);
-    for (uint32_t i = 0; i < KEYS; i++)
-        assert_true(!is_stored[i] || may_change[i] || leaf_of(guard, i) == leaves[i]);
-    return cheap;
-}
-
-static void test_neighbours_that_were_not_read_stay_unchanged(void **state)
-{
-    struct store_settings settings = {.map_bytes = 64 << 20};
-    struct engine_place place = {.no_sync = true};
-    bool is_stored[KEYS] = {0};
-    char path[FILES_PATH_SIZE];
+// A second guard sees each change first. Its file is blank, and gets a page only when the guard has
+// reported that page as corrupt.
+struct trial {
     struct tree *tree;
     struct rng rng;
-    uint32_t cheap = 0;
+    enum tree_table table;
+    uint32_t key_size, value_max;
+    struct lmdb_guard guard;
+    uint8_t *file;
+    bool is_validated[PAGES];
+    uint32_t validated; // in this transaction
+};
 
-    (void)state;
+static struct slice ordered_key(const struct trial *trial, uint32_t number)
+{
+    static uint8_t key[LONG_KEY_SIZE];
+
+    bytes_put_u32_big(key, number);
+    return slice_of(key, trial->key_size);
+}
+
+static void trial_guard(struct trial *trial, struct slice key, bool removes)
+{
+    size_t page_size = trial->tree->page_bytes;
+
+    for (;;) {
+        struct lmdb_guard guard = trial->guard;
+        int err = !removes                       ? lmdb_guard_put(&guard, trial->table, key)
+                  : trial->table == TREE_OBJECTS ? lmdb_guard_remove_object(&guard, key)
+                                                 : lmdb_guard_remove(&guard, trial->table, key);
+        uint64_t at = guard.flaw.at;
+
+        if (!err) {
+            trial->guard = guard;
+            return;
+        }
+        assert_true(at < MAP_BYTES && !trial->is_validated[at / page_size]);
+        memcpy(trial->file + at, lmdb_of(trial->tree)->env.seen + at, page_size);
+        trial->is_validated[at / page_size] = true;
+        trial->validated += 1;
+    }
+}
+
+static void trial_put(struct trial *trial, uint32_t number, uint64_t size)
+{
+    static const uint8_t value[VALUE_MAX];
+    struct slice key = ordered_key(trial, number);
+
+    trial_guard(trial, key, false);
+    assert_int_equal(trial->tree->calls->put(trial->tree, trial->table, key, slice_of(value, size)),
+                     0);
+}
+
+static void trial_remove(struct trial *trial, uint32_t number)
+{
+    struct tree_lmdb *lmdb = lmdb_of(trial->tree);
+    struct slice key = ordered_key(trial, number);
+    MDB_val found = val_of(key);
+    MDB_cursor *cursor;
+
+    assert_int_equal(mdb_cursor_open(lmdb->write, lmdb->env.tables[trial->table], &cursor), 0);
+    if (mdb_cursor_get(cursor, &found, NULL, MDB_SET_KEY) == 0)
+        trial_guard(trial, slice_of(found.mv_data, found.mv_size), true);
+    mdb_cursor_close(cursor);
+    assert_int_equal(trial->tree->calls->remove(trial->tree, trial->table, key), 0);
+}
+
+// Marks the table's branches and leaves, as of the last commit.
+static void pages_mark(const struct trial *trial, bool marks[PAGES])
+{
+    static uint64_t queue[PAGES];
+    const struct tree_lmdb *lmdb = lmdb_of(trial->tree);
+
+    queue[0] = lmdb->guard.routes[trial->table].table.root;
+    for (size_t at = 0, count = queue[0] != LMDB_NO_PAGE; at < count; at++) {
+        const struct lmdb_page *page =
+            (const void *)(lmdb->env.seen + queue[at] * trial->tree->page_bytes);
+
+        marks[queue[at]] = true;
+        for (uint32_t i = 0; page->kind == LMDB_BRANCH && i < lmdb_page_nodes(page); i++)
+            queue[count++] = lmdb_node_page(lmdb_page_node(page, i));
+    }
+}
+
+static void trial_begin(struct trial *trial)
+{
+    assert_int_equal(trial->tree->calls->begin(trial->tree), 0);
+    trial->guard = lmdb_of(trial->tree)->guard;
+    trial->guard.commit.view.bytes = trial->file;
+    trial->validated = 0;
+}
+
+// A page that LMDB has copied or merged is no longer in the table. Returns their number.
+static uint32_t trial_commit(struct trial *trial)
+{
+    bool before[PAGES] = {0}, after[PAGES] = {0};
+    uint32_t changed = 0;
+
+    pages_mark(trial, before);
+    assert_int_equal(trial->tree->calls->commit(trial->tree), 0);
+    trial_begin(trial);
+    pages_mark(trial, after);
+    for (size_t page = 0; page <= trial->guard.commit.view.meta.last; page++) {
+        changed += before[page] && !after[page];
+        if (trial->is_validated[page])
+            memset(trial->file + page * trial->tree->page_bytes, 0, LMDB_PAGE_HEAD);
+        else if (before[page] && !after[page])
+            fail_msg("LMDB changed page %zu, which was not validated", page);
+        trial->is_validated[page] = false;
+    }
+    return changed;
+}
+
+static void trial_run(struct trial *trial, void (*run)(struct trial *trial))
+{
+    const char *seed = getenv("SEED");
+    struct store_settings settings = {.map_bytes = MAP_BYTES};
+    struct engine_place place = {.no_sync = true};
+    char path[FILES_PATH_SIZE];
+
     files_make_folder(path);
-    rng_init(&rng, 1);
-    assert_int_equal(tree_lmdb_open(path, &place, &settings, NULL, &tree), 0);
-    assert_int_equal(tree->calls->begin(tree), 0);
-    for (int round = 0; round < 40; round++)
-        cheap += round_check(tree, &rng, is_stored);
-    assert_true(cheap > 1000);
-    tree->calls->abort(tree);
-    tree->calls->close(tree);
+    rng_init(&trial->rng, seed ? strtoull(seed, NULL, 10) : 1);
+    trial->file = calloc(1, MAP_BYTES);
+    assert_int_equal(tree_lmdb_open(path, &place, &settings, NULL, &trial->tree), 0);
+    trial_begin(trial);
+    for (uint32_t i = 0; i < KEYS; i++)
+        trial_put(trial, i, trial->value_max / 2);
+    trial_commit(trial);
+    run(trial);
+    trial->tree->calls->abort(trial->tree);
+    trial->tree->calls->close(trial->tree);
+    free(trial->file);
     files_remove_folder(path);
+}
+
+// Each transaction changes nearby keys, in ascending, descending or random order. Values that
+// shrink leave almost empty leaves, so that one merge follows another.
+static void changes_run(struct trial *trial)
+{
+    struct rng *rng = &trial->rng;
+
+    for (int round = 0; round < ROUNDS; round++) {
+        uint64_t count = 1 + rng_below(rng, 4u << rng_below(rng, 8));
+        uint64_t first = rng_below(rng, KEYS / 4), removals = rng_below(rng, 5);
+        uint64_t order = trial->table == TREE_OBJECTS ? 0 : rng_below(rng, 3);
+        uint64_t size_max = rng_below(rng, 2) ? trial->value_max : 1;
+
+        for (uint64_t i = 0; i < count; i++) {
+            uint64_t offset = order == 0 ? i : order == 1 ? count - i : rng_below(rng, count);
+
+            if (rng_below(rng, 3) + 1 < removals)
+                trial_remove(trial, (uint32_t)(first + offset));
+            else if (removals < 2 || rng_below(rng, 2))
+                trial_put(trial, (uint32_t)(first + offset), rng_below(rng, size_max));
+        }
+        trial_commit(trial);
+    }
+}
+
+static void test_removed_objects_change_only_validated_pages(void **state)
+{
+    (void)state;
+    trial_run(&(struct trial){.key_size = TREE_KEY_SIZE, .value_max = 2400}, changes_run);
+}
+
+// Long keys make a deep tree, whose branches merge too.
+static void test_removals_in_any_order_change_only_validated_pages(void **state)
+{
+    (void)state;
+    trial_run(&(struct trial){.table = TREE_META, .key_size = LONG_KEY_SIZE, .value_max = 1600},
+              changes_run);
+}
+
+static void costs_run(struct trial *trial)
+{
+    uint32_t depth = trial->guard.routes[TREE_OBJECTS].table.depth, validated;
+
+    trial_remove(trial, KEYS / 4);
+    assert_int_equal(trial->validated, depth);
+    trial_commit(trial);
+    for (uint32_t i = KEYS / 2; i < KEYS - KEYS / 4; i++)
+        trial_remove(trial, i);
+    validated = trial->validated;
+    assert_in_range(validated - trial_commit(trial), 0, 2 * depth);
+}
+
+static void test_removals_read_few_other_pages(void **state)
+{
+    (void)state;
+    trial_run(&(struct trial){.key_size = TREE_KEY_SIZE, .value_max = 1000}, costs_run);
+}
+
+// Gives a leaf the wrong page number and a huge last key. Returns the key that this has replaced.
+static uint32_t leaf_corrupt(struct trial *trial)
+{
+    const struct tree_lmdb *lmdb = lmdb_of(trial->tree);
+    uint64_t at = trial->tree->page_bytes *
+                  lmdb_ahead_leaf(&lmdb->guard.commit.view, &lmdb->guard.routes[TREE_OBJECTS].table,
+                                  ordered_key(trial, KEYS / 4).data, (uint8_t[TREE_KEY_SIZE]){0});
+    const struct lmdb_page *leaf = (const void *)(lmdb->env.seen + at);
+    const uint8_t *key = lmdb_page_node(leaf, lmdb_page_nodes(leaf) - 1)->key;
+    uint32_t number = bytes_u32_big(key);
+
+    assert_int_equal(pwrite(lmdb_env_fd(&lmdb->env), "\x7f", 1, key - lmdb->env.seen), 1);
+    assert_int_equal(pwrite(lmdb_env_fd(&lmdb->env), &(uint64_t){leaf->number + 1}, 8, (off_t)at),
+                     8);
+    return number;
+}
+
+static void miss_run(struct trial *trial)
+{
+    trial_remove(trial, leaf_corrupt(trial));
+    trial_put(trial, KEYS / 2, 0);
+    trial_commit(trial);
+}
+
+static void test_a_put_after_a_miss_avoids_the_corrupt_leaf(void **state)
+{
+    (void)state;
+    trial_run(&(struct trial){.key_size = TREE_KEY_SIZE}, miss_run);
+}
+
+static void purge_run(struct trial *trial)
+{
+    struct key_range range = {.last = {0xff}};
+    int status;
+    pid_t pid;
+
+    bytes_put_u32_big(range.first, leaf_corrupt(trial));
+    pid = fork();
+    if (pid == 0) {
+        close(STDERR_FILENO);
+        (void)trial->tree->calls->remove_some(trial->tree, TREE_OBJECTS, &range, 1, &(uint32_t){0});
+        _exit(0);
+    }
+    assert_int_equal(waitpid(pid, &status, 0), pid);
+    assert_int_equal(WEXITSTATUS(status), err_exit(ERR_DAMAGED));
+}
+
+static void test_a_purge_validates_its_first_leaf(void **state)
+{
+    (void)state;
+    trial_run(&(struct trial){.key_size = TREE_KEY_SIZE}, purge_run);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_sound_tree_passes),
-        cmocka_unit_test(test_neighbours_that_were_not_read_stay_unchanged),
+        cmocka_unit_test(test_removed_objects_change_only_validated_pages),
+        cmocka_unit_test(test_removals_in_any_order_change_only_validated_pages),
+        cmocka_unit_test(test_removals_read_few_other_pages),
+        cmocka_unit_test(test_a_put_after_a_miss_avoids_the_corrupt_leaf),
+        cmocka_unit_test(test_a_purge_validates_its_first_leaf),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
