@@ -85,7 +85,7 @@ static int route_go(struct lmdb_guard *guard, struct lmdb_route *route, struct s
     if (number == LMDB_NO_PAGE || route_has(route, key))
         return 0;
     route->from = route->below = (struct slice){0};
-    route->beside = route->is_inline = false;
+    route->beside = route->is_put_safe = route->is_inline = false;
     for (uint32_t level = 0; level < route->table.depth; level++) {
         uint32_t index;
 
@@ -169,18 +169,32 @@ static bool page_has(const struct lmdb_guard *guard, uint64_t number, const void
     return ((uintptr_t)key - guard->map) / guard->commit.view.page_size == number;
 }
 
-// An error counts as a change, which only makes the guard validate more.
-static bool leaf_is_changed(const struct lmdb_guard *guard, enum tree_table table, uint64_t number)
+static struct slice first_key(const struct lmdb_guard *guard, uint64_t leaf)
 {
-    MDB_val key = val_of(lmdb_node_key(lmdb_page_node(page_of(&guard->commit.view, number), 0)));
-    MDB_cursor *cursor;
-    int code = mdb_cursor_open(guard->write, guard->tables[table], &cursor);
+    return lmdb_node_key(lmdb_page_node(page_of(&guard->commit.view, leaf), 0));
+}
 
-    if (!code) {
-        code = mdb_cursor_get(cursor, &key, NULL, MDB_SET_KEY);
-        mdb_cursor_close(cursor);
-    }
-    return code || !page_has(guard, number, key.mv_data);
+// Whether LMDB's search for a key, which need not exist, ends at a record of this unchanged leaf.
+// An error gives false, which only makes the guard validate more.
+static bool search_reaches(const struct lmdb_guard *guard, enum tree_table table, struct slice key,
+                           uint64_t leaf)
+{
+    MDB_val found = val_of(key);
+    MDB_cursor *cursor;
+    int code;
+
+    if (mdb_cursor_open(guard->write, guard->tables[table], &cursor))
+        return false;
+    code = mdb_cursor_get(cursor, &found, NULL, MDB_SET_KEY);
+    if (code == MDB_NOTFOUND)
+        code = mdb_cursor_get(cursor, &found, NULL, MDB_GET_CURRENT);
+    mdb_cursor_close(cursor);
+    return !code && page_has(guard, leaf, found.mv_data);
+}
+
+static bool leaf_is_changed(const struct lmdb_guard *guard, enum tree_table table, uint64_t leaf)
+{
+    return !search_reaches(guard, table, first_key(guard, leaf), leaf);
 }
 
 // Skips the leaves between the previous ends, so that a long series of removals takes linear time.
@@ -209,7 +223,7 @@ static int route_beside(struct lmdb_guard *guard, enum tree_table table)
     if (side_validate(guard, table, -1, &ends[0]) || side_validate(guard, table, 1, &ends[1]))
         return ERR_DAMAGED;
     memcpy(route->ends, ends, sizeof ends);
-    route->beside = true;
+    route->beside = route->is_put_safe = true;
     return 0;
 }
 
@@ -228,7 +242,7 @@ static void merge_detect(struct lmdb_guard *guard, enum tree_table table)
 
     if (route->leaves && leaves_count(guard, table) < route->leaves) {
         route->has_merged = true;
-        route->beside = false;
+        route->beside = route->is_put_safe = false;
     }
     route->leaves = 0;
 }
@@ -283,13 +297,49 @@ static int value_check(struct lmdb_guard *guard, const struct lmdb_route *route,
     return lmdb_node_value(view, node, &value, &guard->flaw);
 }
 
-int lmdb_guard_put(struct lmdb_guard *guard, enum tree_table table, struct slice key)
+static int change_check(struct lmdb_guard *guard, enum tree_table table, struct slice key)
 {
     struct lmdb_route *route = &guard->routes[table];
     int err = route_go(guard, route, key);
 
     merge_detect(guard, table);
     return err ? err : value_check(guard, route, key);
+}
+
+// When a merge makes LMDB rebalance a branch, it raises a separator to the lowest key below it.
+// A new key before the first remaining one of its leaf can then land in a leaf further left.
+static bool put_may_go_left(const struct lmdb_guard *guard, enum tree_table table, struct slice key)
+{
+    const struct lmdb_route *route = &guard->routes[table];
+    uint64_t leaf = route->path.pages[route->table.depth - 1];
+
+    if (slice_compare(route->from, route->removed_from) <= 0)
+        return true;
+    return slice_compare(key, first_key(guard, leaf)) < 0 &&
+           (route->is_put_safe || !search_reaches(guard, table, key, leaf));
+}
+
+int lmdb_guard_put(struct lmdb_guard *guard, enum tree_table table, struct slice key)
+{
+    struct lmdb_route *route = &guard->routes[table];
+    int err = change_check(guard, table, key);
+
+    if (err || !route->has_merged || !put_may_go_left(guard, table, key))
+        return err;
+    if (!route->is_put_safe)
+        err = route_beside(guard, table);
+    route->beside = false; // a removal of this key could rebalance that other leaf
+    return err;
+}
+
+static int removal_check(struct lmdb_guard *guard, enum tree_table table, struct slice key)
+{
+    struct lmdb_route *route = &guard->routes[table];
+    int err = change_check(guard, table, key);
+
+    if (!route->beside && slice_compare(route->from, route->removed_from) > 0)
+        route->removed_from = route->from;
+    return err;
 }
 
 static bool leaf_is_inline(const struct lmdb_page *leaf)
@@ -304,7 +354,7 @@ static bool leaf_is_inline(const struct lmdb_page *leaf)
 int lmdb_guard_remove(struct lmdb_guard *guard, enum tree_table table, struct slice key)
 {
     struct lmdb_route *route = &guard->routes[table];
-    int err = lmdb_guard_put(guard, table, key);
+    int err = removal_check(guard, table, key);
 
     if (err || route->table.root == LMDB_NO_PAGE)
         return err;
@@ -338,7 +388,7 @@ int lmdb_guard_remove_object(struct lmdb_guard *guard, struct slice key)
         if (err)
             return err;
         if (page_has(guard, leaf, key.data) && leaf_can_spare(&guard->commit.view, leaf, key))
-            return lmdb_guard_put(guard, TREE_OBJECTS, key);
+            return removal_check(guard, TREE_OBJECTS, key);
     }
     return lmdb_guard_remove(guard, TREE_OBJECTS, key);
 }

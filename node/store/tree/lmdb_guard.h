@@ -22,12 +22,14 @@ struct lmdb_path {
 struct lmdb_route {
     struct lmdb_table table;
     struct lmdb_path path;
-    struct slice from, below; // keys of the leaf; empty: no such bound
-    bool beside;              // its current neighbours have been validated
-    bool is_inline;           // the leaf is known to have no large value
-    bool has_merged;          // the transaction has merged leaves of this table
-    uint64_t leaves;          // their number before the last change, if that could merge; else 0
-    struct lmdb_path ends[2]; // the first and last leaf that were validated as neighbours
+    struct slice from, below;  // keys of the leaf; empty: no such bound
+    bool beside;               // its current neighbours have been validated
+    bool is_put_safe;          // so has every leaf that a put of its keys can reach
+    bool is_inline;            // the leaf is known to have no large value
+    bool has_merged;           // the transaction has merged leaves of this table
+    uint64_t leaves;           // their number before the last change, if that could merge; else 0
+    struct slice removed_from; // the greatest `from` of any removal
+    struct lmdb_path ends[2];  // the first and last leaf that were validated as neighbours
 };
 
 struct lmdb_guard {

@@ -318,6 +318,28 @@ static void test_removals_in_any_order_change_only_validated_pages(void **state)
               changes_run);
 }
 
+// Thins out the leaves, so that many have lost their first key. Each removal is then followed by a
+// put of a slightly lower key, which can fall below a separator that LMDB has just raised.
+static void separators_run(struct trial *trial)
+{
+    for (uint32_t i = 0; i < KEYS; i++) {
+        if (i % 3 != 2 || i >= KEYS / 4)
+            trial_remove(trial, i);
+    }
+    trial_commit(trial);
+    for (uint32_t i = KEYS / 4; i > 8; i--) {
+        trial_remove(trial, i);
+        trial_put(trial, i - 1 - (uint32_t)rng_below(&trial->rng, 8), 0);
+        trial_commit(trial);
+    }
+}
+
+static void test_puts_after_a_merge_change_only_validated_pages(void **state)
+{
+    (void)state;
+    trial_run(&(struct trial){.key_size = LONG_KEY_SIZE, .value_max = 1200}, separators_run);
+}
+
 static void costs_run(struct trial *trial)
 {
     uint32_t depth = trial->guard.routes[TREE_OBJECTS].table.depth, validated;
@@ -396,6 +418,7 @@ int main(void)
         cmocka_unit_test(test_a_sound_tree_passes),
         cmocka_unit_test(test_removed_objects_change_only_validated_pages),
         cmocka_unit_test(test_removals_in_any_order_change_only_validated_pages),
+        cmocka_unit_test(test_puts_after_a_merge_change_only_validated_pages),
         cmocka_unit_test(test_removals_read_few_other_pages),
         cmocka_unit_test(test_a_put_after_a_miss_avoids_the_corrupt_leaf),
         cmocka_unit_test(test_a_purge_validates_its_first_leaf),
