@@ -218,6 +218,25 @@ func TestSlowNodeYieldsOnlyToItsRegion(t *testing.T) {
 	equal(t, served[2].Load() > 0, true)
 }
 
+func TestLargePutIsCheckedOnlyIfDegraded(t *testing.T) {
+	var checks atomic.Int32
+	client, _ := pair(t, func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Quorate-Degraded", "true")
+		if r.URL.Query().Get("owners") != "check" {
+			healthy(w, r)
+			return
+		}
+		checks.Add(1)
+		w.Header().Set("Quorate-Owners", "2/2")
+		http.Error(w, "UNAVAILABLE nothing was done", 503)
+	})
+	for _, want := range []int32{0, 1} {
+		_, err := client.Bucket("b").Put(ctx, "k", make([]byte, maxResend+1), nil)
+		expect(t, err, nil)
+		equal(t, checks.Load(), want)
+	}
+}
+
 func TestRelease06GetsPutAndDelete(t *testing.T) {
 	client, requests := pair(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodPost {

@@ -58,8 +58,8 @@ struct quorate_client {
     uint64_t refreshed_ms;     // when the topology was asked for last; 0: never
     bool outdated;             // something suggests that it has changed
     bool has_member_down;
-    bool is_degraded;           // some member was unreachable, and no ping has said otherwise since
-    uint64_t ordering_until_ms; // until then, a write may be waiting for a check or a survey
+    bool is_degraded;     // some member was unreachable, and no ping has said otherwise since
+    uint64_t ordering_us; // only calls that started before this can hold up others of their key
     // Not NULL: the one cluster that may be served, set by the first endpoint that has one. The
     // clients of a command share it, so that a dump cannot continue in another cluster.
     uint64_t *pinned;

@@ -27,7 +27,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/param.h>
 
 enum {
     GREETING_ID = 0,
@@ -92,13 +91,13 @@ void link_close(struct link *link)
 
 // ---- greeting -----------------------------------------------------------------------------------
 
-// Whether the node may yet decline an earlier write of the same key.
+// Whether the node may yet decline an earlier request for the same key.
 static bool follows_offer(const struct link *link, const struct question *question)
 {
     const struct question *other = TAILQ_FIRST(&link->questions);
 
     for (; other != question; other = TAILQ_NEXT(other, entry)) {
-        if (other->owners == OWNERS_FIRST && method_writes(other->request->method) &&
+        if (other->owners == OWNERS_FIRST &&
             slice_equal(other->request->key, question->request->key))
             return true;
     }
@@ -136,21 +135,21 @@ static void question_send(struct link *link, struct question *question)
         waited_ms < request.timeout_ms ? request.timeout_ms - (uint32_t)waited_ms : 1;
     if (request.about == link->node)
         request.about = 0;
-    if (request.owners == OWNERS_FIRST) {
+    if (request.owners == OWNERS_FIRST)
         request.owners = owners_rule_of(link, question, request.timeout_ms);
-        // Without the option, the node would take this write for the resend of a declined one.
-        if (!request.owners && link->has_owners_option && method_writes(request.method) &&
-            follows_offer(link, question))
-            request.owners = OWNERS_FIRST;
-    }
+    if (!request.owners && link->has_offered && question->is_ordered &&
+        follows_offer(link, question))
+        request.owners = OWNERS_FIRST;
+    question->owners = request.owners;
+    if (request.owners == OWNERS_FIRST && link->has_offered)
+        request.owners = OWNERS_NEXT;
+    link->has_offered |= request.owners == OWNERS_FIRST;
     if (request.owners == OWNERS_CHECK && request.method == METHOD_PUT)
         request.write.value.size = 0;
     request_encode(question->id, &request, out);
     link->queued += out->size - before;
-    question->owners = request.owners;
     if (request.owners == OWNERS_CHECK)
-        link->client->ordering_until_ms =
-            MAX(link->client->ordering_until_ms, client_now_ms(link->client) + request.timeout_ms);
+        link->client->ordering_us = link->client->now_us + 1;
     question->end = link->queued;
     question->asked_ms += waited_ms;
     question->heard = link->heard;
@@ -304,7 +303,7 @@ static void heard(struct link *link)
 // An answer to a question that was given up is dropped.
 static int frame_arrived(struct link *link, struct slice frame)
 {
-    struct outcome outcome = {.frame = frame, .left = link->left};
+    struct outcome outcome = {.frame = frame, .left = link->left, .link = link};
     struct question *question;
     enum rpc_type type;
     uint32_t id;
@@ -485,6 +484,17 @@ void link_ask(struct link *link, struct question *question, const struct request
     link->count++;
     if (link->state == LINK_UP)
         question_send(link, question);
+}
+
+void link_declined(struct link *link, const struct question *question)
+{
+    struct question *other;
+
+    link->has_offered = false;
+    TAILQ_FOREACH(other, &link->questions, entry) {
+        if (other->owners == OWNERS_FIRST)
+            other->owners = other->end > question->end ? OWNERS_CHECK : OWNERS_ANY;
+    }
 }
 
 void link_forget(struct question *question)

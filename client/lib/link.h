@@ -24,6 +24,7 @@ struct outcome {
     bool left;          // with a frame: it came on a link that is asked nothing more
     struct slice frame; // valid during the call
     const char *why;    // with err: the system's words ("connection refused")
+    struct link *link;  // with a frame: where it came from
 };
 
 struct question {
@@ -33,7 +34,9 @@ struct question {
     void *data;
     uint32_t id;
     const struct request *request;
-    enum owners_rule owners; // as sent
+    // FIRST: the node may yet decline it. CHECK: the node will not execute it. Never NEXT.
+    enum owners_rule owners;
+    bool is_ordered; // it must not overtake a declined request for its key
     uint64_t started_us;
     uint64_t asked_ms; // when it was sent, unless it is held
     uint64_t heard;    // the link's, when it was asked
@@ -81,6 +84,7 @@ struct link {
     struct table by_id;
     uint32_t count;
     uint32_t last_id;
+    bool has_offered; // a request that may be declined was sent since the last decline
 };
 
 // Begins to connect to the site. The driver frees the link after it has failed or was closed.
@@ -106,6 +110,10 @@ uint64_t link_silent_ms(const struct link *link);
 // Asks; only while not left and not closing. The request stays where it is until the answer, or
 // until the question is forgotten; the node is told what is left of its timeout_ms.
 void link_ask(struct link *link, struct question *question, const struct request *request);
+
+// The node has declined this question. So it has admitted the earlier ones that it could have
+// declined, and treats the later ones as checks.
+void link_declined(struct link *link, const struct question *question);
 
 // The answer is no longer wanted; harmless when not asked.
 void link_forget(struct question *question);

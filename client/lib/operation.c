@@ -17,6 +17,9 @@
 // - If it answers UNAVAILABLE, or from fallback nodes alone, a search sends the request itself to
 //   the owners and a few endpoints, each once. This also works with nodes before release 0.8.
 // If no node does better, the operation continues with the reply that it has kept.
+//
+// Declines and surveys do not reorder the requests for a key: see "Order of calls" in
+// client/README.md.
 #include "client/lib/operation.h"
 
 #include "base/check.h"
@@ -127,30 +130,53 @@ static bool has_same_key(const struct operation *operation, const struct operati
 // A declined request has no attempts.
 static bool is_unsent(const struct operation *operation)
 {
-    return operation->is_in_line || !operation->attempts.count;
+    return operation->goal == GOAL_ANSWER && (operation->is_in_line || !operation->attempts.count ||
+                                              operation->question->owners == OWNERS_CHECK);
 }
 
 static void order_extend(const struct operation *operation)
 {
-    if (operation->client->ordering_until_ms < operation->deadline_ms)
-        operation->client->ordering_until_ms = operation->deadline_ms;
+    operation->client->ordering_us = operation->client->now_us + 1;
 }
 
-// A request waits behind an earlier one for its key that is looking for the owners, or is waiting
-// itself, for up to half of its time.
+// False on a healthy cluster, where no request has to look at the others.
+static bool order_applies(const struct operation *operation)
+{
+    const struct quorate_client *client = operation->client;
+
+    return TAILQ_FIRST(&client->operations)->started_us < client->ordering_us &&
+           operation->wish.has_key && !operation->wish.address && operation->goal == GOAL_ANSWER &&
+           !operation->hedged->link;
+}
+
+// Whether an earlier request for the key has yet to be sent.
 static bool order_blocks(const struct operation *operation)
 {
     const struct operation *other = operation;
 
-    if (client_now_ms(operation->client) >= operation->client->ordering_until_ms ||
-        !operation->wish.has_key || operation->goal != GOAL_ANSWER || operation->hedged->link)
+    if (!order_applies(operation))
         return false;
     while ((other = TAILQ_PREV(other, operation_list, entry))) {
-        if ((is_unsent(other) || other->question->owners == OWNERS_CHECK) &&
-            has_same_key(operation, other))
+        if (is_unsent(other) && has_same_key(operation, other))
             return true;
     }
     return false;
+}
+
+// The only link on which the request may be sent now, or NULL if it may use any.
+static struct link *order_link(const struct operation *operation)
+{
+    const struct operation *other = operation;
+
+    if (!order_applies(operation))
+        return NULL;
+    while ((other = TAILQ_PREV(other, operation_list, entry))) {
+        struct link *link = other->question->link;
+
+        if (other->is_anchor && link && link->site && has_same_key(operation, other))
+            return link;
+    }
+    return NULL;
 }
 
 // Sends the key's earlier requests now, without waiting for their checks and surveys.
@@ -159,67 +185,78 @@ static void order_flush(const struct operation *operation)
     struct operation *other = TAILQ_FIRST(&operation->client->operations);
 
     for (; other != operation; other = TAILQ_NEXT(other, entry)) {
-        if (other->goal != GOAL_ANSWER || !has_same_key(operation, other))
+        if (!is_unsent(other) || !has_same_key(operation, other))
             continue;
+        other->is_hurried = true;
+        if (other->state == OPERATION_ASKING && other->question->link) {
+            other->next_site = other->next_site ? other->next_site : other->question->site->id;
+            attempt_undo(other);
+        }
         if (other->state == OPERATION_SURVEYING)
             survey_end(other);
-        else if (other->state == OPERATION_WAITING && other->is_in_line)
+        else if (other->state == OPERATION_WAITING)
             attempt_start(other);
-        if (other->question->link && other->question->owners == OWNERS_CHECK) {
-            other->next_site = other->question->site->id;
+    }
+}
+
+// Makes the request wait. After half of its time, this sends the earlier ones and returns false.
+static bool order_wait(struct operation *operation)
+{
+    enum { LOOK_MS = 2 };
+
+    if (operation->is_hurried)
+        return false;
+    order_extend(operation);
+    operation->is_in_line = true;
+    operation->is_hurried = operation_is_late(operation);
+    if (operation->is_hurried)
+        order_flush(operation);
+    else
+        enter(operation, OPERATION_WAITING, client_now_ms(operation->client) + LOOK_MS);
+    return !operation->is_hurried;
+}
+
+// After a report on this link. The node may serve the reads behind a decline, so those start again.
+// The key's writes that it has admitted must end before this request goes to another node.
+static void order_reserve(struct operation *operation, struct link *link)
+{
+    bool is_decline = operation->question->owners == OWNERS_FIRST;
+    struct question *question, *next;
+
+    order_extend(operation);
+    if (is_decline)
+        link_declined(link, operation->question);
+    for (question = TAILQ_FIRST(&link->questions); question; question = next) {
+        struct operation *other = question->data;
+
+        next = TAILQ_NEXT(question, entry);
+        if (question->owners == OWNERS_CHECK) // as are all questions of surveys
+            continue;
+        if (method_writes(other->request.method)) {
+            other->is_anchor |= has_same_key(operation, other);
+        } else if (is_decline && question->end > operation->question->end && order_blocks(other)) {
             attempt_undo(other);
-            attempt_start(other);
+            other->is_in_line = true;
         }
     }
 }
 
-static bool order_holds(struct operation *operation)
-{
-    enum { LOOK_MS = 2 };
-
-    operation->is_in_line = order_blocks(operation);
-    if (operation->is_in_line && operation_is_late(operation)) {
-        order_flush(operation);
-        operation->is_in_line = false;
-    } else if (operation->is_in_line) {
-        order_extend(operation);
-        enter(operation, OPERATION_WAITING, client_now_ms(operation->client) + LOOK_MS);
-    }
-    return operation->is_in_line;
-}
-
-// The node that has declined this request declines the key's later writes too, so they keep their
-// place until it has answered them. It may serve the reads behind a write, so those start again.
-static void order_reserve(struct operation *operation)
-{
-    struct operation *next = operation;
-
-    order_extend(operation);
-    while (!operation->is_in_line && (next = TAILQ_NEXT(next, entry))) {
-        if (!next->question->link || next->question->site != operation->question->site ||
-            !has_same_key(operation, next))
-            continue;
-        if (method_writes(operation->request.method) && !method_writes(next->request.method) &&
-            next->goal == GOAL_ANSWER)
-            attempt_undo(next);
-        next->is_in_line |= !next->question->link || next->question->owners;
-    }
-}
-
-// The next waiting request for the key follows this one to the node that a survey has chosen.
+// The request is being sent. The next one for the key follows it to the node that a survey chose.
 static void order_advance(struct operation *operation)
 {
+    bool is_moved = operation->next_site || operation->is_hurried;
+    bool may_block = (is_moved || operation->is_in_line) && operation->goal == GOAL_ANSWER;
     struct operation *next = operation;
 
-    if (!operation->next_site || operation->goal != GOAL_ANSWER)
-        return;
-    while ((next = TAILQ_NEXT(next, entry))) {
+    operation->is_anchor = is_moved && method_writes(operation->request.method);
+    operation->is_in_line = operation->is_hurried = false;
+    while (may_block && (next = TAILQ_NEXT(next, entry))) {
         if (!is_unsent(next) || next->wish.address || !has_same_key(operation, next))
             continue;
-        if (!next->has_found_owners || operation->has_found_owners)
+        if (operation->next_site && (!next->has_found_owners || operation->has_found_owners))
             next->next_site = operation->next_site;
         next->has_found_owners |= operation->has_found_owners && next->may_survey;
-        if (next->state == OPERATION_WAITING)
+        if (next->state == OPERATION_WAITING && next->is_in_line)
             enter(next, OPERATION_WAITING, 0);
         return;
     }
@@ -276,15 +313,21 @@ static void attempt_start(struct operation *operation)
     struct request *request = &operation->request;
     uint64_t now_ms = client_now_ms(client);
     struct site *site;
+    struct link *link;
 
     check(!failure_is_unknown(&operation->failure));
-    if (cluster_refuses(operation) || region_holds(operation) || order_holds(operation))
+    if (cluster_refuses(operation) || region_holds(operation) ||
+        (order_blocks(operation) && order_wait(operation)))
         return;
     site = site_next(operation);
     if (!site) {
         kept_reply_take(operation);
         return;
     }
+    link = order_link(operation);
+    if (link && link->site != site && order_wait(operation))
+        return;
+    site = link ? link->site : site;
     check(operation->attempts.count < ATTEMPTS_LISTED_MAX);
     operation->attempts.list[operation->attempts.count++] = (struct attempt){
         site->id, operation->goal == GOAL_ANSWER ? ATTEMPT_ASKED : ATTEMPT_SEARCHED};
@@ -296,16 +339,19 @@ static void attempt_start(struct operation *operation)
         operation_refuse(operation, ERR_DENIED, "login: the name or the password is wrong");
         return;
     }
-    order_advance(operation);
     request->timeout_ms =
         operation->deadline_ms > now_ms ? (uint32_t)(operation->deadline_ms - now_ms) : 1;
     request->owners = OWNERS_ANY;
-    if (operation->may_survey && !operation->next_site && !operation_is_late(operation))
+    if (operation->may_survey && !operation->next_site && !operation->is_hurried &&
+        !operation_is_late(operation))
         request->owners = OWNERS_FIRST;
+    order_advance(operation);
     operation->next_site = 0;
+    operation->question->is_ordered =
+        operation->may_search && operation->goal == GOAL_ANSWER && method_writes(request->method);
     if (operation->wish.is_feed)
         handle_choose(operation, site);
-    link_ask(site_link(site), operation->question, request);
+    link_ask(link ? link : site_link(site), operation->question, request);
     enter(operation, OPERATION_ASKING, overdue_at_ms(operation));
     if (is_timed(operation))
         speed_asked(&site->speed, client->now_us);
@@ -548,17 +594,18 @@ static void search_continue(struct operation *operation, struct slice frame)
     enter(operation, OPERATION_WAITING, due_ms);
 }
 
-static void survey_start(struct operation *operation, const struct reply *reply, struct slice frame)
+static void survey_start(struct operation *operation, const struct reply *reply,
+                         const struct outcome *outcome)
 {
     if (reply->err)
         operation->attempts.count = 0; // a declined request may try every node again
     else
-        reply_keep(operation, GOAL_MORE_OWNERS, frame);
+        reply_keep(operation, GOAL_MORE_OWNERS, outcome->frame);
     link_forget(operation->hedged);
     operation->may_survey = false;
     operation->surveys += 1;
     if (reply->err)
-        order_reserve(operation);
+        order_reserve(operation, outcome->link);
     owners_discover(operation->client);
     operation->survey =
         owner_survey_new(operation->question, reply, &operation->wish, &operation->timer);
@@ -576,7 +623,7 @@ static void survey_end(struct operation *operation)
         operation->next_site = survey->best_site;
     operation->has_found_owners = survey->has_enough;
     operation->survey = NULL;
-    owner_survey_free(survey, !survey->has_enough);
+    owner_survey_free(survey, !survey->has_enough && !operation->is_hurried);
     attempt_start(operation);
 }
 
@@ -649,7 +696,7 @@ static void node_answered(struct operation *operation, struct result_box *box,
     else if (has_no_owner && (operation->may_search || operation->goal != GOAL_ANSWER))
         search_continue(operation, outcome->frame);
     else if (is_declined || (is_sloppy_read && operation->may_survey))
-        survey_start(operation, reply, outcome->frame);
+        survey_start(operation, reply, outcome);
     else
         reply_take(operation, box, reply);
 }

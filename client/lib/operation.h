@@ -45,6 +45,8 @@ struct operation {
     // looking for the key's owners
     bool may_search, may_survey, has_found_owners;
     bool is_in_line; // it waits behind an earlier request for its key
+    bool is_hurried; // it must be sent now, because it or a later request has waited long enough
+    bool is_anchor;  // a write: until its reply, later requests for its key use no other link
     uint32_t surveys;
     struct owner_survey *survey;
     uint32_t next_site; // the id of a survey's choice; 0: none

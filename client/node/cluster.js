@@ -122,13 +122,15 @@ class Operation {
         this.seeksOwners = Boolean(this.route) && !only &&
             (cluster.discovery.isOn || cluster.directory.endpoints.length > 1);
         this.mayDecline = false; // the node that has the request now
-        this.isCheck = false; // that node got a check instead of the value
+        this.isCheck = false; // that node will only report, and not execute it
+        this.position = 0; // among the requests that its link has sent
         this.endSurvey = null; // while a survey runs, a function that stops waiting for it
         this.hasSurveyed = false;
         this.surveysLeft = this.seeksOwners ? SURVEYS_MAX : 0;
         this.number = cluster.created++;
         this.keyId = this.keyLine = null; // see KeyOrder
         this.isHeld = false; // behind an earlier operation of that line
+        this.isHurried = false; // it or a later operation of that line has waited long enough
         this.isOnce = false; // a step of another operation, which is not retried
         this.hedges = 0; // slow nodes that were left for another one
         this.stalls = 0;
@@ -182,24 +184,34 @@ class Operation {
         return (this.startedAt + this.deadline) / 2;
     }
 
-    // Takes the request back from its link if an earlier call of its key has yet to be sent.
-    hold(now) {
+    get mayHaveRun() {
+        return this.isSent && !this.isCheck;
+    }
+
+    // Takes the request back from its link if it could overtake an earlier call of its key.
+    hold() {
         const { order } = this.cluster;
-        if (!order.blocks(this) || this.only || this.firstReply ||
-            now >= this.halfTime && (this.keyLine || this.isSent))
+        if (!order.blocks(this) || this.only || this.firstReply)
             return false;
         order.join(this);
-        this.link.forget(this);
-        this.tried.pop();
-        [this.link, this.isHeld, this.alarm] = [null, true, this.halfTime];
+        this.takeBack();
         return true;
     }
 
-    // Goes to the site that was chosen for its key, if there is one. That site must not decline.
+    takeBack() {
+        this.link.forget(this);
+        this.tried.pop();
+        [this.link, this.isHeld, this.alarm] = [null, true, this.halfTime];
+    }
+
+    // In its turn, goes to the site that was chosen for its key, if there is one.
     follow(now) {
-        const { site } = this.keyLine;
-        this.isHeld = false;
-        if (site)
+        const line = this.keyLine;
+        const site = this.isHurried && KeyOrder.anchorSite(line, this) || line.site;
+        [this.isHeld, this.alarm] = [line.operations[0] !== this, this.halfTime];
+        if (this.isHeld)
+            return;
+        if (site || this.isHurried)
             [this.seeksOwners, this.hasSurveyed] = [false, true];
         this.try(now, site);
     }
@@ -208,16 +220,15 @@ class Operation {
     flushLine(now) {
         const line = this.keyLine;
         for (const other of line.operations.filter(({ number }) => number <= this.number)) {
+            other.isHurried = true;
             if (other.isCheck && other.isSent && other.link) {
                 line.site = line.site || other.link.site;
-                other.link.forget(other);
-                other.tried.pop();
-                other.follow(now);
-            } else if (other.isHeld) {
-                other.follow(now);
-            } else if (other.endSurvey) {
-                other.endSurvey(null);
+                other.takeBack();
             }
+            if (other.endSurvey)
+                other.endSurvey(null);
+            else if (!other.link && !other.firstReply)
+                other.follow(now);
         }
     }
 
@@ -225,6 +236,7 @@ class Operation {
     leave(now) {
         this.isSent = true;
         this.heard = this.link.heard;
+        this.position = this.link.sentCount++;
         if (this.member) {
             const { params, options } = this.request;
             this.isRelayed = this.isTimed = this.link.nodeId !== this.member;
@@ -236,20 +248,25 @@ class Operation {
 
     // A node that reaches too few owners declines, and reports how many it reaches. A read allows
     // that only in doubt, because a node serves plain reads in batches.
-    bytesFor({ hello, isPinging }) {
+    bytesFor(link) {
+        const { hello, isPinging, hasOffered } = link;
         const isDegraded = hello.degraded || this.cluster.directory.topology?.down.size;
         const isSmall = this.bytes.length <= RESEND_MAX;
         this.mayDecline = this.seeksOwners && !this.firstReply && hello.owners_option &&
-            (isDegraded || (this.isRead ? isPinging : isSmall || KeyOrder.followsOffer(this)));
+            (isDegraded || (this.isRead ? isPinging : isSmall));
         this.isCheck = Boolean(this.mayDecline && isDegraded && !isSmall);
+        if (!this.mayDecline && this.route && !this.isRead && !this.only && !this.firstReply)
+            this.mayDecline = KeyOrder.followsOffer(this);
         if (this.isCheck)
             this.cluster.order.join(this);
         else
-            this.cluster.order.leave(this);
+            this.cluster.order.leave(this, this.hasSurveyed && !this.isRead);
         if (!this.mayDecline)
             return this.bytes;
-        if (!this.isCheck)
-            return withOwnersFirst(this.bytes, this.optionsAt);
+        if (!this.isCheck) {
+            link.hasOffered = true;
+            return withOwnersFirst(this.bytes, this.optionsAt, hasOffered);
+        }
         const options = { ...this.request.options, owners: 'check' };
         return pack(this.method, this.keyParams, options, true);
     }
@@ -270,10 +287,14 @@ class Operation {
         return step.promise.catch(({ result }) => (owners ? result : {}));
     }
 
-    async declined(site, { owners_reachable: reached = 0, owners_needed: needed, region }) {
-        const line = this.cluster.order.join(this);
+    async declined(link, { owners_reachable: reached = 0, owners_needed: needed, region }) {
+        const [{ site }, line] = [link, this.cluster.order.join(this)];
+        if (!this.isCheck)
+            this.cluster.order.reserve(this, link);
+        if (reached < needed)
+            KeyOrder.anchorAdmitted(line, link);
         [this.alarm, this.tried, this.attempts] = [Infinity, [], 0];
-        this.endSurvey = (best) => {
+        const end = (best) => {
             this.endSurvey = null;
             if (!line.site || line.site === site)
                 line.site = best || site;
@@ -281,9 +302,10 @@ class Operation {
             if (!this.isOver)
                 this.follow(performance.now());
         };
+        this.endSurvey = end;
         const best = reached < needed ? await survey(this, site, reached, region) : site;
-        if (this.endSurvey)
-            this.endSurvey(best);
+        if (this.endSurvey === end)
+            end(best);
     }
 
     // The node has said its first word: true where this may leave.
@@ -339,6 +361,8 @@ class Operation {
             return;
         if (this.mayLeaveInSearch())
             this.searchSilent(now);
+        else if (this.isHeld && this.isHurried && now >= this.deadline)
+            this.fail(new Failure('TIMEOUT', 'timed out in the queue: nothing was done', {}));
         else if (this.isHeld)
             this.flushLine(now);
         else if (this.link === null)
@@ -372,7 +396,7 @@ class Operation {
     late(now) {
         const { site: { address }, socket, obstacle } = this.link;
         const text = `no answer from ${address} in ${Math.round(now - this.startedAt)} ms`;
-        const failure = !socket.connecting ? new Failure('TIMEOUT', text, { sent: this.isSent })
+        const failure = !socket.connecting ? new Failure('TIMEOUT', text, { sent: this.mayHaveRun })
             : new Failure('CONNECT', `cannot connect to ${address}: ${obstacle}`, {});
         this.link.forget(this, true);
         this.link = null;
@@ -428,11 +452,10 @@ class Operation {
             this.cluster.discovery.notice(result);
         const lacksOwners = error ? error.startsWith('UNAVAILABLE ') && !result.acks
             : result.fallback_only;
-        if (result.owners_needed && this.seeksOwners) {
+        if (result.owners_needed && this.mayDecline) {
             if (result.owners_reachable !== result.owners_needed)
                 link.hello.degraded = true;
-            this.cluster.order.reserve(this, link);
-            this.declined(link.site, result);
+            this.declined(link, result);
         } else if (lacksOwners && this.route && !this.hasSearched) {
             if (!this.firstReply) // Owners that were only slow get another chance.
                 [this.firstReply, this.tried] = [[link, error, result], [link.site]];
@@ -499,7 +522,7 @@ class Operation {
         const { member } = this.link.site;
         this.link = null;
         if (isAnswer || this.isSent || !this.failure || !this.failure.answered && !member)
-            this.failure = new Failure(code, text, { answered: isAnswer, sent: this.isSent });
+            this.failure = new Failure(code, text, { answered: isAnswer, sent: this.mayHaveRun });
         this.again(true, code === 'CONNECT' && !member && text.endsWith(NO_ANSWER));
     }
 
@@ -731,7 +754,7 @@ class Cluster {
         const asked = [...this.line.all(), ...this.operations];
         this.line = new Line();
         for (const operation of asked) {
-            const sent = operation.link !== null && operation.isSent;
+            const sent = operation.link !== null && operation.mayHaveRun;
             operation.fail(new Failure('CLOSED', 'the client was closed', { sent }));
         }
         for (const link of this.directory.links())

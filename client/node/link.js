@@ -47,6 +47,8 @@ class Link {
         this.isEnded = false;
         this.questions = new Map(); // operations by id, oldest first
         this.lastId = 0;
+        this.sentCount = 0;
+        this.hasOffered = false; // a request that may be declined was sent since the last decline
         this.isOwing = false; // the node has been silent since a request that nothing waits for
         this.leaving = []; // operations, at the end of the turn
         this.heard = 0; // how often bytes came
@@ -148,7 +150,7 @@ class Link {
         const now = performance.now();
         const parts = [];
         for (const operation of this.leaving) {
-            if (operation.link === this && !operation.isSent && !operation.hold(now))
+            if (operation.link === this && !operation.isSent && !operation.hold())
                 parts.push(operation.leave(now));
         }
         this.leaving = [];

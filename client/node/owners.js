@@ -50,11 +50,13 @@ async function readFromOwners(operation, first, reply) {
     return other && ownersOf(other) >= ownersOf(reply) ? other : reply;
 }
 
-// Keeps the calls of a key in order while one of them looks for the key's owners.
+// Keeps the calls of a key in order while one of them looks for the key's owners: see
+// "Order of calls" in client/README.md.
 class KeyOrder {
     constructor() {
         // For each such key, its unsent operations, oldest first, and the site that a check or
-        // survey has chosen for them all.
+        // survey has chosen for them all. Its anchors are sent writes: until they end, later
+        // operations use no other site.
         this.lines = new Map();
     }
 
@@ -66,53 +68,90 @@ class KeyOrder {
 
     // Whether the node may yet decline an earlier call of the same key.
     static followsOffer(operation) {
-        return [...operation.link.questions.values()].some((other) => other.isSent &&
-            other.mayDecline && KeyOrder.keyOf(other) === KeyOrder.keyOf(operation));
+        const { link } = operation;
+        return link.hasOffered && [...link.questions.values()].some((other) =>
+            other !== operation && other.isSent && other.mayDecline && !other.isCheck &&
+            KeyOrder.keyOf(other) === KeyOrder.keyOf(operation));
     }
 
-    // The node that has declined an operation declines the key's later writes too, so they keep
-    // their place. It may serve the reads behind a write, so those are taken back.
+    // The node has declined this operation. So it has admitted the earlier ones, and treats the
+    // later ones as checks if it may decline them. It may serve the other reads, which start again.
     reserve(operation, link) {
-        const others = operation.keyLine ? [] : link.questions.values();
-        const { key } = this.join(operation);
-        for (const other of others) {
-            if (!other.route || other.number < operation.number || KeyOrder.keyOf(other) !== key)
+        link.hasOffered = false;
+        for (const other of link.questions.values()) {
+            if (!other.route || !other.isSent || other.isCheck)
                 continue;
-            if (other.isRead && !operation.isRead)
-                other.hold(performance.now());
-            else if (other.mayDecline)
+            if (other.position < operation.position) {
+                other.mayDecline = false;
+            } else if (other.mayDecline) {
+                other.isCheck = true;
                 this.join(other);
+            } else if (other.isRead) {
+                other.hold();
+            }
         }
+    }
+
+    // The writes that the node has admitted must end before their key moves to another node.
+    static anchorAdmitted(line, link) {
+        for (const other of link.questions.values()) {
+            if (other.route && !other.isRead && !other.keyLine && !other.only &&
+                KeyOrder.keyOf(other) === line.key)
+                line.anchors.add(other);
+        }
+    }
+
+    lineOf(operation) {
+        return this.lines.size > 0 && operation.route && this.lines.get(KeyOrder.keyOf(operation));
     }
 
     join(operation) {
         if (!operation.keyLine) {
             const key = KeyOrder.keyOf(operation);
-            const line = this.lines.get(key) || { key, operations: [], site: undefined };
+            const line = this.lines.get(key) ||
+                { key, operations: [], anchors: new Set(), site: undefined };
             const at = line.operations.findIndex(({ number }) => number > operation.number);
             line.operations.splice(at < 0 ? line.operations.length : at, 0, operation);
+            line.anchors.delete(operation);
             this.lines.set(key, line);
             operation.keyLine = line;
         }
         return operation.keyLine;
     }
 
-    blocks(operation) {
-        const line = this.lines.size > 0 && operation.route &&
-            (operation.keyLine || this.lines.get(KeyOrder.keyOf(operation)));
-        return line && line.operations[0].number < operation.number;
+    // The only site to which the operation may be sent now, or undefined if it may use any.
+    static anchorSite(line, operation) {
+        for (const { number, link } of operation.hedges ? [] : line.anchors) {
+            if (number < operation.number && link && link.site.link === link)
+                return link.site;
+        }
+        return undefined;
     }
 
-    leave(operation) {
-        const line = operation.keyLine;
-        if (!line)
+    blocks(operation) {
+        const line = this.lineOf(operation);
+        const { site } = operation.link;
+        return line && (line.operations[0]?.number < operation.number ||
+            (KeyOrder.anchorSite(line, operation) || site) !== site);
+    }
+
+    // The operation is being sent, or has ended.
+    leave(operation, isAnchor = false) {
+        const line = this.lineOf(operation);
+        if (!line || !operation.keyLine && !line.anchors.delete(operation))
             return;
+        if (operation.keyLine)
+            line.operations.splice(line.operations.indexOf(operation), 1);
         operation.keyLine = null;
-        line.operations.splice(line.operations.indexOf(operation), 1);
-        if (line.operations.length === 0)
+        if (isAnchor)
+            line.anchors.add(operation);
+        const [next] = line.operations;
+        if (!next)
+            line.site = undefined;
+        if (!next && line.anchors.size === 0)
             this.lines.delete(line.key);
-        else if (line.operations[0].isHeld && !operation.cluster.isClosed)
-            line.operations[0].follow(performance.now());
+        else if (next?.isHeld && !operation.cluster.isClosed)
+            next.follow(performance.now());
     }
 }
 

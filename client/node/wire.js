@@ -8,6 +8,7 @@ const VALUE_MAX = 8 << 20; // unless nodes are configured otherwise
 const SCRATCH = 1 << 14;
 const DEPTH_MAX = 16;
 const OWNERS_FIRST = Buffer.from('\xa6owners\xa5first', 'latin1');
+const OWNERS_NEXT = Buffer.from('\xa6owners\xa4next', 'latin1');
 
 class QuorateError extends Error {
     constructor(code, text, unknown = false) {
@@ -180,11 +181,12 @@ function pack(method, params, options, isTimed, valueMax = VALUE_MAX) {
 }
 
 // A copy of a packed request that a node declines if it reaches too few owners.
-function withOwnersFirst(request, optionsAt) {
-    const copy = Buffer.allocUnsafe(request.length + OWNERS_FIRST.length);
+function withOwnersFirst(request, optionsAt, isNext) {
+    const option = isNext ? OWNERS_NEXT : OWNERS_FIRST;
+    const copy = Buffer.allocUnsafe(request.length + option.length);
     copy.set(request);
-    copy.copyWithin(optionsAt + OWNERS_FIRST.length, optionsAt);
-    copy.set(OWNERS_FIRST, optionsAt + 1);
+    copy.copyWithin(optionsAt + option.length, optionsAt);
+    copy.set(option, optionsAt + 1);
     copy[optionsAt]++;
     return copy;
 }

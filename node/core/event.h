@@ -64,6 +64,8 @@ struct event {
     const struct member_view *member; // member, state, epoch, digest
     uint64_t cluster;                 // that it says it belongs to; 0: none
     uint64_t life;                    // link: the actor of the process that has answered
+    // request: the connection's state for route/owners_first.c; NULL if it cannot pipeline
+    bool *is_declining;
 };
 
 enum action_kind {

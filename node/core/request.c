@@ -278,8 +278,7 @@ static void data_request(struct node *node, const struct origin *origin,
         err = request_locate(node, request, &key);
         text = err ? key_refusal(node, request) : NULL;
     }
-    if (!err && (request->owners || method_writes(request->method)) &&
-        !owners_first_admit(node, origin, request, &key))
+    if (!err && request->owners && !owners_first_admit(node, origin, request, key.shard))
         return;
     if (!err && node->counts.avoid == AVOID_CUT_OFF && node->uncounted)
         err = unheard_refusal(node, request, key.shard, &text);
@@ -329,7 +328,8 @@ static request_handler *const handlers[METHOD_COUNT] = {
 static void request_dispatch(struct node *node, const struct origin *origin,
                              const struct request *request)
 {
-    if (!cluster_finalized(node, RELEASE_0_6) && finalize_holds_request(node, origin, request))
+    if (!cluster_finalized(node, RELEASE_0_6) && !owners_first_follows_decline(node, request) &&
+        finalize_holds_request(node, origin, request))
         return;
     if (handlers[request->method])
         handlers[request->method](node, origin, request);

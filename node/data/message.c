@@ -33,7 +33,7 @@ const char *const plan_action_names[] = {"show", "add", "commit", "abort", NULL}
 const char *const access_action_names[] = {"show",   "on",        "off",    "add",    "password",
                                            "remove", "grant",     "revoke", "key",    "remove-key",
                                            "seal",   "seal-only", "unseal", "export", NULL};
-const char *const owners_rule_names[] = {"any", "first", "check", NULL};
+const char *const owners_rule_names[] = {"any", "first", "check", "next", NULL};
 const char *const conflict_names[] = {"siblings", "lww", NULL};
 const char *const condition_names[] = {"none", "absent", "present", "unchanged", "any", NULL};
 const char *const properties_source_names[] = {"unknown", "bucket", "cluster", NULL};

@@ -71,9 +71,10 @@ extern const char *const condition_names[]; // "none", "absent", ... as above, t
 enum owners_rule {
     OWNERS_ANY,   // it uses fallback nodes
     OWNERS_FIRST, // it only reports how many it reaches
-    OWNERS_CHECK  // it only reports that, even if they are enough
+    OWNERS_CHECK, // it only reports that, even if they are enough
+    OWNERS_NEXT   // as FIRST, but as CHECK if it has declined the connection's last FIRST or NEXT
 };
-extern const char *const owners_rule_names[]; // "any", "first", "check", then NULL
+extern const char *const owners_rule_names[]; // "any", "first", "check", "next", then NULL
 
 enum conflict_rule {
     CONFLICT_SIBLINGS, // a read shows all concurrent versions

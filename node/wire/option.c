@@ -208,7 +208,7 @@ static const char *wanted(const struct field *field, struct arena *arena)
     case FIELD_ENUM:
         return field->more == blind_names         ? "siblings or overwrite"
                : field->more == condition_names   ? "absent, present, unchanged or any"
-               : field->more == owners_rule_names ? "any, first or check"
+               : field->more == owners_rule_names ? "any, first, next or check"
                : field->more == feed_start_names  ? "now or snapshot"
                : field->more == plan_action_names ? "show, add, commit or abort"
                : field->more == access_action_names

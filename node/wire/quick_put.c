@@ -15,7 +15,7 @@ static bool is_quick(const struct request *request)
     return request->method == METHOD_PUT && request->w >= LEVEL_DEFAULT &&
            request->pw == LEVEL_DEFAULT && !request->strict && !request->write.condition &&
            request->write.ttl_ms <= UINT32_MAX && !request->set && !request->explain &&
-           request->owners != OWNERS_CHECK;
+           (!request->owners || request->owners == OWNERS_NEXT);
 }
 
 static uint8_t *options_write(uint8_t *at, const struct request *request)
@@ -33,7 +33,7 @@ static uint8_t *options_write(uint8_t *at, const struct request *request)
     if (request->timeout_ms)
         at = flat_number(flat_text(at, "timeout_ms"), request->timeout_ms);
     if (request->owners)
-        at = flat_text(flat_text(at, "owners"), "first");
+        at = flat_text(flat_text(at, "owners"), "next");
     return at;
 }
 
@@ -96,8 +96,8 @@ static void options_read(struct reader *reader, struct quick_put *out)
         left -= 1;
     }
     if (left > 0 && flat_pass_text(reader, "owners")) {
-        flat_expect_text(reader, "first");
-        out->owners = OWNERS_FIRST;
+        flat_expect_text(reader, "next");
+        out->owners = OWNERS_NEXT;
         left -= 1;
     }
     reader->failed |= left != 0;

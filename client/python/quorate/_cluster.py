@@ -18,7 +18,7 @@ from quorate._directory import Directory
 from quorate._errors import LASTING, OF_NODE, Error, judge
 from quorate._link import Link, Member, Node, Outcome, Way
 from quorate._msgpack import pack
-from quorate._order import Key, Line, Lines
+from quorate._order import Key, Lines
 from quorate._topology import Topology
 from quorate._words import Duration, seconds
 
@@ -64,7 +64,10 @@ class Ask:
         self.tried: list[Node] = []
         self.failure: Error | None = None  # the last one
         self.searched: list[Node] = []  # the node that caused a search, and those that it asked
-        self.owners = ""  # the protocol's option, for nodes that have it: "first" or "check"
+        # The protocol's option. Once it is sent, "first" and "next" mean that the node may yet
+        # decline the request, and "check" that the node will not execute it.
+        self.owners = ""
+        self.position = 0  # requests that were sent later have higher positions
         self.has_surveyed = False
         self.has_overtaken = False  # a read that was sent behind a declined write
         self.surveys_left = SURVEYS_MAX
@@ -85,6 +88,13 @@ class Ask:
         other.owners, other.deadline = owners, self.deadline
         return other
 
+    def has_key_of(self, other: Ask) -> bool:
+        return bool(self.params[1] == other.params[1] and self.params[0] == other.params[0])
+
+    def skip_reply(self) -> None:
+        if not self.future.done():
+            self.future.set_result(CHECK_SKIPPED)
+
     def is_relayed(self) -> bool:
         return self.member not in ("", self.link.node_id)
 
@@ -93,7 +103,7 @@ class Ask:
         params = self.params
         if self.is_relayed():
             params = [*params[:-1], params[-1] | {"node": self.member}]
-        if self.owners and "owners_option" in self.link.hello:
+        if self.owners:
             value = [b""] if self.owners == "check" and self.method == "put" else params[2:-1]
             params = [*params[:2], *value, params[-1] | {"owners": self.owners}]
         if self.method in TIMED or self.is_relayed():
@@ -161,7 +171,7 @@ class Cluster:
         self.slots = asyncio.Semaphore(IN_FLIGHT_MAX)
         self.numbers = itertools.count()
         self.lines = Lines()
-        self.offered: set[Ask] = set()  # sent, and may yet be declined or follow a declined write
+        self.sent: dict[Ask, None] = {}  # unanswered requests for keys, by position
         self.answered_at = 0.0  # when a node last answered a request
         self.closer: AsyncIterator[None] | None = None
         self.is_closed = False
@@ -303,7 +313,8 @@ class Cluster:
             try:
                 outcome = await self._attempt_owners_first(ask, await self._choose(ask))
             finally:
-                self._leave_line(ask)
+                if self.lines and ask.method in KEYED:
+                    self.lines.leave(ask.key, ask.number)
             if ask.method in KEYED and not ask.searched and lacks_owners(outcome):
                 outcome = await self._search(ask) or outcome
             error, result, sent = outcome
@@ -322,86 +333,114 @@ class Cluster:
 
     async def _attempt_owners_first(self, ask: Ask, node: Node) -> Outcome:
         """A node that reaches too few owners declines, and reports how many it reaches."""
-        if self.lines and ask.method in KEYED and not ask.only and ask.key in self.lines:
-            node, follows = await self._wait_in_line(ask, node)
-            if follows:
-                return await self._attempt(ask, node)
-        if (ask.method not in KEYED or not ask.surveys_left
-                or ask.has_surveyed and asyncio.get_running_loop().time() >= ask.half_time
+        if (ask.method not in KEYED or ask.only
                 or not self.settings.discover and len(ask.nodes) == 1):
             return await self._attempt(ask, node)
-        assert node.link
-        ask.owners = rule = self._owners_rule(ask, node.link)
-        self.offered.add(ask)
-        try:
-            attempt = self._attempt(ask, node)
-            if rule == "check":
-                attempt = self.lines.join(ask.key, ask.number).search(attempt, CHECK_SKIPPED)
-            outcome = error, report, _ = await attempt
-        finally:
-            self.offered.remove(ask)
-        ask.owners = ""
-        if ask.has_overtaken:
-            ask.has_overtaken = False
-            return await self._attempt_owners_first(ask, node)
-        if ask.is_read and not rule and not error:
-            return await self._read_from_owners(ask, report) or outcome
-        if not count_of(report, "owners_needed"):
-            return outcome
-        line = self._reserve_line(ask)
+        while True:
+            follows = False
+            if self.lines and ask.key in self.lines and (
+                    not ask.hedges or ask.number in self.lines[ask.key].numbers):
+                node, follows = await self._wait_in_line(ask, node)
+            assert node.link
+            seeks = not follows and ask.surveys_left > 0 and not (
+                ask.has_surveyed and node.link.loop.time() >= ask.half_time)
+            ask.owners = self._owners_rule(ask, node.link, seeks)
+            if ask.owners == "check":
+                self.lines.join(ask.key, ask.number)
+            elif self.lines:
+                anchor = node.link if follows and not ask.is_read else None
+                self.lines.leave(ask.key, ask.number, anchor)
+            ask.position, ask.has_overtaken, self.sent[ask] = next(self.numbers), False, None
+            try:
+                outcome = error, report, sent = await self._attempt(ask, node)
+            finally:
+                del self.sent[ask]
+            rule, ask.owners = ask.owners, ""
+            if ask.has_overtaken:
+                continue
+            if ask.is_read and seeks and not rule and not error:
+                return await self._read_from_owners(ask, report) or outcome
+            if not rule or not count_of(report, "owners_needed"):
+                return error, report, sent and rule != "check"
+            if rule != "check":
+                self._reserve_lines(ask)
+            await self._take_report(ask, node, report)
+
+    def _owners_rule(self, ask: Ask, link: Link, seeks: bool) -> str:
+        """A read allows a decline only in doubt, because a node serves plain reads in batches.
+        A write always does if the node may yet decline an earlier call of its key."""
+        if "owners_option" not in link.hello:
+            return ""
+        topology = self.directory.topology
+        is_degraded = topology and topology.down or link.hello.get("degraded")
+        is_large = ask.method == "put" and len(ask.params[2]) > RESEND_MAX
+        if seeks and is_large and is_degraded:
+            return "check"
+        if ask.is_read:
+            offers = seeks and (is_degraded or link.is_pinging)
+        else:
+            offers = seeks and not is_large or link.has_offered and any(
+                one.owners in ("first", "next") and one.link is link and one.has_key_of(ask)
+                for one in self.sent)
+        if not offers:
+            return ""
+        rule, link.has_offered = "next" if link.has_offered else "first", True
+        return rule
+
+    def _reserve_lines(self, ask: Ask) -> None:
+        """The node has declined this call. So it has admitted the earlier ones, and treats the
+        later ones as checks if it may decline them. It may serve other reads, which start again."""
+        ask.link.has_offered = False
+        self.lines.join(ask.key, ask.number)
+        for other in self.sent:
+            if other.link is not ask.link or other.owners == "check":
+                continue
+            if other.position < ask.position:
+                other.owners = ""
+            elif other.owners or other.is_read and other.key in self.lines:
+                other.has_overtaken, other.owners = not other.owners, "check"
+                self.lines.join(other.key, other.number)
+                if other.has_overtaken:
+                    other.skip_reply()
+
+    async def _take_report(self, ask: Ask, node: Node, report: dict[str, Any]) -> None:
+        """Chooses the node for the key's line. Writes that `node` has admitted must end first."""
+        line = self.lines[ask.key]
         best: Node | None = node
         if (reached := count_of(report, "owners_reachable")) < report["owners_needed"]:
             ask.link.hello["degraded"] = True
-            best = await line.search(self._survey(ask, node, reached, report.get("region")), None)
+            for other in itertools.takewhile(lambda one: one.position < ask.position, self.sent):
+                if (other.link is ask.link and not other.is_read and other.owners != "check"
+                        and other.has_key_of(ask)):
+                    line.anchors[other.number] = other.link
+            best = await line.survey(ask.number,
+                                     self._survey(ask, node, reached, report.get("region")))
         if line.node in (None, node):
             line.node = best or node
         # One refusal on the owners' side of a partition is no reason to change sides.
         ask.surveys_left = ask.surveys_left - 1 if best else 0
         ask.has_surveyed, ask.tried = True, [node]
-        node, _ = await self._wait_in_line(ask, node)
-        return await self._attempt(ask, node)
-
-    def _owners_rule(self, ask: Ask, link: Link) -> str:
-        """A read allows a decline only in doubt, because a node serves plain reads in batches."""
-        topology = self.directory.topology
-        is_degraded = topology and topology.down or link.hello.get("degraded")
-        if ask.method != "put" or len(ask.params[2]) <= RESEND_MAX:
-            return "first" if is_degraded or link.is_pinging or not ask.is_read else ""
-        if is_degraded and "owners_option" in link.hello:
-            return "check"
-        return "first" if any(one.owners and one.key == ask.key for one in self.offered) else ""
-
-    def _reserve_line(self, ask: Ask) -> Line:
-        """The node declines the key's later writes too, so they keep their place. It may serve the
-        reads behind a write, so those are repeated."""
-        key, line = ask.key, self.lines.get(ask.key)
-        for other in self.offered if not line or ask.number not in line.numbers else ():
-            if (other.params[1] == key[1] and other.params[0] == key[0]
-                    and other.link is ask.link and other.number > ask.number):
-                other.has_overtaken |= other.is_read and not ask.is_read
-                if other.owners or other.has_overtaken:
-                    self.lines.join(key, other.number)
-        return self.lines.join(key, ask.number)
 
     async def _wait_in_line(self, ask: Ask, node: Node) -> tuple[Node, bool]:
-        """Returns the node to ask, and whether a check or survey has chosen it. The caller must
-        send before it yields, because the next call of the key is then free to go."""
+        """Returns the node to ask, and whether the call must stop looking for a better one."""
         line = self.lines.join(ask.key, ask.number)
-        await line.wait(ask.number, ask.half_time)
-        if line.numbers[0] != ask.number:  # The earlier calls must now be sent first.
-            line.interrupt()
-            await line.wait(ask.number, (asyncio.get_running_loop().time() + ask.deadline) / 2)
-        ask.tried[-1] = node = line.node or node
+        if not await line.wait(ask.number, node, ask.half_time):
+            line.hurry(ask.number)
+            for other in self.sent:
+                if other.owners == "check" and other.number < ask.number and other.has_key_of(ask):
+                    other.skip_reply()
+            until = max(ask.deadline, asyncio.get_running_loop().time() + GRACE)
+            if not await line.wait(ask.number, node, until):
+                raise Error("TIMEOUT", f"{ask.method}: an earlier call of this key is still "
+                                       "waiting for a connection; nothing was done")
+        ask.tried[-1] = node = line.anchor_node(ask.number) or line.node or node
         if not node.link:
             ask.tried.pop()
             node = await self._choose(ask)
-        ask.has_surveyed |= node is line.node
-        self._leave_line(ask)
-        return node, node is line.node
-
-    def _leave_line(self, ask: Ask) -> None:
-        if self.lines and ask.method in KEYED:
-            self.lines.leave(ask.key, ask.number)
+            line.node = line.node and node
+        follows = node is line.node or ask.number <= line.hurried
+        ask.has_surveyed |= follows
+        return node, follows
 
     async def _read_from_owners(self, ask: Ask, reply: dict[str, Any]) -> Outcome | None:
         """Repeats a read that needed fallback nodes at a node that reaches more owners, if any."""

@@ -45,6 +45,7 @@ class Link(asyncio.Protocol):
         self.warm_at = 0.0
         self.waiting: dict[int, asyncio.Future[Outcome]] = {}
         self.number = 0
+        self.has_offered = False  # a request that may be declined was sent since the last decline
         self.out = bytearray()
         self.held: list[int] = []  # numbers of the requests in `out`
         self.is_due = False

@@ -1,17 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Keeps the calls of a key in order while one of them looks for the key's owners."""
+"""Keeps the calls of a key in order while one of them looks for the key's owners: see
+"Order of calls" in client/README.md."""
 from __future__ import annotations
 
 import asyncio
 import bisect
 import contextlib
 from collections.abc import Awaitable
-from typing import TypeVar
 
-from quorate._link import Node
+from quorate._link import Link, Node
 
 Key = tuple[bytes, bytes]
-T = TypeVar("T")
 
 
 class Line:
@@ -21,29 +20,48 @@ class Line:
         self.numbers: list[int] = []  # oldest first
         self.node: Node | None = None  # that a check or survey has chosen for them all
         self.moved = asyncio.Event()
-        self.searches: set[asyncio.Timeout] = set()
+        self.anchors: dict[int, Link] = {}  # sent writes: until they end, use no other node
+        self.hurried = -1  # the calls up to this number must be sent without delay
+        self.surveys: dict[int, asyncio.Timeout] = {}
 
-    async def search(self, step: Awaitable[T], default: T) -> T:
-        """Awaits a check or survey. Returns `default` if it is interrupted."""
+    async def survey(self, number: int, step: Awaitable[Node | None]) -> Node | None:
+        """Awaits the survey of a call, until that is hurried."""
         with contextlib.suppress(TimeoutError):
-            async with asyncio.timeout(None) as timeout:
-                self.searches.add(timeout)
+            async with asyncio.timeout(0 if number <= self.hurried else None) as timeout:
+                self.surveys[number] = timeout
                 try:
                     return await step
                 finally:
-                    self.searches.remove(timeout)
-        return default
+                    del self.surveys[number]
+        return None
 
-    def interrupt(self) -> None:
-        for timeout in self.searches:
-            if not timeout.expired():
+    def hurry(self, number: int) -> None:
+        self.hurried = max(self.hurried, number)
+        for other, timeout in self.surveys.items():
+            if other < number and not timeout.expired():
                 timeout.reschedule(0)
+        self.wake()
 
-    async def wait(self, number: int, until: float) -> None:
+    def wake(self) -> None:
+        self.moved.set()
+        self.moved = asyncio.Event()
+
+    def anchor_node(self, number: int) -> Node | None:
+        """The only node to which the call may be sent now, or None if it may use any."""
+        return next((link.node for other, link in self.anchors.items()
+                     if other < number and link.node.link is link), None)
+
+    def blocks(self, number: int, node: Node) -> bool:
+        return self.numbers[0] != number or (
+            number > self.hurried and self.anchor_node(number) not in (None, self.node or node))
+
+    async def wait(self, number: int, node: Node, until: float) -> bool:
+        """Returns whether it is the call's turn. `node` is its own choice."""
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout_at(until):
-                while self.numbers[0] != number:
+                while self.blocks(number, node):
                     await self.moved.wait()
+        return not self.blocks(number, node)
 
 
 class Lines(dict[Key, Line]):
@@ -53,13 +71,22 @@ class Lines(dict[Key, Line]):
         line = self.setdefault(key, Line())
         if number not in line.numbers:
             bisect.insort(line.numbers, number)
+        line.anchors.pop(number, None)
         return line
 
-    def leave(self, key: Key, number: int) -> None:
-        line = self.get(key)
-        if line and number in line.numbers:
+    def leave(self, key: Key, number: int, anchor: Link | None = None) -> None:
+        """The call is being sent, or its attempt has ended."""
+        if not (line := self.get(key)):
+            return
+        if number in line.numbers:
             line.numbers.remove(number)
-            line.moved.set()
-            line.moved = asyncio.Event()
-            if not line.numbers:
+            line.wake()
+        if anchor:
+            line.anchors[number] = anchor
+        elif line.anchors.pop(number, None) and line.numbers and not line.anchor_node(
+                line.numbers[0]):
+            line.wake()
+        if not line.numbers:
+            line.node = None
+            if not line.anchors:
                 del self[key]

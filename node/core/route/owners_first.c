@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 // Only the node that the client has contacted decides, before it forwards or stores anything. An
 // admitted request is an ordinary one, and uses fallback nodes if owners fail later.
+//
+// Two rules let a client keep pipelined requests in order. The node declines a request only on
+// arrival, so declines are sent in order. After a decline, it declines every OWNERS_NEXT request of
+// that connection, until the client shows with OWNERS_FIRST that it has noticed.
 #include "node/core/route/owners_first.h"
 
-#include "base/rng.h"
 #include "node/core/bucket/bucket.h"
 #include "node/core/quorum/guest.h"
 #include "node/core/quorum/levels.h"
-#include "node/core/route/state.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/park.h"
 #include "node/core/runtime/peers.h"
@@ -53,10 +55,19 @@ static struct owner_counts owners_count(const struct node *node, uint32_t shard,
     return counts;
 }
 
+bool owners_first_follows_decline(const struct node *node, const struct request *request)
+{
+    const struct event *arrival = node->uncounted;
+
+    return request->owners == OWNERS_NEXT && arrival && arrival->is_declining &&
+           *arrival->is_declining;
+}
+
 static bool offer_admit(struct node *node, const struct origin *origin,
                         const struct request *request, uint32_t shard)
 {
-    bool is_check = request->owners == OWNERS_CHECK;
+    bool must_report =
+        request->owners == OWNERS_CHECK || owners_first_follows_decline(node, request);
     bool is_deaf = owners_unheard(node, shard); // even a strict request would then time out
     struct bucket_properties bucket;
     struct owner_counts counts;
@@ -64,22 +75,22 @@ static bool offer_admit(struct node *node, const struct origin *origin,
     uint64_t waits_for;
     int level;
 
-    if (!is_check && !is_deaf &&
+    if (!must_report && !is_deaf &&
         (!guests_allowed(node, request->strict) || request_is_led(request) ||
          owners_reachable(node, shard) == replicas_count(node)))
         return true;
-    // The bucket's level may be `local`. Other requests wait in locality_admit, and return here.
+    // The bucket's level may be `local`. Only a check can wait to learn that.
     if (cluster_has_regions(node) &&
-        bucket_lookup(node, request->bucket, &bucket, &waits_for) == ERR_AGAIN) {
-        if (is_check)
-            park_request(node, origin, request, waits_for);
-        return !is_check;
+        bucket_lookup(node, request->bucket, &bucket, &waits_for) == ERR_AGAIN &&
+        request->owners == OWNERS_CHECK) {
+        park_request(node, origin, request, waits_for);
+        return false;
     }
     bucket = *bucket_last_known(node, request->bucket);
     level = method_writes(request->method) ? level_pick(request->w, bucket.w, LEVEL_QUORUM)
                                            : level_pick(request->r, bucket.r, LEVEL_QUORUM);
     counts = owners_count(node, shard, level);
-    if (!is_check && ((bucket.strict && !is_deaf) || counts.reachable == counts.needed))
+    if (!must_report && ((bucket.strict && !is_deaf) || counts.reachable == counts.needed))
         return true;
     reply = reply_new(node, request->method);
     reply->err = ERR_UNAVAILABLE;
@@ -94,47 +105,20 @@ static bool offer_admit(struct node *node, const struct origin *origin,
     return false;
 }
 
-// The counts are equal, because the client need not look for another node.
-static void follower_decline(struct node *node, const struct origin *origin,
-                             const struct request *request, uint32_t shard)
-{
-    struct reply *reply = reply_new(node, request->method);
-
-    reply->err = ERR_UNAVAILABLE;
-    reply->owners.needed = reply->owners.reachable = MAX(owners_reachable(node, shard), 1);
-    reply->text = slice_of_text(arena_text(
-        &node->arena,
-        "%s: this write could overtake one that %s has declined: nothing was done; send it again "
-        "without the owners option",
-        method_title(request->method), node->settings.self.name));
-    reply_send(node, origin, reply);
-}
-
-// A client may have pipelined further writes of the key before it learns of a decline. They are
-// declined too, whatever their level, until the client sends one without the option.
 bool owners_first_admit(struct node *node, const struct origin *origin,
-                        const struct request *request, const struct key *key)
+                        const struct request *request, uint32_t shard)
 {
-    enum { REMEMBER_US = 2000000 };
-    uint64_t tag = rng_mix(key->low + origin->client_port);
-    struct declined_write *slot = &node->route->declined[tag % DECLINED_SLOTS];
-    bool is_live = node->now_us < slot->until_us;
+    const struct event *arrival = node->uncounted;
+    bool is_admitted;
 
-    if (request->owners == OWNERS_CHECK || !method_writes(request->method))
-        return offer_admit(node, origin, request, key->shard);
-    if (request->owners && !offer_admit(node, origin, request, key->shard)) {
-        slot->tag = is_live && slot->tag != tag ? 0 : tag;
-        slot->until_us = node->now_us + REMEMBER_US;
-        return false;
-    }
-    // A restarted request has been counted, and may be older than the declined write.
-    if (!is_live || !node->uncounted || (slot->tag && slot->tag != tag))
+    if (request->owners == OWNERS_CHECK)
+        return offer_admit(node, origin, request, shard);
+    if (!arrival)
         return true;
-    if (request->owners)
-        follower_decline(node, origin, request, key->shard);
-    else if (slot->tag)
-        slot->until_us = 0;
-    return !request->owners;
+    is_admitted = offer_admit(node, origin, request, shard);
+    if (arrival->is_declining)
+        *arrival->is_declining = !is_admitted;
+    return is_admitted;
 }
 
 int unheard_refusal(struct node *node, const struct request *request, uint32_t shard,

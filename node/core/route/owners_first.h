@@ -6,10 +6,12 @@
 #include "node/core/runtime/machine.h"
 
 // Returns whether a client's request with this option is to be executed. If not, it has been
-// answered with the number of reachable owners, or waits for its bucket's properties.
-// It must also see the writes without the option, which it always admits.
+// answered with a report, or is a check that waits for its bucket's properties.
 bool owners_first_admit(struct node *node, const struct origin *origin,
-                        const struct request *request, const struct key *key);
+                        const struct request *request, uint32_t shard);
+
+// Such a request must not wait before owners_first_admit. Its client relies on it never running.
+bool owners_first_follows_decline(const struct node *node, const struct request *request);
 
 // A node that hears from no other owner refuses conditional requests that lack the option at
 // once, which leaves the client time to ask another node.

@@ -33,14 +33,6 @@ struct hold {
     uint64_t trail_until_us[HOLD_TRAILS]; // see hold_follows_write
 };
 
-enum { DECLINED_SLOTS = 1024 };
-
-// A write that this node has declined, and that its client has not sent again.
-struct declined_write {
-    uint64_t until_us;
-    uint64_t tag; // a hash of the key and the connection; 0 after a collision, which matches all
-};
-
 struct route_state {
     uint64_t unlinked_until_us; // until when a member without a link counts as running
     bool knows_phase;           // its peers have had the time to say that they avoid it
@@ -58,8 +50,7 @@ struct route_state {
     uint64_t work, busy_until_us; // the replicas' reads and writes; when the node counts as idle
     uint64_t log_end;             // at the last upkeep
     struct table region_locks;    // by the ticket of their program, plus one
-    struct declined_write declined[DECLINED_SLOTS];
-    uint64_t next_scan_us; // see succession_tick
+    uint64_t next_scan_us;        // see succession_tick
 };
 
 #endif

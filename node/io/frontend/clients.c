@@ -19,6 +19,7 @@ struct conn {
     struct port_conn base;
     struct rpc_scan scan;
     bool has_heard;    // that this node stops
+    bool is_declining; // see struct event
     uint32_t login_id; // of the request; nothing is read until it is answered
 };
 
@@ -96,8 +97,10 @@ static void send_got(struct conn *conn, const struct quick_get *get)
 
 static void start_request(struct conn *conn, struct wire_request *wire)
 {
-    struct event event = {
-        .kind = EVENT_REQUEST, .request = &wire->request, .who = login_identity(&conn->base.user)};
+    struct event event = {.kind = EVENT_REQUEST,
+                          .request = &wire->request,
+                          .who = login_identity(&conn->base.user),
+                          .is_declining = &conn->is_declining};
 
     // For --replace. A node certificate would also obtain the topology on the peer port.
     if (wire->request.method == METHOD_TOPOLOGY)

@@ -108,12 +108,19 @@ static uint64_t ticket_add(struct frontend *frontend, uint32_t node,
 uint64_t frontend_ask(struct frontend *frontend, uint32_t node,
                       const struct frontend_question *question)
 {
+    return frontend_ask_native(frontend, node, question, NULL);
+}
+
+uint64_t frontend_ask_native(struct frontend *frontend, uint32_t node,
+                             const struct frontend_question *question, bool *is_declining)
+{
     struct event event = {.kind = EVENT_REQUEST,
                           .ticket = ticket_add(frontend, node, question),
                           .request = question->request,
                           .requester = &client,
                           .who = question->who};
 
+    event.is_declining = is_declining;
     host_step(frontend->setup.sim, node, &event);
     return event.ticket;
 }

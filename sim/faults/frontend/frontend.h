@@ -121,6 +121,10 @@ struct frontend_question {
 uint64_t frontend_ask(struct frontend *frontend, uint32_t node,
                       const struct frontend_question *question);
 
+// The same for a native connection, which keeps `is_declining` for the node (struct event).
+uint64_t frontend_ask_native(struct frontend *frontend, uint32_t node,
+                             const struct frontend_question *question, bool *is_declining);
+
 // Offers a batch of gets, each with a question that has no request. Only held gets are answered
 // through their questions.
 void frontend_get(struct frontend *frontend, uint32_t node, struct quick_get *gets,

@@ -24,7 +24,8 @@ struct call {
     struct library *all;
     uint32_t timeout_ms;
     uint32_t effects; // replies of nodes by which the put has or may have applied
-    bool was_read;
+    uint32_t arrival; // when the put last reached a node, counted in arrivals
+    bool was_read, was_refused;
     // the result
     bool is_done, is_unknown, is_found;
     int err;
@@ -36,7 +37,8 @@ struct library {
     struct sim *sim;
     struct socket_client clients[CLIENTS_MAX];
     struct call calls[CALLS_MAX]; // from 1
-    uint32_t call_count;
+    uint32_t call_count, arrivals;
+    bool is_pipelining;
 };
 
 static uint32_t draw(struct library *all, uint32_t below)
@@ -46,8 +48,17 @@ static uint32_t draw(struct library *all, uint32_t below)
 
 static void put_answered(struct sockets *sockets, uint64_t tag, const struct reply *reply)
 {
-    ((struct library *)sockets)->calls[tag].effects +=
-        !reply->err || err_outcome_unknown(reply->err);
+    struct call *call = &((struct library *)sockets)->calls[tag];
+
+    call->effects += !reply->err || err_outcome_unknown(reply->err);
+    call->was_refused |= reply->err && !reply->owners.needed;
+}
+
+static void put_arrived(struct sockets *sockets, uint64_t tag)
+{
+    struct library *all = (struct library *)sockets;
+
+    all->calls[tag].arrival = ++all->arrivals;
 }
 
 static void counts_check(struct library *all, const struct quorate_result *result)
@@ -97,9 +108,9 @@ static struct call *call_start(struct library *all, uint64_t client, enum method
                                uint32_t key)
 {
     struct call *call = &all->calls[++all->call_count];
-    bool varies = all->sockets.is_faulty;
-    struct ask ask =
-        ask_of(method, varies && !draw(all, 4) ? 1 + draw(all, 300) : TIMEOUT_MS_DEFAULT);
+    bool varies = all->sockets.is_faulty || all->is_pipelining;
+    uint32_t long_ms = all->sockets.stall_tag ? TIMEOUT_MS_MAX : TIMEOUT_MS_DEFAULT;
+    struct ask ask = ask_of(method, varies && !draw(all, 4) ? 1 + draw(all, 300) : long_ms);
     struct buffer value = {0};
     char name[16];
 
@@ -221,6 +232,50 @@ static uint64_t owners_side(struct library *all, const struct node *node, uint32
     return lead > 0 ? side : lead < 0 ? ~side : 0;
 }
 
+// A new client with one endpoint sends them all on one connection. Returns the first.
+static const struct call *pipeline_start(struct library *all, uint64_t nodes, uint32_t key)
+{
+    enum { PUTS = 6 };
+
+    sockets_reopen(&all->sockets, &all->clients[1], nodes & -nodes);
+    all->is_pipelining = true;
+    for (uint32_t i = 0; i < PUTS; i++)
+        (void)call_start(all, 1, METHOD_PUT, key);
+    all->is_pipelining = false;
+    return &all->calls[all->call_count + 1 - PUTS];
+}
+
+// A put loses its place if it is retried after an error, but not after a decline.
+static void pipeline_check(struct library *all, const struct call *call)
+{
+    uint32_t arrival = 0;
+
+    for (; call <= &all->calls[all->call_count]; call++) {
+        while (!call->is_done)
+            sim_run(all->sim, sim_now_us(all->sim) + PAUSE_US);
+        if (call->err || call->was_refused)
+            continue;
+        if (call->arrival < arrival)
+            complain(all, "the put of call %td has overtaken an earlier one", call - all->calls);
+        arrival = call->arrival;
+    }
+    sockets_reopen(&all->sockets, &all->clients[1], 0);
+}
+
+// The partition heals while the connection stalls between a declined put and the next.
+static void healing_check(struct library *all, uint64_t members, uint64_t right, uint32_t key)
+{
+    enum { STALL_US = 3000000 };
+    const struct call *first;
+
+    all->sockets.stall_tag = all->call_count + 1;
+    first = pipeline_start(all, members & ~right ? members & ~right : members, key);
+    sim_run(all->sim, sim_now_us(all->sim) + STALL_US);
+    partition_set(all, members, 0);
+    sockets_resume(&all->sockets);
+    pipeline_check(all, first);
+}
+
 static void partition_check(struct library *all, const struct node *node, uint64_t members)
 {
     enum { PAIRS = 16 };
@@ -244,8 +299,10 @@ static void partition_check(struct library *all, const struct node *node, uint64
         if (!draw(all, 4))
             sockets_reopen(&all->sockets, all->clients,
                            draw(all, 2) ? members : members & -members);
+        if (members & ~right && !draw(all, 4))
+            pipeline_check(all, pipeline_start(all, members & ~right, key));
     }
-    partition_set(all, members, 0);
+    healing_check(all, members, owners_side(all, node, KEYS, side), KEYS);
 }
 
 static void silence_check(struct library *all, uint64_t members)
@@ -301,7 +358,8 @@ static void *create(struct frontend *frontend)
     struct library *all = memory_new(sizeof *all);
 
     check(frontend->setup.clients <= CLIENTS_MAX);
-    all->sockets = (struct sockets){.frontend = frontend, .put_answered = put_answered};
+    all->sockets = (struct sockets){
+        .frontend = frontend, .put_answered = put_answered, .put_arrived = put_arrived};
     all->sim = frontend->setup.sim;
     rng_init(&all->sockets.rng, rng_mix(frontend->setup.seed) ^ 0xc11e);
     return all;

@@ -15,7 +15,7 @@ struct connection {
     struct sockets *sockets;
     struct link *link;
     uint32_t node;
-    bool is_closed, is_reset, is_old;
+    bool is_closed, is_reset, is_old, is_declining;
     struct buffer output, to_node, to_client;
     size_t arrived; // of to_client
     uint64_t handed;
@@ -53,7 +53,7 @@ static void client_receives(void *data, uint64_t size)
     struct link *link = conn->link;
     size_t taken;
 
-    if (!event_begin(conn))
+    if (conn == conn->sockets->stalled || !event_begin(conn))
         return;
     if (conn->is_reset) {
         link_fail(link, link->state < LINK_GREETING ? ERR_CONNECT : ERR_CLOSED, "reset");
@@ -118,22 +118,26 @@ static void frame_serve(struct connection *conn, struct slice frame)
     struct wire_decoder decoder = {0};
     struct wire_request wire;
     struct reader value;
+    uint64_t tag;
 
     check(request_decode(frame, &decoder, &wire) == 0 && !wire.refused);
     value = reader_of(request_write(&wire.request)->value);
-    if (reader_left(&value))
+    tag = reader_u32(&value);
+    if (tag) {
         wire.request.write.value.size = sizeof(uint32_t);
+        conn->sockets->put_arrived(conn->sockets, tag);
+        if (tag == conn->sockets->stall_tag)
+            conn->sockets->stalled = conn;
+    }
     if (conn->is_old && wire.request.owners)
         node_replies(conn, wire.id,
                      &(struct reply){.method = wire.request.method, .err = ERR_INVALID});
     else
-        (void)frontend_ask(
+        (void)frontend_ask_native(
             conn->sockets->frontend, conn->node,
-            &(struct frontend_question){&wire.request,
-                                        {.is_node = true},
-                                        node_replies,
-                                        conn,
-                                        (uint64_t)reader_u32(&value) << 32 | wire.id});
+            &(struct frontend_question){
+                &wire.request, {.is_node = true}, node_replies, conn, tag << 32 | wire.id},
+            &conn->is_declining);
     wire_decoder_done(&decoder);
 }
 
@@ -145,7 +149,8 @@ static void node_receives(void *data, uint64_t is_new)
 
     conn->is_reset |= !host_node(sim_of(conn->sockets), conn->node);
     rpc_scan_init(&scan, REPLY_FRAME_MAX, REQUEST_VALUES_MAX);
-    while (!conn->is_reset && rpc_scan_more(&scan, buffer_slice(&conn->to_node), &size) == 0) {
+    while (!conn->is_reset && conn != conn->sockets->stalled &&
+           rpc_scan_more(&scan, buffer_slice(&conn->to_node), &size) == 0) {
         frame_serve(conn, slice_of(conn->to_node.data, size));
         buffer_drop(&conn->to_node, size);
     }
@@ -165,6 +170,17 @@ static void flush(void *data, uint64_t unused)
     conn->output.size = 0;
     frontend_send(conn->sockets->frontend, conn->node,
                   (struct frontend_call){node_receives, conn, false});
+}
+
+void sockets_resume(struct sockets *sockets)
+{
+    struct connection *conn = sockets->stalled;
+
+    sockets->stall_tag = 0;
+    sockets->stalled = NULL;
+    if (conn)
+        frontend_send(sockets->frontend, conn->node,
+                      (struct frontend_call){node_receives, conn, true});
 }
 
 // ---- the client's actions -----------------------------------------------------------------------

@@ -13,7 +13,10 @@ struct sockets {
     uint64_t old_nodes; // that lack the option `owners`, a bit for each
     // Sees each reply of a node to a put, even a lost one. `tag` is the number in its value.
     void (*put_answered)(struct sockets *sockets, uint64_t tag, const struct reply *reply);
+    void (*put_arrived)(struct sockets *sockets, uint64_t tag);
     struct table connections; // by number; they stay until the end of the run
+    uint64_t stall_tag;       // after this put, its connection carries nothing until sockets_resume
+    struct connection *stalled;
 };
 
 struct socket_client {
@@ -30,6 +33,7 @@ void sockets_call(struct socket_client *client, struct ask ask, struct quorate_d
 struct slice sockets_pad(struct sockets *sockets, struct buffer *value);
 
 uint32_t sockets_node_at(const struct sockets *sockets, const char *address);
+void sockets_resume(struct sockets *sockets);
 void sockets_crashed(struct sockets *sockets, uint32_t node);
 void sockets_done(struct sockets *sockets); // its clients must be closed
 

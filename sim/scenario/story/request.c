@@ -306,7 +306,7 @@ static enum owners_rule owners_read(struct stage *stage, const char *word)
         if (strcmp(word, owners_rule_names[i]) == 0)
             return (enum owners_rule)i;
     }
-    stage_wrong(stage, "owners=any, first or check, not %s", word);
+    stage_wrong(stage, "owners=any, first, next or check, not %s", word);
     return OWNERS_ANY;
 }
 
@@ -403,10 +403,13 @@ static struct asked *ask(struct stage *stage, struct phrase *words, const struct
         return NULL;
     asked->shows_fallbacks = phrase_value(words, "owners", NULL) != NULL;
     capture_request(stage, asked, request);
-    if (request->lock.mode && host_node(stage->sim, node)) // the client protocol has no locks
-        host_step(
-            stage->sim, node,
-            &(struct event){.kind = EVENT_REQUEST, .ticket = asked->ticket, .request = request});
+    // The client protocol has no locks, and sim_ask has no connections.
+    if ((request->lock.mode || request->owners) && host_node(stage->sim, node))
+        host_step(stage->sim, node,
+                  &(struct event){.kind = EVENT_REQUEST,
+                                  .ticket = asked->ticket,
+                                  .request = request,
+                                  .is_declining = &stage->is_declining[node]});
     else
         sim_ask(stage->sim, node, asked->ticket, request);
     return asked;

@@ -105,6 +105,8 @@ struct stage {
     bool trace;        // all that happens is told, in the order of time
     uint64_t began_us; // of the command
     char wrong[200];   // what is wrong with the script
+
+    bool is_declining[STAGE_NODES_MAX]; // the requests to each node share a connection
 };
 
 // Runs more commands, as scenario_run does. A stage begins as zeroed memory from the heap.

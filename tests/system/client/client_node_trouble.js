@@ -575,6 +575,55 @@ for (const [name, degraded, ...reached] of [['idle', false, 2], ['check', true, 
     }, { timeout: 20000 });
 }
 
+const sleep = (ms) => new Promise((resolve) => { setTimeout(resolve, ms); });
+
+// The first node declines only the put of two bytes. Each node is slow to execute an earlier put.
+for (const [name, sizes, later] of [['admitted', [1, 2], []], ['moved', [2], [3]]]) {
+    const [sides, served] = [[reaching(1), reaching(2)], []];
+    withNodes(`no write overtakes one that was ${name} for owners`, sides, async (client) => {
+        const put = (size) => client.put('k', Buffer.alloc(size));
+        let others;
+        await connect(client, sides);
+        sides.forEach((node, side) => {
+            node.answer = async (method, [, , { length }, { owners }], { say }) => {
+                if (owners === 'check' || owners && length === 2) {
+                    say('UNAVAILABLE declined', { owners_reachable: side + 1, owners_needed: 2 });
+                    return;
+                }
+                if (length === sizes[0]) {
+                    others = later.map(put);
+                    await sleep(200);
+                }
+                served.push(length);
+                say(null, written);
+            };
+        });
+        await Promise.all(sizes.map(put));
+        await Promise.all(others);
+        assert.deepStrictEqual(served, [...sizes, ...later]);
+    }, { timeout: 20000 });
+}
+
+withNodes('a short call does not overtake a late report of owners', [
+    reaching(1),
+], async (client, [node]) => {
+    const { answer } = node;
+    node.answer = (method, params, how) => (
+        params[2].length === 2 && params[3].owners ? undefined : answer(method, params, how));
+    await Promise.all([client.put('k', '1'), client.put('k', '22'),
+        client.put('k', '333', { timeout: 2000 })]);
+    assert.deepStrictEqual(node.served, [1, 2, 3]);
+}, { timeout: 20000 });
+
+withNodes('a lost check of owners is no unknown outcome', [reaching(2)], async (client, [node]) => {
+    node.onCheck = () => {
+        node.onCheck = null;
+        node.sockets.forEach((socket) => socket.destroy());
+    };
+    await client.put('k', Buffer.alloc(100000));
+    assert.deepStrictEqual(node.served, [100000]);
+}, { timeout: 20000 });
+
 // ---- arguments ----------------------------------------------------------------------------------
 
 withNodes('bad arguments are refused with a sentence', [

@@ -322,6 +322,58 @@ class Trouble(unittest.TestCase):
             asyncio.run(calls())
             self.assertEqual([call for _, call in served], [100000, 1, 3])
 
+    def test_owners_change_waits_for_earlier_writes(self) -> None:
+        def execute(guest: socket.socket, number: int, size: int) -> None:
+            served.append(size)
+            answer(guest, number, None, DONE)
+
+        def handler(fake: Fake, guest: socket.socket, number: int, _method: str) -> None:
+            size, rule = len(fake.params[2]), fake.params[-1].get("owners")
+            if rule == "check" or rule and size == 2:
+                answer(guest, number, "UNAVAILABLE declined",
+                       {"owners_reachable": fakes.index(fake) + 1, "owners_needed": 2})
+            elif size == 2 and fake is fakes[1]:
+                moved.set()
+                time.sleep(0.1)
+                execute(guest, number, size)
+            elif size == 1:
+                threading.Timer(0.3, execute, (guest, number, size)).start()
+            else:
+                execute(guest, number, size)
+
+        async def calls() -> None:
+            async with quorate.AsyncClient([one.address for one in fakes], timeout=20) as client:
+                first = asyncio.gather(client.put("k", "1"), client.put("k", "22"))
+                self.assertTrue(await asyncio.to_thread(moved.wait, 20))
+                await asyncio.gather(first, *(client.put("k", "333") for _ in range(10)))
+
+        (fakes, served), moved = self.sides(1, 2), threading.Event()
+        fakes[0].handler = fakes[1].handler = handler
+        asyncio.run(calls())
+        self.assertEqual(served, [1, 2] + [3] * 10)
+
+    def test_owners_report_that_is_late_is_not_overtaken(self) -> None:
+        def handler(fake: Fake, *others: Any) -> None:
+            if fake.params[2] != b"22" or "owners" not in fake.params[-1]:
+                usual(fake, *others)
+
+        async def calls() -> None:
+            async with quorate.AsyncClient(fakes[0].address, timeout=20) as client:
+                await asyncio.gather(client.put("k", "1"), client.put("k", "22"),
+                                     client.put("k", "333", timeout=2))
+
+        fakes, served = self.sides(1)
+        usual, fakes[0].handler = fakes[0].handler, handler
+        asyncio.run(calls())
+        self.assertEqual([call for _, call in served], [1, 2, 3])
+
+    def test_owners_check_that_is_lost_is_repeated(self) -> None:
+        fakes, served = self.sides(2)
+        usual = fakes[0].handler
+        fakes[0].handler = lambda *args: (usual if fakes[0].asked[1:] else hang_up)(*args)
+        self.client(fakes, timeout=20).put("k", bytes(100000))
+        self.assertEqual(served, [(2, 100000)])
+
     def test_cancelled_calls_leave_the_lock_free(self) -> None:
         def store(fake: Fake, guest: socket.socket, number: int, method: str) -> None:
             if method == "put":

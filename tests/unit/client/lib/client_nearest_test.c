@@ -261,12 +261,12 @@ static void held_calls_keep_their_order(void **state)
     asker_close(&asker);
 }
 
-// Declines puts, but would serve a get.
+// Declines whatever it may.
 static void answer_declining(struct guest *guest, const struct wire_request *wire)
 {
-    if (wire->request.method == METHOD_PUT && wire->request.owners)
+    if (wire->request.owners)
         guest_reply(guest, wire->id,
-                    &(struct reply){.method = METHOD_PUT,
+                    &(struct reply){.method = wire->request.method,
                                     .err = QUORATE_UNAVAILABLE,
                                     .owners = {.reachable = 1, .needed = 2}});
     else
@@ -347,6 +347,71 @@ static void a_call_that_stops_waiting_sends_the_earlier_ones_first(void **state)
     asker_close(&asker);
 }
 
+// Its decline of a large put never arrives.
+static void answer_one_decline(struct guest *guest, const struct wire_request *wire)
+{
+    if (!wire->request.owners || wire->request.write.value.size == 1)
+        answer_declining(guest, wire);
+}
+
+static void a_short_call_does_not_overtake_a_late_decline(void **state)
+{
+    struct asker asker;
+
+    (void)state;
+    asker_open(&asker, answer_one_decline);
+    asker.fakes[0].greet = greet_healthy;
+    pipeline_check(&asker, "sL.!", "sLs");
+    asker_close(&asker);
+}
+
+// Executes a large put only when another put follows it without the option.
+static void answer_large_late(struct guest *guest, const struct wire_request *wire)
+{
+    static struct wire_request large;
+
+    if (request_write(&wire->request)->value.size > 99) {
+        large = *wire;
+        buffer_add_u8(&arrivals, 'a');
+        return;
+    }
+    if (wire->request.method == METHOD_PUT && !wire->request.owners)
+        answer_degraded(guest, &large);
+    answer_declining(guest, wire);
+}
+
+static void greet_avoided(struct guest *guest, const struct wire_request *wire)
+{
+    guest_reply(guest, wire->id,
+                &(struct reply){.method = METHOD_PING,
+                                .owners_option = true,
+                                .status = &(struct status){.avoid = AVOID_CUT_OFF}});
+}
+
+static void a_declined_put_stays_behind_an_admitted_one(void **state)
+{
+    static const char value[100];
+    struct asker asker;
+    char endpoints[80];
+
+    (void)state;
+    asker_open(&asker, answer_large_late);
+    asker.fakes[0].greet = greet_healthy;
+    fake_open(&asker.fakes[1], &asker.loop, answer_degraded);
+    asker.fakes[1].greet = greet_avoided;
+    (void)snprintf(endpoints, sizeof endpoints, "%s,%s", asker.fakes[0].address,
+                   asker.fakes[1].address);
+    asker_reopen(&asker, endpoints, &(struct quorate_client_options){.no_routing = true});
+    quorate_put_start(
+        asker.client, quorate_key("b", "k"), (struct quorate_bytes){value, sizeof value},
+        &(struct quorate_put_options){.timeout_ms = 10000}, quorate_done(asker_done, &asker));
+    while (!arrivals.size)
+        (void)uv_run(&asker.loop, UV_RUN_ONCE);
+    client_site(asker.client, asker.fakes[1].address)->failures = 1; // worse than a silent node
+    pipeline_check(&asker, "!", "acLs");
+    asker_close(&asker);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -357,6 +422,8 @@ int main(void)
         cmocka_unit_test(held_calls_keep_their_order),
         cmocka_unit_test(a_call_follows_a_declined_put),
         cmocka_unit_test(sent_calls_follow_a_declined_put),
+        cmocka_unit_test(a_short_call_does_not_overtake_a_late_decline),
+        cmocka_unit_test(a_declined_put_stays_behind_an_admitted_one),
         cmocka_unit_test(an_idle_client_sends_no_check),
         cmocka_unit_test(a_call_that_stops_waiting_sends_the_earlier_ones_first),
         cmocka_unit_test(an_owner_is_avoided_while_it_asks_for_that),

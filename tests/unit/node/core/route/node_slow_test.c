@@ -123,6 +123,7 @@ static void ask(uint32_t node, enum method method, uint64_t key)
     if (method == METHOD_PUT) {
         request.w = play.level;
         request.owners = play.wants_owners ? OWNERS_FIRST : 0;
+        event.who.is_node = !play.wants_owners; // only a client is declined
         request.write.blind = BLIND_OVERWRITE;
         request.write.value = buffer_slice(&value);
     }
