@@ -65,6 +65,17 @@ void reload_tunables(const struct settings *settings, struct node_settings *to)
     to->slow_us = settings->slow_ms * 1000;
 }
 
+// Scripts wait for the line that lists these settings, so those added after 0.7 come last.
+static void reloaded_add(const struct settings *fresh, bool are_new, struct buffer *text)
+{
+    for (const struct option_row *row = settings_table; row->text; row++) {
+        if (!row->reloads || (row->later > 7) != are_new)
+            continue;
+        buffer_add_format(text, "%s%s = ", text->size ? ", " : "", row->name);
+        settings_add_value(fresh, row, text);
+    }
+}
+
 static void apply(const struct reload *reload, const struct settings *fresh)
 {
     struct node *node = reload->loop->turn.node;
@@ -79,12 +90,8 @@ static void apply(const struct reload *reload, const struct settings *fresh)
         node_retune(node, &changed);
         directory_retune(fresh, reload->settings->processes.count, reload->loop->turn.store);
     }
-    for (const struct option_row *row = settings_table; row->text; row++) {
-        if (!row->reloads)
-            continue;
-        buffer_add_format(&text, "%s%s = ", text.size ? ", " : "", row->name);
-        settings_add_value(fresh, row, &text);
-    }
+    reloaded_add(fresh, false, &text);
+    reloaded_add(fresh, true, &text);
     log_always("SIGHUP: reloaded %s: %.*s", reload->settings->config, (int)text.size,
                (const char *)text.data);
     buffer_done(&text);
