@@ -15,6 +15,9 @@
 // it expires. It therefore reads first too, in plain buckets as well, and so does a blind delete
 // there. These writes fail with their read only if they are strict.
 //
+// Clients change their coordinator when a slow node steps aside or returns. A blind overwrite then
+// reads in the same way, or a client's previous write could become a sibling.
+//
 // Every write that a majority has acknowledged is in the shard clock of some owner in any other
 // majority. A removal therefore reads only those clocks, and joins them into its causal context:
 //
@@ -439,6 +442,20 @@ static bool wants_type(const struct node *node, const struct request *request,
            r > (int)replicas / 2;
 }
 
+// A slow node does not read: no client is moving to it, and the read would double its delay.
+static bool may_follow_verdict(const struct node *node, const struct request *request,
+                               const struct key *key, const struct bucket_properties *properties)
+{
+    if ((node->now_us >= node->avoided_until_us && node->now_us >= node->rerouted_until_us) ||
+        node->counts.avoid != AVOID_NONE)
+        return false;
+    return request->method == METHOD_PUT && request->write.blind == BLIND_OVERWRITE &&
+           properties->conflict != CONFLICT_LWW && !bucket_class_of(key->bucket)->is_reserved &&
+           !bucket_is_typed(key->bucket) && node_holds(node, key->shard) &&
+           level_resolve(level_pick(request->w, properties->w, LEVEL_QUORUM),
+                         replicas_count(node)) > 1;
+}
+
 static enum removal_read removal_read_of(const struct node *node, const struct request *request,
                                          const struct key *key,
                                          const struct bucket_properties *properties)
@@ -449,6 +466,9 @@ static enum removal_read removal_read_of(const struct node *node, const struct r
 
     if (request->write.has_token)
         return REMOVAL_READ_NONE;
+    if (may_follow_verdict(node, request, key, properties) &&
+        !wants_majority(node, request, key, properties))
+        return REMOVAL_READ_OPTIONAL;
     if (!wants_majority(node, request, key, properties))
         return is_strict && wants_type(node, request, properties) ? REMOVAL_READ_TYPE
                                                                   : REMOVAL_READ_NONE;

@@ -20,6 +20,7 @@ static struct play {
     struct sim_settings settings;
     uint32_t leader, other; // of the only shard
     uint32_t deaf;          // a bit for each node that receives no message
+    uint32_t skipped;       // the same for applies
     uint32_t apart_us[NODES_MAX * NODES_MAX];
     uint64_t requests, replies, failures, unknown, stale, pulses, forwards;
     const char *bucket;
@@ -51,7 +52,7 @@ static bool drops(void *data, uint32_t from, uint32_t to, const struct message *
     (void)data;
     play.pulses += message->kind == MESSAGE_SUCCESSION;
     play.forwards += message->kind == MESSAGE_FORWARD;
-    return play.deaf >> to & 1 ||
+    return play.deaf >> to & 1 || (play.skipped >> to & 1 && message->kind == MESSAGE_APPLY) ||
            (play.loses_applies && from == play.leader && message->kind == MESSAGE_APPLY);
 }
 
@@ -425,6 +426,33 @@ static void a_return_waits_for_a_late_answer_but_not_for_ever(void **state)
     assert_false(node_at(play.leader)->is_aside);
 }
 
+// The next coordinator never receives the write of the previous one.
+static void overwrite_through(uint32_t previous, uint32_t next)
+{
+    play.skipped = 1U << next;
+    repeat(put, previous, 30, 30);
+    play.skipped = 0;
+    repeat(put, next, 30, 30);
+    repeat(get, next, 10, 10);
+    assert_int_equal(play.replies, play.requests);
+    assert_int_equal(play.failures, 0);
+    assert_int_equal(play.stale, 0);
+}
+
+static void a_lagging_coordinator_leaves_no_sibling(void **state)
+{
+    (void)state;
+    play.bucket = "plain";
+    begin();
+    node_force_slow(node_at(play.leader), UINT64_C(1000) * MS);
+    while (!node_avoid(node_at(play.leader)))
+        pass(1);
+    overwrite_through(play.leader, play.other);
+    while (node_avoid(node_at(play.leader)))
+        pass(1);
+    overwrite_through(play.other, play.leader);
+}
+
 static void writes_do_not_keep_waiting_for_a_node_that_relapses(void **state)
 {
     (void)state;
@@ -553,6 +581,7 @@ int main(void)
         TEST(a_library_that_moves_finds_its_writes),
         TEST(a_new_leader_shows_the_last_write_of_a_table),
         TEST(a_return_waits_for_a_late_answer_but_not_for_ever),
+        TEST(a_lagging_coordinator_leaves_no_sibling),
         TEST(writes_do_not_keep_waiting_for_a_node_that_relapses),
         TEST(a_successor_waits_for_a_long_request),
         TEST(a_successor_waits_for_acknowledged_writes),
