@@ -29,6 +29,13 @@ static void peer_came_or_went(struct node *node, struct peer *peer)
         buckets_doubt(node);
 }
 
+// Before the link or gossip reports a change, which may make the peer unreachable.
+static void presence_note(const struct node *node, struct peer *peer)
+{
+    if (node_reachable(node, peer->id))
+        peer->absent_us = peer->forwarded_us ? peer->forwarded_us : node->now_us;
+}
+
 void peer_member(struct node *node, const struct event *event)
 {
     struct peer *peer = peer_take(node, event->member->member.id);
@@ -37,6 +44,7 @@ void peer_member(struct node *node, const struct event *event)
 
     if (!peer)
         return;
+    presence_note(node, peer);
     epoch = peer->view.epoch;
     before = peer->view.state;
     peer->view = *event->member;
@@ -74,6 +82,7 @@ void peer_link(struct node *node, const struct event *event)
         peer->has_exited = event->is_refused;
     if (!peer || peer->linked == event->up)
         return;
+    presence_note(node, peer);
     peer->linked = event->up;
     peer->features = event->up ? event->features : 0;
     // The link has been up before, and nothing has arrived since it broke. A probe follows below.

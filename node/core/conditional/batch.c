@@ -280,17 +280,20 @@ bool batch_is_barred(const struct leading *leading, struct batch *batch)
 }
 
 // Tasks are evaluated in order, so those with a held reply come first.
+bool batch_meets_levels(const struct node *node, const struct batch *batch, const struct task *task)
+{
+    return batch->state == BATCH_APPLIES
+               ? program_is_replicated(node, &task->levels, &batch->poll)
+               : !task->levels.write.replicas && !task->levels.write.is_each;
+}
+
 void batch_commit(struct node *node, struct batch *batch)
 {
     struct task *task;
 
     check(batch->dot.counter || batch->is_recovered || batch->runs_programs);
     while ((task = batch_first(batch)) && task->held.size) {
-        bool is_met = batch->state == BATCH_APPLIES
-                          ? program_is_replicated(node, &task->levels, &batch->poll)
-                          : !task->levels.write.replicas && !task->levels.write.is_each;
-
-        if (task->dot.counter && !is_met)
+        if (task->dot.counter && !batch_meets_levels(node, batch, task))
             task_reply_short(node, task);
         else
             task_reply_held(node, task);

@@ -41,7 +41,11 @@ struct batch {
     uint64_t number;        // in `term`; 0: it is not open there
     struct buffer parts;    // of a program that needs several proposals (overlay_seal_parts)
     size_t parts_at;        // where the next of them begins
+    bool awaits_region;     // see region_wait.c; it is termless, but can have several programs
+    uint64_t asked_us;      // when such a batch last sent its question
 };
+
+#define TERM_LAST ((struct term){UINT64_MAX, UINT64_MAX}) // no owner has promised a later one
 
 static inline struct task *batch_first(const struct batch *batch)
 {
@@ -98,6 +102,10 @@ bool batch_is_barred(const struct leading *leading, struct batch *batch);
 
 // Such a commit of the key's slot, or of any slot if the key has no name; or NULL.
 struct batch *batch_find_unlocked(const struct leading *leading, const struct key *key);
+
+// Whether enough replicas have the decided proposal for the task's W and PW.
+bool batch_meets_levels(const struct node *node, const struct batch *batch,
+                        const struct task *task);
 
 // The proposal has taken effect: the tasks that were evaluated for it get their replies.
 void batch_commit(struct node *node, struct batch *batch);

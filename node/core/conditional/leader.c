@@ -23,6 +23,7 @@
 #include "node/core/conditional/evaluate.h"
 #include "node/core/conditional/execute.h"
 #include "node/core/conditional/moved.h"
+#include "node/core/conditional/region_wait.h"
 #include "node/core/conditional/round.h"
 #include "node/core/conditional/state.h"
 #include "node/core/overlay/api.h"
@@ -30,6 +31,7 @@
 #include "node/core/quorum/deadlines.h"
 #include "node/core/quorum/pool.h"
 #include "node/core/quorum/read_repair.h"
+#include "node/core/runtime/action.h"
 #include "node/core/runtime/disk_watch.h"
 #include "node/core/runtime/memory.h"
 #include "node/core/runtime/operation.h"
@@ -45,16 +47,24 @@
 enum {
     TERM_PATIENCE_US = 500000, // after which a stalled disk counts as the reason for a late term
     TERM_LOOK_US = 50000,
-    TERMLESS_US = 400000 // that a program which may write holds its locks without a term
+    REGION_ASK_US = 500000, // between the questions to a slow region
+    TERMLESS_US = 400000    // that a program which may write holds its locks without a term
 };
 
 static const struct op_form batch_form, task_form; // at the end of this file
 
 // ---- the end of a batch -------------------------------------------------------------------------
 
+static void apply_begin(struct node *node, struct batch *batch);
+
 // Tasks that did not fit into the proposal form the next batch of the key.
 static void batch_finish(struct node *node, struct batch *batch)
 {
+    struct batch *waiting =
+        batch->dot.counter && cluster_has_regions(node) ? region_wait_split(node, batch) : NULL;
+
+    if (waiting)
+        apply_begin(node, waiting);
     batch_commit(node, batch);
     if (batch_first(batch)) {
         struct batch *rest = batch_new(node, &batch_form, &batch->poll.key);
@@ -390,6 +400,7 @@ static void moved_finish(struct node *node, struct batch *batch)
 static void diff_end(struct node *node, struct batch *batch)
 {
     enum evaluation_stop stop;
+    struct batch *waiting;
 
     if (execute_was_decided(node, batch)) {
         recovered_finish(node, batch);
@@ -398,6 +409,13 @@ static void diff_end(struct node *node, struct batch *batch)
     batch_void(batch);
     if (execute_awaits_owners(node, batch)) {
         read_ask(node, batch, UINT32_MAX);
+        return;
+    }
+    waiting = cluster_has_regions(node) ? region_wait_split(node, batch) : NULL;
+    if (waiting) {
+        read_begin(node, waiting, BATCH_READS);
+        read_ask(node, waiting, UINT32_MAX);
+        batch_shrunk(node, batch);
         return;
     }
     if (missed_await(node, batch))
@@ -475,7 +493,7 @@ static void termless_start(struct node *node, struct task *task)
 
     batch_add(batch, task);
     batch->is_termless = true;
-    batch->term = (struct term){UINT64_MAX, UINT64_MAX}; // no owner has promised a later one
+    batch->term = TERM_LAST;
     if (task->poll.op.method == METHOD_PUT)
         op_look_at(node, &task->poll.op, node->now_us + TERMLESS_US);
     read_begin(node, batch, BATCH_READS);
@@ -576,6 +594,10 @@ static void batch_settle(struct node *node, struct op *op)
     struct batch *batch = (struct batch *)op;
     enum quorum_verdict verdict;
 
+    if (batch->awaits_region) {
+        region_wait_settle(node, batch);
+        return;
+    }
     if (!is_in_round(node, batch))
         return;
     verdict = batch_verdict(node, batch);
@@ -636,6 +658,10 @@ static void batch_look(struct node *node, struct op *op)
         moved_ask(node, batch);
     if (!is_in_round(node, batch))
         return;
+    if (batch->awaits_region && !node_once_in(node, &batch->asked_us, REGION_ASK_US)) {
+        region_wait_settle(node, batch);
+        return;
+    }
     if (batch->state < BATCH_ACCEPTS)
         read_ask(node, batch, UINT32_MAX);
     else if (batch->state == BATCH_ACCEPTS)
@@ -683,6 +709,8 @@ static void task_look(struct node *node, struct op *op)
     struct task *task = (struct task *)op;
     struct batch *batch = (struct batch *)task->rounds;
 
+    if (batch->awaits_region)
+        return;
     if (batch->is_termless ||
         (!task->dot.counter && term_is_stalled(node, term_find(node, batch->poll.key.shard)))) {
         execute_decline(node, task, batch->is_termless ? PROGRAM_POSTPONED : PROGRAM_STALLED);

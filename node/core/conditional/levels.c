@@ -19,6 +19,7 @@
 #include "node/data/region.h"
 
 enum { SILENT_US = 250000 }; // after which a fallback node may replace an owner
+enum { REREAD_US = 500000 }; // that a round waits for a region whose writes the leader lacks
 
 static bool is_weak(int r, int w, const struct bucket_properties *properties, uint32_t replicas)
 {
@@ -217,36 +218,54 @@ bool program_add_fallbacks(struct node *node, const struct program_levels *level
     return round->answer_count > before;
 }
 
-static bool region_is_awaited(const struct node *node, const struct program_levels *levels,
-                              const struct poll *round, const struct origin *client)
+// The ranks of the client's region that have not answered, unless enough of them have.
+static uint32_t region_lacks(const struct node *node, const struct program_levels *levels,
+                             const struct poll *round, const struct origin *client,
+                             bool needs_majority)
 {
     const struct topology *topology = node->topology;
-    uint32_t pending, local;
+    uint32_t missing = round->quorum.all & ~round->quorum.ok, local;
     int member, first;
 
     if (!levels->is_regional && !levels->awaits_first)
-        return false;
-    pending = round->quorum.all & ~(round->quorum.ok | round->quorum.failed);
+        return 0;
     member = topology_member(topology, client->peer ? client->peer : node->settings.self.id);
     if (member < 0) // its region is unknown
-        return pending;
+        return missing;
     local = topology_region_ranks(topology, round->key.shard, topology->members[member].region);
+    if (levels->is_regional && (needs_majority ? !has_majority_of(round->quorum.ok, local)
+                                               : has_majority_of(missing, local)))
+        return missing & local;
     first =
         levels->awaits_first ? poll_rank(round, leader_among(node, round->key.shard, local)) : -1;
-    if (first >= 0 && pending >> first & 1)
-        return true;
-    return levels->is_regional && pending & local && !has_majority_of(round->quorum.ok, local);
+    return first < 0 ? 0 : missing & 1U << first;
 }
 
+uint32_t program_lacks_in_region(const struct node *node, const struct program_levels *levels,
+                                 const struct poll *round, const struct origin *client)
+{
+    return region_lacks(node, levels, round, client, false);
+}
+
+// A fallback node may have replaced one owner of a plain write, so a majority is better than half.
+static bool region_is_awaited(const struct node *node, const struct program_levels *levels,
+                              const struct poll *round, const struct origin *client)
+{
+    return region_lacks(node, levels, round, client, true) & ~round->quorum.failed;
+}
+
+// region_wait.c sets `has_read` and `rereads`.
 bool program_read_waits(struct node *node, const struct program_levels *levels,
                         const struct poll *round, const struct op *task)
 {
+    bool awaits_region =
+        !task->origin.has_read && region_is_awaited(node, levels, round, &task->origin);
+
     if (!may_wait(node, levels, round, task))
-        return false;
+        return awaits_region && task->origin.rereads && silence_us(node, round) < REREAD_US;
     return !need_can_be_met(node, levels->read,
                             levels->is_sloppy && silence_us(node, round) >= SILENT_US, round) ||
-           !program_may_write(node, levels, round) ||
-           region_is_awaited(node, levels, round, &task->origin);
+           !program_may_write(node, levels, round) || awaits_region;
 }
 
 bool program_apply_waits(const struct node *node, const struct program_levels *levels,

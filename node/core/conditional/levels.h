@@ -39,6 +39,11 @@ bool program_read_waits(struct node *node, const struct program_levels *levels,
 bool program_apply_waits(const struct node *node, const struct program_levels *levels,
                          const struct poll *round, const struct op *task);
 
+// The ranks of the owners in the client's region that have not answered, if they could have a
+// write that the others lack, or serve a read without them.
+uint32_t program_lacks_in_region(const struct node *node, const struct program_levels *levels,
+                                 const struct poll *round, const struct origin *client);
+
 // Adds fallback nodes to the apply round, for the owners that have failed or are late. Returns
 // whether it has added any.
 bool program_add_fallbacks(struct node *node, const struct program_levels *levels,

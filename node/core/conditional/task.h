@@ -46,6 +46,9 @@ void task_hold(struct node *node, struct task *task, const struct reply *reply);
 // client that disconnects would let plain writes interleave with its commit.
 void task_keep_claim(struct task *task);
 
+// The task's commit has been applied, so its locks pass on although its reply is still to come.
+void task_pass_lock(struct node *node, struct task *task);
+
 // Discards the held reply and the dot, so that the task can be evaluated again.
 void task_reset(struct task *task);
 

@@ -175,14 +175,19 @@ static void claim_prolong(struct node *node, struct claim *claim)
 
 // A block can take longer than the timeout of the requests that wait for it. They keep their places
 // while any lock set makes progress, because the set ahead of them may itself wait for another.
+// A region's set always keeps its place, or its program would run without it.
 static void claims_prolong(struct node *node)
 {
     size_t count;
     const uint64_t *ids = ops_of(node, OP_LOCK, &count);
     bool has_progress = false;
 
-    for (size_t i = 0; i < count; i++)
-        has_progress |= ((struct claim *)op_find(node, ids[i]))->busy_until_us > node->now_us;
+    for (size_t i = 0; i < count; i++) {
+        const struct claim *claim = (struct claim *)op_find(node, ids[i]);
+
+        has_progress |= claim->busy_until_us > node->now_us ||
+                        (claim->is_for_program && claim->op.waiters.first);
+    }
     for (size_t i = 0; has_progress && i < count; i++) {
         struct claim *claim = (struct claim *)op_find(node, ids[i]);
 

@@ -42,18 +42,9 @@ struct extension {
 
 void wait_prolong(struct node *node, struct op *op, const struct request *request)
 {
-    enum { STEP_US = 2 * UPKEEP_US };
-    struct origin *origin = &op->origin;
-
-    if (op_time_us(op) + STEP_US > PROLONGED_US_MAX || lease_has_ended(node, origin))
-        return;
-    if (origin->kind == ORIGIN_PEER && peer_is_linked(node, origin->peer))
-        node_send(node, origin->peer, &(struct message){.kind = MESSAGE_EXTEND, .op = origin->id});
-    else if (origin->kind == ORIGIN_CLIENT && may_be_prolonged(request))
-        origin->lease_end_us += STEP_US;
-    else
-        return;
-    op_expire_at(node, op, op->deadline.item.key + STEP_US);
+    if (!lease_has_ended(node, &op->origin) &&
+        (op->origin.kind == ORIGIN_PEER || may_be_prolonged(request)))
+        (void)op_prolong(node, op);
 }
 
 // ---- the node that forwards ---------------------------------------------------------------------

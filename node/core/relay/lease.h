@@ -4,8 +4,7 @@
 #define NODE_CORE_RELAY_LEASE_H
 
 #include "node/core/relay/relay.h"
-
-enum { PROLONGED_US_MAX = 30000000 }; // a request's timeout after all calls of wait_prolong
+#include "node/core/runtime/park.h"
 
 // Whether the request belongs to a Redis command, whose client has not stated the timeout.
 static inline bool may_be_prolonged(const struct request *request)

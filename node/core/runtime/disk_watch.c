@@ -154,6 +154,8 @@ bool disk_watch_message(struct node *node, uint64_t from, const struct message *
     struct peer *peer = peer_find(node, from);
     bool was_stalled = disk_is_stalled(node, from);
 
+    if (peer && !was_stalled)
+        peer->stalled_us = node->now_us;
     if (peer)
         peer->stalled_until_us = message->err ? node->now_us + REPORT_US : 0;
     return was_stalled != disk_is_stalled(node, from);

@@ -103,6 +103,8 @@ struct peer {
     bool is_aside;             // other owners lead in its place
     uint64_t ready_for_us;     // the time of this node's last announcement that it has answered
     uint64_t returns_by_us;    // it has announced that it will lead again by then
+    uint64_t stalled_us;       // when it first reported the latest stall of its disk
+    uint64_t absent_us;        // while it is unreachable: since when it has not answered
 };
 
 // ---- operations (operation.c) -------------------------------------------------------------------
@@ -121,7 +123,7 @@ struct origin {
     bool read_timed_out : 1;  // too few owners have answered that read in time
     bool is_watched : 1;      // its key has an abandoned put (abandoned/abandoned.c)
     int8_t repair_err;        // why the local replica could not apply what was read, or 0
-    uint8_t rereads : 7;      // how often an expire has had to read again
+    uint8_t rereads : 7;      // how often an expire or a program has had to read again
     bool is_stray : 1;        // it was routed before a slow node changed the leaders (route/hold.c)
     uint32_t op; // the low bits of the id of the last operation that had it, for the slow log
     uint8_t flow, cost;   // share.c; flow 0: none

@@ -4,8 +4,10 @@
 #include "node/core/runtime/park.h"
 
 #include "node/core/runtime/operation.h"
+#include "node/core/runtime/peers.h"
 #include "node/core/runtime/queue.h"
 #include "node/core/runtime/reply.h"
+#include "node/core/runtime/send.h"
 
 #include <inttypes.h>
 
@@ -234,4 +236,21 @@ void park_for_share(struct node *node, const struct origin *origin, const struct
     parked->request = op_copy_request(node, &parked->op, request);
     queue_append(queue, &parked->turn, &parked->op);
     op_look_at(node, &parked->op, node->now_us + op_time_us(&parked->op) / 2);
+}
+
+bool op_prolong(struct node *node, struct op *op)
+{
+    enum { STEP_US = 2 * UPKEEP_US };
+    struct origin *origin = &op->origin;
+
+    if (op_time_us(op) + STEP_US > PROLONGED_US_MAX)
+        return false;
+    if (origin->kind == ORIGIN_PEER && peer_is_linked(node, origin->peer))
+        node_send(node, origin->peer, &(struct message){.kind = MESSAGE_EXTEND, .op = origin->id});
+    else if (origin->kind == ORIGIN_CLIENT)
+        origin->lease_end_us += STEP_US;
+    else
+        return false;
+    op_expire_at(node, op, op->deadline.item.key + STEP_US);
+    return true;
 }

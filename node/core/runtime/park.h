@@ -64,4 +64,9 @@ void parked_wake(struct node *node, uint64_t id, int err, const char *text);
 // Whether a request that another node has forwarded waits for this operation.
 bool parked_any_forwarded(const struct op *op);
 
+enum { PROLONGED_US_MAX = 30000000 }; // a request's timeout after all calls of op_prolong
+
+// Gives a waiting request more time, here and at the node that has forwarded it. False if it cannot.
+bool op_prolong(struct node *node, struct op *op);
+
 #endif

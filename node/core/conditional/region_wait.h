@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: Apache-2.0
+// Lets a program at `local` wait for the slow owners of its client's region without delaying others.
+#ifndef NODE_CORE_CONDITIONAL_REGION_WAIT_H
+#define NODE_CORE_CONDITIONAL_REGION_WAIT_H
+
+#include "node/core/conditional/batch.h"
+
+// For a batch that is about to run its programs, or to report its commit. Moves the tasks that
+// still need their region to a new batch, whose round the caller begins. NULL if there are none.
+struct batch *region_wait_split(struct node *node, struct batch *batch);
+
+// Restarts or answers the tasks of such a batch that need not wait any more. It ends with the last.
+void region_wait_settle(struct node *node, struct batch *batch);
+
+#endif
