@@ -23,7 +23,7 @@
     X(LOCAL_DEFAULT, "local-default", 0, 1, "1: the default levels of buckets are local")          \
     X(REDIS_TAGS, "redis-tags", 0, 2, "with redis, more clients: 1 tagged blocks, 2 and counters") \
     X(REDIS_WATCH, "redis-watch", 0, 1, "1: with redis, more clients use WATCH, EXPIRE")           \
-    X(EVERYWHERE, "everywhere", 0, 1, "1: with local-default, Redis clients use all regions")      \
+    X(EVERYWHERE, "everywhere", 0, 2, "local Redis clients use 1: all regions, 2: a remote one")   \
     X(EACH, "each", 0, 100, "percent of the other writes at the level each")                       \
     X(PROCESSES, "processes", 0, 3, "processes of each node, which count as `nodes`; 0: one")      \
     X(SHARDS, "shards", 1, 256, "shards, a power of two")                                          \

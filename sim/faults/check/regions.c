@@ -258,7 +258,7 @@ static void losses_reconcile(struct knobs *knobs, uint64_t seed, const struct kn
 
 // The Redis checkers expect every acknowledged write to survive, so clients avoid a region that may
 // lose a `local` write. If they use one region, reads must also see conditional writes, for which
-// every global majority has to overlap the region's. 0: no region fits.
+// every global majority has to overlap the region's, except with `everywhere=2`. 0: no region fits.
 static uint64_t region_for_redis(const struct knobs *knobs, uint64_t seed)
 {
     struct layout layout = layout_of_knobs(knobs);
@@ -271,7 +271,9 @@ static uint64_t region_for_redis(const struct knobs *knobs, uint64_t seed)
         if (layout.least[region] < (knobs_destroy(knobs) ? 2 : 1) ||
             (knobs->at[KNOB_FAULT_REGION_LOST] && (int)region == layout.losable))
             continue;
-        if (knobs->at[KNOB_EVERYWHERE])
+        if (knobs->at[KNOB_EVERYWHERE] == 2)
+            nodes = region ? layout.nodes[region] : nodes;
+        else if (knobs->at[KNOB_EVERYWHERE])
             nodes |= layout.nodes[region];
         else if (total - majority(total) < majority(layout.least[region]))
             return layout.nodes[region];
@@ -307,7 +309,7 @@ void regions_reconcile(struct knobs *knobs, uint64_t seed, const struct knobs_se
         if ((knobs->at[KNOB_DYNAMO] && !knobs->at[KNOB_MIX] && !set->is[KNOB_LOCAL_DEFAULT]) ||
             (knobs->at[KNOB_REDIS] && !region_for_redis(knobs, seed)))
             knobs->at[KNOB_LOCAL_DEFAULT] = 0;
-        knobs->at[KNOB_EVERYWHERE] &= knobs->at[KNOB_LOCAL_DEFAULT] && knobs->at[KNOB_REDIS];
+        knobs->at[KNOB_EVERYWHERE] *= knobs->at[KNOB_LOCAL_DEFAULT] && knobs->at[KNOB_REDIS];
         // A script takes no locks at an older first owner, so older nodes stay in the home region.
         if (knobs->at[KNOB_LOCAL_DEFAULT] && knobs->at[KNOB_REDIS] && !set->is[KNOB_OLD])
             knobs->at[KNOB_OLD] &= layout_of_knobs(knobs).nodes[0];

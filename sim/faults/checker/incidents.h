@@ -18,6 +18,7 @@ enum incident {
     INCIDENT_DECLARED_DEAD = 1 << 3, // a member that has held the shard was declared dead
     INCIDENT_MOVED = 1 << 4,         // the shard's owners changed
     INCIDENT_FILLED = 1 << 5,        // a replica received a full shard transfer
+    INCIDENT_OWNER_DOWN = 1 << 6,    // a program on the key may have run without one of its owners
     INCIDENT_LOG_TRIMMED = 1 << 7, // a change log neared its bound, or its disk was full or failed
     INCIDENT_CLOCK_WRONG = 1 << 8, // this concerns all shards, as do the next two
     INCIDENT_CLOCK_FAR = 1 << 9,   // it was wrong by years

@@ -2,6 +2,7 @@
 #include "sim/faults/redis/exposure.h"
 
 #include "base/err.h"
+#include "node/core/runtime/disk_watch.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/shard/first.h"
@@ -12,6 +13,7 @@
 enum {
     SLOW_US = 200000,    // two such requests can outlast an idle lock
     RECENT_US = 2000000, // a broken link releases locks, and loses writes in flight
+    DOWN_US = 2000000,   // a program waits at least this long for an owner that is up
     CLOCK_ERROR_MS = 100
 };
 
@@ -54,6 +56,10 @@ static unsigned incidents_seen(const struct sim *sim, const struct exposed_reque
         if (!sees_owners(node, shard) || net_has_reordered(sim, i, request->began_us) ||
             (node->resumed_us && node->resumed_us + RECENT_US > node->now_us))
             kinds |= INCIDENT_DISTURBED;
+        if (request->is_program &&
+            (!sees_owners(node, shard) || disk_is_stalled(node, node->settings.self.id) ||
+             sim_now_us(sim) - request->began_us >= DOWN_US))
+            kinds |= INCIDENT_OWNER_DOWN;
         if (is_off(sim, host_wall_ms(sim, i)) ||
             (host_monotonic_us(sim, i) < sim_now_us(sim) && host_time_is_unsure(sim, i)))
             kinds |= INCIDENT_CLOCK_USED;
