@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Lets a program at `local` wait for the slow owners of its client's region without delaying others.
+// Lets a program at `local` wait for its region's slow owners without delaying other programs.
 #ifndef NODE_CORE_CONDITIONAL_REGION_WAIT_H
 #define NODE_CORE_CONDITIONAL_REGION_WAIT_H
 

@@ -8,9 +8,10 @@
 //
 // The verdict can be wrong, so it must change no result. A node announces each change, and reports
 // it once its peers have answered. Links keep their order, so a plain key's next coordinator then
-// has all earlier writes, and later ones wait for it (put_lingers). Each change of leader is a
-// strict transition (succession.c), and hold.c keeps pipelined requests in order. Where that is not
-// enough, the leader stays:
+// has all earlier writes, and later ones wait for it (put_lingers). If it lags all the same, an
+// overwrite reads first (prepare/behind.c). Each change of leader is a strict transition
+// (succession.c), and hold.c keeps pipelined requests in order. Where that is not enough, the
+// leader stays:
 //
 //   - while a peer runs release 0.7, which would ignore the report;
 //   - while it may order `local` commands, which would have to borrow the lead across regions;

@@ -66,7 +66,7 @@ bool parked_any_forwarded(const struct op *op);
 
 enum { PROLONGED_US_MAX = 30000000 }; // a request's timeout after all calls of op_prolong
 
-// Gives a waiting request more time, here and at the node that has forwarded it. False if it cannot.
+// Gives a waiting request more time, here and at the node that forwarded it. False if it cannot.
 bool op_prolong(struct node *node, struct op *op);
 
 #endif
