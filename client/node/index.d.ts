@@ -360,7 +360,8 @@ export class Bucket {
     /**
      * Like `update`, but `change` works on decoded JSON values. `merge` still works on bytes.
      * `change` sees integers beyond 2^53 rounded, but they keep their stored digits, even if they
-     * move. A copy of one is written rounded, with a warning, as are two that round to one Number.
+     * move or are copied. Two cases are written rounded, with a warning: integers that round to the
+     * same Number, and a copy that could be a new, exact number such as 1e18.
      */
     updateJson<T>(
         key: Bytes,

@@ -109,7 +109,8 @@ function mapUnsafeNumbers(text, replace) {
 }
 
 // Gives the integers that JSON.parse has rounded the digits that they have in the stored value.
-// An equal Number in another place counts as new, unless the stored integer has left its place.
+// An equal Number in another place is a move or a copy, unless the stored integer has kept its
+// place and JSON gives the Number's exact value, as for 2 ** 53 or 1e18.
 function restoreIntegers(text, stored) {
     const originals = new Map();
     if (!/\d{16}/.test(stored))
@@ -129,7 +130,9 @@ function restoreIntegers(text, stored) {
     return mapUnsafeNumbers(text, (token, place) => {
         const old = originals.get(Number(token));
         const [original, other] = old ? old.digits : [token];
-        if (!other && (original === token || old.places.has(place) || old.kept < old.places.size))
+        const isNew = original !== token && !old.places.has(place) && old.kept >= old.places.size &&
+            (token.includes('e') || BigInt(token) === BigInt(Number(token)));
+        if (!other && !isNew)
             return original;
         const what =
             other ? `${original} and ${other} are both` : `a possible copy of ${original} is`;

@@ -488,6 +488,9 @@ withNodes('updateJson keeps large integers', [answering(silent)], async (client,
     stored = '{"a": [0, {"b,]": 9007199254740993}], "c": 0}';
     await client.updateJson('a', ({ a }) => ({ c: 2 ** 53, a: [2 ** 53, a[1]] }));
     assert.strictEqual(stored, `{"c":${2 ** 53},"a":[${2 ** 53},{"b,]":9007199254740993}]}`);
+    stored = '[1318796827993409899]';
+    await client.updateJson('a', ([id]) => [id, id]);
+    assert.strictEqual(stored, '[1318796827993409899,1318796827993409899]');
 });
 
 withNodes('a partly deleted hash is an unknown outcome', [
