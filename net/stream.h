@@ -198,6 +198,9 @@ bool stream_is_acknowledged(const struct stream *stream);
 // How long after its last byte the other side's last packet arrived, such as the end of its output.
 int64_t stream_end_delay_ms(const struct stream *stream);
 
+// While this side has sent nothing: the time from connecting to the other side's last packet.
+int64_t stream_active_ms(const struct stream *stream);
+
 // Offers what has arrived, without waiting for the loop's next poll. Not from within `take`.
 void stream_read_now(struct stream *stream);
 

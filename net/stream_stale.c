@@ -55,6 +55,13 @@ int64_t stream_end_delay_ms(const struct stream *stream)
     return (int64_t)info.tcpi_last_data_recv - info.tcpi_last_ack_recv;
 }
 
+int64_t stream_active_ms(const struct stream *stream)
+{
+    const struct tcp_info info = socket_info(stream);
+
+    return (int64_t)info.tcpi_last_data_sent - info.tcpi_last_ack_recv;
+}
+
 // A time by which all bytes in the socket had arrived.
 static uint64_t socket_arrival_ms(const struct stream *stream)
 {

@@ -14,6 +14,7 @@ enum {
     PERIOD_MS = 128,
     HEAVY_BYTES = 16 << 10,
     PIECE_BYTES = 512,
+    BRIEF_MS = 100, // well below the shortest client timeout that is safe
     COOL_MS = 50,
     RESUMED_MAX = 32,    // connections whose pause ends in one turn of the loop
     OVERDUE_MS_MAX = 175 // by which that limit may extend a pause
@@ -311,8 +312,10 @@ static enum port_end end_classify(struct port_conn *conn)
     // Later, the acknowledgement of a reply would hide the time of the end.
     conn->is_batch |= stream_end_delay_ms(stream) < PORT_BATCH_END_MS;
     conn->ended_in_login |= conn->was_held && !conn->is_batch;
-    // With TLS, the close itself sends bytes, so any client can look like a batch.
-    if (conn->was_held || (conn->is_batch && !stream->tls))
+    // A client that keeps sending until it gives up also ends like a batch, but not this early.
+    conn->is_brief |=
+        conn->is_batch && !stream->tls && !conn->has_offered && stream_active_ms(stream) < BRIEF_MS;
+    if (conn->was_held || conn->is_brief)
         return END_SEEN;
     return conn->port->listener.is_shared && stream->wait.ms >= PORT_CLOSE_GRACE_MS ? END_OVERTAKEN
                                                                                     : END_SEEN;
@@ -341,7 +344,7 @@ static bool delayed_input_admit(struct port_conn *conn)
     if ((remote == REMOTE_ENDED || is_last) && conn->end <= END_SEEN)
         conn->end = end_classify(conn);
     // A proxy acknowledges the reply to a login even if its client has given up and reconnected.
-    if (conn->ended_in_login && user_has_other_conn(conn))
+    if (conn->ended_in_login && (conn->port->listener.is_shared || user_has_other_conn(conn)))
         conn->end = END_OVERTAKEN;
     conn->was_held = conn->is_following = false;
     stream->is_stale |= conn->end == END_OVERTAKEN;
@@ -367,6 +370,7 @@ static size_t on_input(struct stream *stream, struct slice bytes)
          conn->end) &&
         !delayed_input_admit(conn))
         return 0;
+    conn->has_offered = true;
     if (bytes.size > PIECE_BYTES && conn->end != END_SEEN && node && node_is_contended(node))
         return take_in_turn(conn, bytes);
     return conn->port->protocol->take(stream, bytes);

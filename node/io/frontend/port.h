@@ -46,6 +46,8 @@ struct port_conn {
     bool is_refused;     // accepted beyond connections_max
     bool is_batch;       // its client stopped sending within PORT_BATCH_END_MS of its last byte
     bool ended_in_login; // it stopped later than that, during a password check
+    bool is_brief;       // a batch that ended too soon after connecting to have timed out
+    bool has_offered;    // some input has been admitted, so replies may have been sent
     TAILQ_ENTRY(port_conn) entry;
     TAILQ_ENTRY(port_conn) cooling;
     TAILQ_ENTRY(port_conn) departure;

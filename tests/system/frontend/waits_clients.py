@@ -246,12 +246,31 @@ class Closed(unittest.TestCase):
     def test_a_batch_that_ends_during_a_stall_runs(self):
         began = time.monotonic()
         with paused(PEER, 0), paused(NODE, 0.3):
-            link = send("redis")
+            connected, link = time.monotonic(), send("redis")
             link.send(b"PING\r\n" + b"INCR batch\r\n" * 3, socket.MSG_MORE)  # with the end
             link.shutdown(socket.SHUT_WR)
+            is_brief = time.monotonic() - connected < 0.08
         heard = link.makefile("rb").read()
-        if time.monotonic() - began < 1.5:  # a longer pause rightly refuses it
+        if is_brief and time.monotonic() - began < 1.5:  # a longer pause rightly refuses it
             self.assertEqual(heard, b"+PONG\r\n:1\r\n:2\r\n:3\r\n")
+
+
+class TwoProcesses(Closed):
+    def test_a_client_that_sends_until_it_gives_up_is_no_batch(self):
+        with paused(PEER, 0), paused(NODE, 0.3):
+            link = send("redis", b"SET multiplexed v\r\n")
+            time.sleep(0.2)
+            link.send(b"PING\r\n", socket.MSG_MORE)
+            link.shutdown(socket.SHUT_WR)
+        self.assertIn(LATE, link.makefile("rb").read())
+
+    def test_giving_up_during_a_login(self):
+        cli("user", "add", "shared")
+        with paused(PEER, 0), paused(NODE, 0):
+            link = send("redis", b"AUTH shared open-sesame\r\nSET shared v\r\n")
+            time.sleep(0.05)
+            link.shutdown(socket.SHUT_WR)
+        self.assertIn(LATE, link.makefile("rb").read())
 
 
 class OneProcess(Closed):
