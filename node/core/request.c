@@ -96,6 +96,7 @@ int admission_refusal(struct node *node, const struct origin *origin, const stru
     }
     if (!pace_allows(&node->pace, node->now_us, busy_count(node, origin), request->timeout_ms) &&
         !request->is_continued && !share_is_light(node, origin, request)) {
+        pace_refused(&node->pace);
         *out_text = "this node has more requests in flight than it can answer in time: nothing was "
                     "done; retry with backoff"; // nothing to format: this must cost little
         return ERR_OVERLOADED;

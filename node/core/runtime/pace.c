@@ -63,8 +63,10 @@ bool pace_allows(struct pace *pace, uint64_t now_us, uint32_t in_flight, uint32_
     if (pace->caution && pace->mean_us != UINT64_MAX &&
         pace->mean_us > (uint64_t)timeout_ms * 1000 / PACE_SHARE)
         timeout_ms /= 2;
-    if ((uint64_t)in_flight * SECOND_MS * PACE_SHARE < pace->per_s * timeout_ms)
-        return true;
+    return (uint64_t)in_flight * SECOND_MS * PACE_SHARE < pace->per_s * timeout_ms;
+}
+
+void pace_refused(struct pace *pace)
+{
     pace->caution = CAUTION_WINDOWS;
-    return false;
 }

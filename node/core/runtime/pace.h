@@ -44,4 +44,7 @@ void pace_turn(struct pace *pace, uint64_t now_us);
 // Whether one more request, which has so much time, may join those in flight.
 bool pace_allows(struct pace *pace, uint64_t now_us, uint32_t in_flight, uint32_t timeout_ms);
 
+// The node has refused a request that pace_allows did not allow. Some such requests are exempt.
+void pace_refused(struct pace *pace);
+
 #endif

@@ -2,6 +2,7 @@
 // What clients may not do to a node, and what they are told: forged and swollen tokens, refusals
 // that leave no trace, sentences with the right numbers, properties that do not get lost.
 #include "base/err.h"
+#include "node/core/runtime/machine.h"
 #include "node/core/store.h"
 #include "node/store/wal/disk_memory.h"
 #include "tests/lib/query.h"
@@ -245,6 +246,30 @@ static void what_cannot_be_answered_in_time_is_refused(void **state)
     world_free(world);
 }
 
+static void an_exempt_request_does_not_tighten_admission(void **state)
+{
+    struct world *world = world_of(3, 40);
+    const struct pace *pace = &world_node(world, 0)->turn.node->pace;
+    struct request get = query_get("k");
+
+    (void)state;
+    query_put_ok(world, 0, "k", "value");
+    get.r = 2;
+    world_set_mute(world, MESSAGE_OBJECT, true);
+    world_set_mute(world, MESSAGE_CONFIRMED, true);
+    for (int i = 0; i < PACE_FREE; i++)
+        (void)world_request(world, 0, &get);
+    world_run(world, 600000);
+    get.timeout_ms = 10;
+    get.is_continued = true;
+    assert_int_not_equal(query(world, 0, &get).err, ERR_OVERLOADED);
+    assert_int_equal(pace->caution, 0);
+    get.is_continued = false;
+    assert_int_equal(query(world, 0, &get).err, ERR_OVERLOADED);
+    assert_int_not_equal(pace->caution, 0);
+    world_free(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -257,6 +282,7 @@ int main(void)
         cmocka_unit_test(a_forwarded_write_times_out_honestly),
         cmocka_unit_test(a_scan_shows_all_and_waits_for_the_log),
         cmocka_unit_test(what_cannot_be_answered_in_time_is_refused),
+        cmocka_unit_test(an_exempt_request_does_not_tighten_admission),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

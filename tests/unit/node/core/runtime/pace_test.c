@@ -32,11 +32,14 @@ static void pass(uint64_t ms, uint32_t arrivals, uint32_t answers)
 {
     for (uint64_t until_ms = server.now_ms + ms; server.now_ms < until_ms; server.now_ms++) {
         for (uint32_t i = 0; i < arrivals; i++) {
-            if (pace_allows(&server.pace, server.now_ms * 1000, server.last - server.first,
-                            TIMEOUT_MS))
+            uint32_t in_flight = server.last - server.first;
+
+            if (pace_allows(&server.pace, server.now_ms * 1000, in_flight, TIMEOUT_MS)) {
                 server.came_ms[server.last++ % QUEUE_MAX] = server.now_ms;
-            else
+            } else {
+                pace_refused(&server.pace);
                 server.refused++;
+            }
         }
         for (uint32_t i = 0; i < answers && server.first < server.last; i++) {
             uint64_t waited_ms = server.now_ms - server.came_ms[server.first++ % QUEUE_MAX];
@@ -136,7 +139,7 @@ static void a_flood_in_one_long_turn_is_refused(void **state)
 
     (void)state;
     pace_init(&pace, 0);
-    assert_false(pace_allows(&pace, 0, 10000, TIMEOUT_MS));
+    pace_refused(&pace);
     pace_answered(&pace, 900);
     pace_turn(&pace, 200000);
     assert_int_equal(pace.queue_ms, 0);
@@ -165,6 +168,8 @@ static void only_a_refusal_lowers_the_limit(void **state)
     limit = (uint32_t)(pace.per_s * TIMEOUT_MS / 1000 / PACE_SHARE);
     assert_true(pace_allows(&pace, 1300000, limit - 1, TIMEOUT_MS));
     assert_false(pace_allows(&pace, 1300000, limit + 1, TIMEOUT_MS));
+    assert_true(pace_allows(&pace, 1300000, limit - 1, TIMEOUT_MS)); // that request was exempt
+    pace_refused(&pace);
     assert_false(pace_allows(&pace, 1300000, limit - 1, TIMEOUT_MS));
     for (uint64_t now_us = 1500000; now_us <= 3300000; now_us += PACE_WINDOW_US) {
         pace_answered(&pace, 800000);
