@@ -3,12 +3,13 @@
 #
 # Four applications at full speed on quorate, Valkey and Kvrocks, which all sync before they reply.
 #   make bench PARTS=applications   APPS='sessions limiter leaderboard transfers' (also as steps)
-#                                   SYSTEMS='quorate valkey kvrocks' ROUNDS=3 DURATION=4 WARM_UP=2 TTL=4
+#                                   SYSTEMS='quorate valkey kvrocks' ROUNDS=3 DURATION=10 WARM_UP=2 TTL=4
 #                                   USERS=256 KEYS=10000 PLAYERS=100000 MEMTABLE=8M
-#                                   VARIANTS='lone slow large' VARIANT_ROUNDS=$ROUNDS
-# The variants run on quorate and Valkey: a lone client, 2 ms added to every sync, and sessions that fill
-# ten memtables. Times are in seconds, and sessions warm up for their TTL plus WARM_UP. CONNECTIONS sets
-# the connections per node for every system. Each measurement has new servers, whose pids it prints, so
+#                                   VARIANTS='lone slow small' VARIANT_ROUNDS=$ROUNDS
+# Sessions first fill ten memtables, and none expires. The variants run on quorate and Valkey: a lone client,
+# 2 ms added to every sync, and a small set of sessions that expire after TTL and warm up that much longer.
+# Times are in seconds. CONNECTIONS sets the connections per node for every system.
+# Each measurement has new servers, whose pids it prints, so
 # APPS=limiter SYSTEMS=quorate VARIANTS= ROUNDS=1 DURATION=30 suits a profiler.
 # Results and logs stay in build/bench/applications. --write updates the manual.
 set -u -o pipefail
@@ -17,9 +18,10 @@ APPS=${APPS:-${PARTS:-}}
 # shellcheck source=tests/bench/applications/lib.sh
 . tests/bench/applications/lib.sh
 
-systems=${SYSTEMS:-quorate valkey kvrocks} rounds=${ROUNDS:-3} duration=${DURATION:-4} warm_up=${WARM_UP:-2}
+systems=${SYSTEMS:-quorate valkey kvrocks} rounds=${ROUNDS:-3} duration=${DURATION:-10} warm_up=${WARM_UP:-2}
 ttl=${TTL:-4} users=${USERS:-256} keys=${KEYS:-10000} memtable=${MEMTABLE:-8M}
-variants=${VARIANTS-lone slow large} variant_rounds=${VARIANT_ROUNDS:-$rounds}
+variants=${VARIANTS-lone slow small} variant_rounds=${VARIANT_ROUNDS:-$rounds}
+variants=${variants/large/} # this variant of 0.7 is now the main row
 
 # Each start_SYSTEM keeps its data in $bench_dir/servers, and sets addresses.
 start_quorate() {
@@ -67,18 +69,17 @@ connections() {
 mean_mib() { awk '{ sum += $1 } END { print sum / NR / 1024 }'; }
 
 measure() {
-    local line log=$kept/$system-${variant:+$variant-}$app-$round.log options=(-warm-up "${warm_up}s")
-    local users=$users ttl=$ttl start=start_$system
+    local line log=$kept/$system-${variant:+$variant-}$app-$round.log users=$users start=start_$system
+    local options=(-warm-up "${warm_up}s" -ttl 1h -sessions "$sessions")
     case $variant in
     lone) users=1 ;;
     slow) start=start_slow ;;
-    large) ttl=3600 options+=(-sessions "$large_sessions") ;;
+    small) options=(-warm-up "$(calc "$ttl + $warm_up")s" -ttl "${ttl}s") ;;
     esac
-    [[ $app != sessions || $variant = large ]] || options=(-warm-up "$(calc "$ttl + $warm_up")s")
     mkdir "$bench_dir/servers"
     "$start"
     step "round $round: $app${variant:+ ($variant)} on $system, pids $(joined "${bench_pids[@]}")"
-    line=$("$generator" "${options[@]}" -duration "${duration}s" -ttl "${ttl}s" -users "$users" -keys "$keys" \
+    line=$("$generator" "${options[@]}" -duration "${duration}s" -users "$users" -keys "$keys" \
         -players "$players" -connections "$(connections)" -watch "$(joined "${bench_pids[@]}")" \
         "$addresses" "$app" 2>"$log") || bench_fail "$app failed on $system" "$log"
     echo "$system $round ${variant:+$variant:}$line $(bench_memory "${bench_pids[@]}" | mean_mib)" \
@@ -94,7 +95,7 @@ measure_rounds() {
     local variant=$1 round app system
     for round in $(seq "$2"); do
         for app in $apps; do
-            [[ $variant != large || $app = sessions ]] || continue
+            [[ $variant != small || $app = sessions ]] || continue
             for system in $(tr ' ' '\n' <<<"$3" | if ((round % 2)); then cat; else tac; fi); do
                 measure
             done
@@ -103,12 +104,13 @@ measure_rounds() {
 }
 
 choose SYSTEMS "$systems" 'quorate valkey kvrocks'
-choose VARIANTS "$variants" 'lone slow large'
+choose VARIANTS "$variants" 'lone slow small'
 memtable_bytes=$(numfmt --from=iec "$memtable") || bench_fail 'MEMTABLE must be a size such as 8M'
-large_sessions=$((10 * memtable_bytes / 220)) # the bytes of a session's key and value
+sessions=$((10 * memtable_bytes / 220)) # the bytes of a session's key and value
 begin "Medians of $rounds rounds of $duration s, with $users users, ${CONNECTIONS:-8} connections per node" \
     "and \`--memtable $memtable\`." \
-    "Sessions live for $ttl s. There are $keys limiter keys, $keys pairs of accounts and $players players."
+    "A round begins with $sessions sessions, which fill ten memtables. In the small set, sessions live for $ttl s." \
+    "There are $keys limiter keys, $keys pairs of accounts and $players players."
 measure_rounds '' "$rounds" "$systems"
 for name in $variants; do
     measure_rounds "$name" "$variant_rounds" "${systems/kvrocks/}"

@@ -3,12 +3,12 @@
 #
 # Compares quorate with Valkey (a primary and two replicas) and etcd (three members), which it installs
 # under build/peers. All have three replicas, and the same values, connections and durability.
-#   make bench PARTS=peers      ROUNDS=3 CONNECTIONS=64 DEPTH='1 16' SIZE=100 KEYS=20000 MEMTABLE=8M
+#   make bench PARTS=peers      ROUNDS=3 DURATION=10 CONNECTIONS=64 DEPTH='1 16' SIZE=100 KEYS=20000 MEMTABLE=8M
 #                               steps: durable, conditional, reads, and on request interval
 #
 # The systems take turns, in reverse order in every second round. A round of quorate's writes is
 # meant to reach a checkpoint, and the report shows how many each node completed.
-# DURATION gives every round the same length. A run takes about five minutes.
+# DURATION is the seconds of each measurement. A run takes about twelve minutes.
 #
 # Raw results stay in build/bench/peers. The report merges all complete runs of the same sources
 # and settings, so ROUNDS=0 only repeats the report. --write puts it into the manual.
@@ -18,7 +18,7 @@ cd "$(dirname "$0")/../.." || exit 1
 . tests/bench/lib.sh
 
 rounds=${ROUNDS:-3} connections=${CONNECTIONS:-64} depths=${DEPTH:-1 16} size=${SIZE:-100}
-keys=${KEYS:-20000} memtable=${MEMTABLE:-8M} steps=${PARTS:-durable conditional reads}
+seconds=${DURATION:-10} keys=${KEYS:-20000} memtable=${MEMTABLE:-8M} steps=${PARTS:-durable conditional reads}
 shared=(--connections "$connections" --value-size "$size" --keys "$keys" --warm-up 0.3 --timeout 10s)
 declare -A endpoints pids # by target
 
@@ -72,39 +72,39 @@ checkpoints() {
 
 # ---- rounds -------------------------------------------------------------------------------------
 
-# Prints a round: the target, work, duration and options of each measurement.
+# Prints a round: the target, work and options of each measurement.
 # Neighbours are compared. etcd's client does not pipeline, nor can WAIT.
 # The report keeps the faster of Valkey's two ways to wait for a durable write.
 plan() {
     if wants durable && [ "$depth" = 1 ]; then
-        echo 'etcd put 3s
-              quorate put 10s write --w 2
-              valkey put 6s write --wait 1 --fsync
-              valkey put-wait-first 6s write --wait 1 --fsync --wait-first'
+        echo 'etcd put
+              quorate put write --w 2
+              valkey put write --wait 1 --fsync
+              valkey put-wait-first write --wait 1 --fsync --wait-first'
     elif wants durable; then
-        echo 'quorate put 6s write --w 2
-              valkey put 6s write --wait 1 --fsync
-              valkey put-wait-first 6s write --wait 1 --fsync --wait-first
-              quorate.redis put 6s write'
+        echo 'quorate put write --w 2
+              valkey put write --wait 1 --fsync
+              valkey put-wait-first write --wait 1 --fsync --wait-first
+              quorate.redis put write'
     fi
-    ! wants reads || echo 'quorate.redis get 1.5s read
-                           quorate get-r1 1.5s read --r 1
-                           valkey get 1.5s read
-                           quorate get 1.5s read --r 2'
+    ! wants reads || echo 'quorate.redis get read
+                           quorate get-r1 read --r 1
+                           valkey get read
+                           quorate get read --r 2'
     [ "$depth" = 1 ] || return 0
-    ! wants reads || echo 'etcd get 2s'
-    ! wants conditional || echo 'quorate txn 8s write --conditional
-                                 etcd txn 3s
-                                 quorate txn-one-key 2s write --conditional
-                                 etcd txn-one-key 2s'
-    ! wants interval || echo 'quorate_interval put 10s write --w 2
-                              valkey_interval put 6s write --wait 1'
+    ! wants reads || echo 'etcd get'
+    ! wants conditional || echo 'quorate txn write --conditional
+                                 etcd txn
+                                 quorate txn-one-key write --conditional
+                                 etcd txn-one-key'
+    ! wants interval || echo 'quorate_interval put write --w 2
+                              valkey_interval put write --wait 1'
 }
 
-# measure TARGET WORK DURATION OPTION...: appends a line of result.awk to the raw results, followed
+# measure TARGET WORK OPTION...: appends a line of result.awk to the raw results, followed
 # by the fewest checkpoints that a node completed.
 measure() {
-    local target=$1 work=$2 seconds=${DURATION:-${3%s}} options=("${@:4}") keys=$keys before
+    local target=$1 work=$2 options=("${@:3}") keys=$keys before
     progress "depth $depth, round $round of $rounds: $target $work"
     [[ $work != *-one-key ]] || keys=1
     [[ ! $target =~ valkey|redis ]] || options+=(--protocol redis)
@@ -140,7 +140,7 @@ etcd_install
     printf '#\t%s\t%s\t' "$(valkey-server --version | awk '{ print $1, substr($3, 3) }')" \
         "$(etcd --version | awk 'NR == 1 { print $1, $3 }')"
     echo "$keys keys, values of $size bytes, $connections connections, pipelines of ${depths##* }," \
-        "\`--memtable $memtable\`${DURATION:+, rounds of $DURATION s}"
+        "\`--memtable $memtable\`, rounds of $seconds s"
 } >"$bench_dir/raw"
 results=build/bench/peers
 series=$results/$(find base net gossip node -name '*.[ch]' | sort | xargs cat "$bench_dir/raw" |

@@ -95,7 +95,8 @@ def chart(comparisons: list[Comparison]) -> str:
 
 def table_row(each: Comparison) -> str:
     (ours, theirs), (ratio, low, high) = each.medians(), each.ratios()
-    return (f"| {each.title} | {each.peer.split()[0]} | {ratio:.2f} ({low:.2f}–{high:.2f}) "
+    spread = f" ({low:.2f}–{high:.2f})" if len(each.ours) > 1 else ""
+    return (f"| {each.title} | {each.peer.split()[0]} | {ratio:.2f}{spread} "
             f"| {ours.rate / 1000:.1f} / {theirs.rate / 1000:.1f} "
             f"| {ours.p99_ms:.1f} / {theirs.p99_ms:.1f} "
             f"| {ours.cpu_us:.1f} / {theirs.cpu_us:.1f} "

@@ -48,6 +48,8 @@ done
 row=$(python3 tests/bench/summary.py "$TMPDIR/peers"{,/a,/b} | tail -n 1)
 [ "$row" = '| Durable writes, pipelined | Valkey | 0.75 (0.50–4.00) | 3.0 / 2.0 | 2.0 / 2.0 | 9.0 / 9.0 | 0 |' ] ||
     fail "summary.py: $row"
+row=$(python3 tests/bench/summary.py "$TMPDIR/peers"{,/b} | tail -n 1)
+[[ $row == *'| Valkey | 4.00 |'* ]] || fail "summary.py, with one round: $row"
 # Valkey's other way to wait counts only if its median is higher.
 for line in '1000 2.0' '3000 3.0'; do
     printf "16\tvalkey put-wait-first\t%s\t${line% *}\t1\t2000\t3\t9\t3\t2\t0\n" 1 2 3 >"$TMPDIR/peers/c"
@@ -55,6 +57,16 @@ for line in '1000 2.0' '3000 3.0'; do
     [[ $row == *"| 3.0 / ${line#* } |"* ]] || fail "summary.py, with WAIT at ${line% *}: $row"
 done
 rm -r "$TMPDIR/peers"
+
+# A single round has no range, and the README takes the main row of sessions.
+{
+    echo settings
+    printf '%s 1 %s %s 0 0 0 1 1 1 1 1 1 1\n' quorate sessions 1 valkey sessions 2 \
+        quorate small:sessions 3 valkey small:sessions 4
+} >"$TMPDIR/table"
+row=$(PYTHONPATH=tests/bench/ycsb python3 -B tests/bench/applications/tables.py applications "$TMPDIR/table" |
+    awk -f tests/bench/readme.awk | tail -n +3)
+[ "$row" = '| Sessions that fill ten memtables, Redis API | Valkey | 0.50 |' ] || fail "readme.awk: $row"
 
 [[ $(tests/bench/run.sh tls lib 2>&1) == 'bench: there is no part lib; the parts are: applications '* ]] ||
     fail 'an unknown part is not refused before the others run'
@@ -82,10 +94,11 @@ for row in 'n4 joins, without requests | [0-9.]* | 1[456].. ' '256 shards become
 done
 
 # The applications on quorate alone. Each of their checkers must notice a planted loss.
-SYSTEMS=quorate APPS=transfers ROUNDS=1 DURATION=1 WARM_UP=0 tests/bench/applications.sh >"$TMPDIR/out" 2>&1 ||
-    fail "$(cat "$TMPDIR/out")"
-grep -q '^| Transfers | quorate | [1-9]' "$TMPDIR/out" || fail "transfers are missing: $(cat "$TMPDIR/out")"
-grep -q '^| Slow disk | Transfers | 1 | [1-9]' "$TMPDIR/out" || fail "a variant is missing: $(cat "$TMPDIR/out")"
+SYSTEMS=quorate APPS='sessions transfers' ROUNDS=1 DURATION=1 WARM_UP=0 TTL=1 MEMTABLE=1M \
+    tests/bench/applications.sh >"$TMPDIR/out" 2>&1 || fail "$(cat "$TMPDIR/out")"
+for row in {Sessions,Transfers}' | quorate' 'Slow disk | Transfers | 1' 'Small expiring set | Sessions | 1'; do
+    grep -q "^| $row | [1-9]" "$TMPDIR/out" || fail "$row is missing: $(cat "$TMPDIR/out")"
+done
 SYSTEMS=quorate EVENTS=plant KEYS=1 PLAYERS=1000 tests/bench/operations.sh >"$TMPDIR/out" 2>&1
 case $? in
 77) ;; # no network namespaces

@@ -63,15 +63,20 @@ var randomText = func() string {
 }()
 
 func newSessions() application {
-	all := make(sessions, *users)
+	const loaders = 256 // even for a lone user, who would need minutes
+	all, unwritten := make(sessions, *users), make(chan *session, loaders)
 	var active sync.WaitGroup
-	for user := range all {
+	for range min(loaders, *stored) {
 		active.Go(func() {
-			for i := user; i < *stored; i += *users {
-				check(all.create(user))
+			for s := range unwritten {
+				check(s.write())
 			}
 		})
 	}
+	for i := range *stored {
+		unwritten <- all.add(i % *users)
+	}
+	close(unwritten)
 	active.Wait()
 	return all
 }
@@ -130,13 +135,13 @@ func (all sessions) step(user int) error {
 			return s.read()
 		}
 	}
-	return all.create(user)
+	return all.add(user).write()
 }
 
-func (all sessions) create(user int) error {
+func (all sessions) add(user int) *session {
 	s := &session{key: fmt.Sprintf("%s:session:%d:%d", *prefix, user, len(all[user]))}
 	all[user] = append(all[user], s)
-	return s.write()
+	return s
 }
 
 func (all sessions) audit(report func(int, error)) {

@@ -37,7 +37,7 @@ SYSTEMS = {"quorate": "quorate", "valkey": "Valkey", "kvrocks": "Kvrocks"}
 PEERS = "valkey", "kvrocks"
 APPS = {"sessions": "Sessions", "limiter": "Rate limiter", "leaderboard": "Leaderboard",
         "transfers": "Transfers"}
-VARIANTS = {"lone": "Lone client", "slow": "Slow disk", "large": "Ten memtables"}
+VARIANTS = {"lone": "Lone client", "slow": "Slow disk", "small": "Small expiring set"}
 EVENTS = {"restart": "Rolling restart", "join": "Join", "leave": "Leave", "kill": "`kill -9`",
           "link": "Lost link", "outage": "Long outage", "plant": "Planted loss"}
 COUNTS = {"requests": "Requests", "errors": "Errors", "wrong": "Wrong results",

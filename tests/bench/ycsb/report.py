@@ -35,7 +35,8 @@ def number(value: float, digits: int = 3) -> str:
 
 
 def spread(values: list[float]) -> str:
-    return f"**{number(median(values), 2)}** ({number(min(values), 2)}–{number(max(values), 2)})"
+    middle, low, high = (number(pick(values), 2) for pick in (median, min, max))
+    return f"**{middle}**" + (f" ({low}–{high})" if len(values) > 1 else "")
 
 
 def table(head: list[str], rows: Iterable[list[str]], texts: int = 1) -> None:
