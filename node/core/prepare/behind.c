@@ -49,6 +49,7 @@
 #include "node/core/read/recovery.h"
 #include "node/core/relay/relay.h"
 #include "node/core/relay/transition.h"
+#include "node/core/runtime/disk_watch.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/park.h"
@@ -442,6 +443,25 @@ static bool wants_type(const struct node *node, const struct request *request,
            r > (int)replicas / 2;
 }
 
+// Whether a majority can answer a read in a small part of the request's time.
+static bool majority_is_prompt(const struct node *node, const struct request *request,
+                               uint32_t shard)
+{
+    uint64_t owners[REPLICAS_MAX];
+    uint32_t count = owners_list(node, shard, owners);
+    uint32_t ranks = locality_of(node, request, shard).allowed & ((1U << count) - 1);
+    int prompt = 0;
+
+    for (uint32_t rank = 0; rank < count; rank++) {
+        uint64_t id = owners[rank];
+
+        prompt += ranks >> rank & 1 && node_reachable(node, id) && !peer_is_slow(node, id) &&
+                  !peer_is_stuck(node, id) && !disk_is_stalled(node, id) &&
+                  peer_distance_us(node, id) < UINT64_C(1000) * request->timeout_ms / READ_SHARE;
+    }
+    return 2 * prompt > __builtin_popcount(ranks);
+}
+
 // A slow node does not read: no client is moving to it, and the read would double its delay.
 static bool may_follow_verdict(const struct node *node, const struct request *request,
                                const struct key *key, const struct bucket_properties *properties)
@@ -453,7 +473,8 @@ static bool may_follow_verdict(const struct node *node, const struct request *re
            properties->conflict != CONFLICT_LWW && !bucket_class_of(key->bucket)->is_reserved &&
            !bucket_is_typed(key->bucket) && node_holds(node, key->shard) &&
            level_resolve(level_pick(request->w, properties->w, LEVEL_QUORUM),
-                         replicas_count(node)) > 1;
+                         replicas_count(node)) > (int)replicas_count(node) / 2 &&
+           replicas_count(node) > 1 && majority_is_prompt(node, request, key->shard);
 }
 
 static enum removal_read removal_read_of(const struct node *node, const struct request *request,

@@ -453,6 +453,23 @@ static void a_lagging_coordinator_leaves_no_sibling(void **state)
     overwrite_through(play.other, play.leader);
 }
 
+// The timeout leaves room for only one round trip to the slow node.
+static void an_overwrite_does_not_read_from_a_slow_node(void **state)
+{
+    (void)state;
+    play.bucket = "plain";
+    begin();
+    load(100);
+    node_force_slow(node_at(play.leader), UINT64_C(20000) * MS);
+    pass(1000);
+    host_terminate(play.sim, (play.other + 1) % play.settings.nodes);
+    pass(5000);
+    distance_set(play.leader, 600);
+    repeat(put, play.other, 2500, 2500);
+    assert_int_equal(play.replies, play.requests);
+    assert_int_equal(play.failures, 0);
+}
+
 static void writes_do_not_keep_waiting_for_a_node_that_relapses(void **state)
 {
     (void)state;
@@ -582,6 +599,7 @@ int main(void)
         TEST(a_new_leader_shows_the_last_write_of_a_table),
         TEST(a_return_waits_for_a_late_answer_but_not_for_ever),
         TEST(a_lagging_coordinator_leaves_no_sibling),
+        TEST(an_overwrite_does_not_read_from_a_slow_node),
         TEST(writes_do_not_keep_waiting_for_a_node_that_relapses),
         TEST(a_successor_waits_for_a_long_request),
         TEST(a_successor_waits_for_acknowledged_writes),
