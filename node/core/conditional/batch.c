@@ -279,7 +279,6 @@ bool batch_is_barred(const struct leading *leading, struct batch *batch)
     return open != NULL;
 }
 
-// Tasks are evaluated in order, so those with a held reply come first.
 bool batch_meets_levels(const struct node *node, const struct batch *batch, const struct task *task)
 {
     return batch->state == BATCH_APPLIES
@@ -287,6 +286,7 @@ bool batch_meets_levels(const struct node *node, const struct batch *batch, cons
                : !task->levels.write.replicas && !task->levels.write.is_each;
 }
 
+// Tasks are evaluated in order, so those with a held reply come first.
 void batch_commit(struct node *node, struct batch *batch)
 {
     struct task *task;

@@ -10,7 +10,8 @@
 //
 // Half of the region's owners suffice, because they overlap each of its majorities. The task's
 // timeout grows meanwhile. It does not wait for owners that are down, so scripts remain available
-// in a region that has lost its replicas.
+// in a region that has lost its replicas. A sloppy database prefers availability, so there the
+// owners get only the time that healthy ones need.
 #include "node/core/conditional/region_wait.h"
 
 #include "node/core/conditional/round.h"
@@ -25,6 +26,7 @@
 enum {
     DOWN_US = 2000000,   // without a link or an answer to a probe, or with a stalled disk
     RELINK_US = 3000000, // within which a broken link returns, if the peer can be reached
+    SLOPPY_US = 200000,  // beyond its round trip, for an owner of a sloppy database to answer
     LEFT_US = 1600000    // that a waiting task keeps for its remaining rounds
 };
 
@@ -60,6 +62,12 @@ static bool is_down(const struct node *node, const struct answer *answer, const 
            op_age_us(node, op) >= DOWN_US;
 }
 
+static bool is_skipped(const struct node *node, uint64_t owner, const struct task *task)
+{
+    return !task->poll.properties.strict && ((const struct batch *)task->rounds)->awaits_region &&
+           op_age_us(node, &task->rounds->op) >= SLOPPY_US + peer_distance_us(node, owner);
+}
+
 // The ranks of the owners whose answers the task still needs.
 static uint32_t awaited_by(const struct node *node, const struct task *task)
 {
@@ -70,7 +78,9 @@ static uint32_t awaited_by(const struct node *node, const struct task *task)
         return 0;
     ranks = program_lacks_in_region(node, &task->levels, round, &task->poll.op.origin);
     for (uint32_t rank = 0; rank < round->owner_count; rank++) {
-        if (ranks >> rank & 1 && is_down(node, &round->answers[rank], task))
+        const struct answer *at = &round->answers[rank];
+
+        if (ranks >> rank & 1 && (is_down(node, at, task) || is_skipped(node, at->node, task)))
             ranks &= ~(1U << rank);
     }
     return ranks;
@@ -174,8 +184,10 @@ void region_wait_settle(struct node *node, struct batch *batch)
         } else if (task->dot.counter) {
             task_reply_held(node, task);
         } else {
-            task->poll.op.origin.has_read = is_current;
-            task->poll.op.origin.rereads = 1;
+            struct origin *origin = &task->poll.op.origin;
+
+            origin->has_read = is_current || (origin->rereads && !task->poll.properties.strict);
+            origin->rereads = 1;
             task_restart(node, task);
         }
     }
