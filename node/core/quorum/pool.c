@@ -10,13 +10,16 @@
 
 enum {
     BUFFER_KEEP = 4096, // of each buffer of one that is kept for reuse
-    FREE_MAX = 512      // that are kept, of each kind
+    FREE_MAX = 512,     // that are kept, of each kind
+    // Under overload, thousands of operations begin and end together. Afterwards the pool shrinks
+    // with each one that ends.
+    OVERLOAD_FREE_MAX = 4096
 };
 
 // For each kind, a stack of cleared polls.
 struct pool {
     uint32_t counts[OP_POLLS];
-    struct poll *polls[OP_POLLS][FREE_MAX];
+    struct poll *polls[OP_POLLS][OVERLOAD_FREE_MAX];
 };
 
 // The kind's own buffers, and those that all have; how many there are.
@@ -123,7 +126,7 @@ void poll_end(struct node *node, struct poll *poll)
     struct pool *pool = node->pool;
 
     op_remove(node, &poll->op);
-    if (pool->counts[kind] >= FREE_MAX) {
+    if (pool->counts[kind] >= (node->pace.caution ? OVERLOAD_FREE_MAX : FREE_MAX)) {
         poll_free(poll);
         return;
     }

@@ -391,7 +391,8 @@ static size_t take(struct stream *stream, struct slice bytes)
         if (!has_room(&conn->base))
             stream_pause(stream);
         ahead -= gets < ahead ? gets : ahead;
-        if (!gets) // those are looked for when they are taken
+        // Gets are prefetched when they are taken. After a refusal, the rest is usually refused.
+        if (!gets && !conn->base.cool_until_ms)
             ahead = ahead > 1 ? ahead - 1 : look_ahead(conn, rest);
     }
     conn->base.is_taking = false;
