@@ -86,7 +86,7 @@ await 0 '*"asked":1,*"faults":[]*' piped --format json 10.77.0.1
 net_drop a to 10.77.0.4
 await 0 'healthy: *n4 did not answer this query*' terminal
 await 0 'healthy: 5 members, 5 alive; one epoch (1)'$'\n''*' terminal --wait 5
-await 3 '*; 1 of those alive did not answer; 4 of 5 queried members answered*' piped --all 10.77.0.1
+await 3 '*4 of 5 queried members answered*' piped --all 10.77.0.1
 net_heal a
 
 net_drop 1 to 10.77.0.3 ipproto tcp dport 7402

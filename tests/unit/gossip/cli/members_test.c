@@ -197,6 +197,21 @@ static void test_degraded(void **state)
     }
 }
 
+static void test_piped_summary_counts_silent_members(void **state)
+{
+    struct survey survey = {.is_widened = true};
+    struct report report;
+    struct buffer out = {0};
+
+    (void)state;
+    TAKE(&survey, 1, {{1, MEMBER_ALIVE, 1, "a", 7, NULL}, {2, MEMBER_ALIVE, 1, "a", 7, NULL}});
+    survey.all.rows[1].was_asked = true;
+    make(&survey, NULL, &report);
+    assert_non_null(strstr(shown(&report, 100, &out), "; 1 of those alive did not answer"));
+    buffer_done(&out);
+    drop(&survey, &report);
+}
+
 static void test_loopback_is_a_fault_only_if_unreachable(void **state)
 {
     (void)state;
@@ -621,6 +636,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_healthy),
         cmocka_unit_test(test_degraded),
+        cmocka_unit_test(test_piped_summary_counts_silent_members),
         cmocka_unit_test(test_loopback_is_a_fault_only_if_unreachable),
         cmocka_unit_test(test_owners_away),
         cmocka_unit_test(test_left),
