@@ -243,7 +243,7 @@ static void accept_begin(struct node *node, struct batch *batch)
     batch->state = BATCH_ACCEPTS;
     batch_note_open(node, batch);
     round_begin(node, &batch->poll);
-    op_look_at(node, &batch->poll.op, node->now_us + round_silent_us(node)); // replaces the hedge
+    op_look_at(node, &batch->poll.op, node->now_us + ROUND_SILENT_US); // replaces the read's hedge
     accept_ask(node, batch, false);
 }
 

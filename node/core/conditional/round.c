@@ -39,7 +39,7 @@ static uint64_t pause_us(int err)
 }
 
 // Under overload every answer is late, and repeating the questions would multiply the load.
-uint64_t round_silent_us(const struct node *node)
+static uint64_t silent_us(const struct node *node)
 {
     return ROUND_SILENT_US + UINT64_C(1000) * node->pace.queue_ms;
 }
@@ -57,7 +57,7 @@ uint64_t round_hedge_us(const struct node *node, const struct op *request)
 static uint64_t patience_us(const struct node *node, const struct answer *answer)
 {
     return answer->busy ? pause_us(answer->err)
-                        : round_silent_us(node) + peer_distance_us(node, answer->node);
+                        : silent_us(node) + peer_distance_us(node, answer->node);
 }
 
 static bool is_due(const struct node *node, const struct answer *answer)
@@ -95,7 +95,7 @@ void round_ask(struct node *node, struct poll *poll, const struct message *messa
         count -= 1;
     }
     if (!poll->op.look.item.place)
-        op_look_at(node, &poll->op, node->now_us + round_silent_us(node));
+        op_look_at(node, &poll->op, node->now_us + silent_us(node));
 }
 
 bool round_lacks(const struct poll *poll)

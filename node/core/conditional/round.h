@@ -8,9 +8,6 @@
 
 enum { ROUND_SILENT_US = 100000 }; // after which an unanswered question is repeated
 
-// That time, extended by the queueing delay of this node.
-uint64_t round_silent_us(const struct node *node);
-
 // Another question: earlier answers do not count, late ones neither.
 void round_begin(struct node *node, struct poll *poll);
 
