@@ -385,6 +385,7 @@ static void upkeep(struct node *node)
     node->next_upkeep_us = node->now_us + UPKEEP_US;
     unsent_expire(node);
     pace_turn(&node->pace, node->now_us);
+    pool_upkeep(node);
     if (disk_watch_upkeep(node))
         locks_hand_over(node);
     terms_upkeep(node);

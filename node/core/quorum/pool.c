@@ -11,8 +11,7 @@
 enum {
     BUFFER_KEEP = 4096, // of each buffer of one that is kept for reuse
     FREE_MAX = 512,     // that are kept, of each kind
-    // Under overload, thousands of operations begin and end together. Afterwards the pool shrinks
-    // with each one that ends.
+    // Under overload, thousands of operations begin and end together.
     OVERLOAD_FREE_MAX = 4096
 };
 
@@ -134,6 +133,20 @@ void poll_end(struct node *node, struct poll *poll)
     pool->polls[kind][pool->counts[kind]++] = poll;
 }
 
+static void pool_trim(struct pool *pool, uint32_t kept)
+{
+    for (int kind = 0; kind < OP_POLLS; kind++) {
+        while (pool->counts[kind] > kept)
+            poll_free(pool->polls[kind][--pool->counts[kind]]);
+    }
+}
+
+void pool_upkeep(struct node *node)
+{
+    if (!node->pace.caution)
+        pool_trim(node->pool, FREE_MAX);
+}
+
 void pool_new(struct node *node)
 {
     node->pool = memory_new(sizeof *node->pool);
@@ -148,9 +161,6 @@ void pool_done(struct node *node)
         if (op->form->kind < OP_POLLS)
             poll_done((struct poll *)op);
     }
-    for (int kind = 0; kind < OP_POLLS; kind++) {
-        for (uint32_t i = 0; i < node->pool->counts[kind]; i++)
-            poll_free(node->pool->polls[kind][i]);
-    }
+    pool_trim(node->pool, 0);
     free(node->pool);
 }

@@ -8,6 +8,9 @@
 void pool_new(struct node *node);
 void pool_done(struct node *node); // before ops_done
 
+// Frees what an overload has left in the pool.
+void pool_upkeep(struct node *node);
+
 // The equivalents of op_new and op_end for a kind whose struct begins with a struct poll.
 struct poll *poll_new(struct node *node, const struct op_form *form, const struct origin *origin,
                       enum method method, uint32_t timeout_ms);
