@@ -274,5 +274,6 @@ bool program_apply_waits(const struct node *node, const struct program_levels *l
     if (!may_wait(node, levels, round, task))
         return false;
     return !program_is_replicated(node, levels, round) ||
-           (!task->origin.has_read && region_is_awaited(node, levels, round, &task->origin));
+           (!(levels->is_sloppy && task->origin.has_read) &&
+            region_is_awaited(node, levels, round, &task->origin));
 }
