@@ -146,7 +146,16 @@ struct hub {
     struct buffer sealed;       // .. and of a single record on its way out
     struct pressure *pressures; // a list; see pressure.h
     size_t uploads;             // in all of them
+    uint64_t stalled_ms;        // when the last gap of HUB_STALL_MS between two turns ended
 };
+
+enum { HUB_STALL_MS = 300 }; // longer than an idle node sleeps
+
+// Whether the process has stalled in this loop iteration or the previous one.
+static inline bool hub_has_stalled(const struct hub *hub)
+{
+    return hub->stalled_ms >= hub->polled_ms;
+}
 
 // The most that is read at once, in bytes, is read_size.
 void hub_init(struct hub *hub, uv_loop_t *uv, size_t read_size);
@@ -198,8 +207,15 @@ bool stream_is_acknowledged(const struct stream *stream);
 // How long after its last byte the other side's last packet arrived, such as the end of its output.
 int64_t stream_end_delay_ms(const struct stream *stream);
 
-// While this side has sent nothing: the time from connecting to the other side's last packet.
-int64_t stream_active_ms(const struct stream *stream);
+// While this side has sent nothing: a time by which the connection was established.
+uint64_t stream_connected_ms(const struct stream *stream);
+
+// When the end of the other side's output arrived, within a tick of the kernel's clock. The bounds
+// differ if its last packet may have been the acknowledgement of a reply instead.
+struct stream_end {
+    uint64_t earliest_ms, latest_ms;
+};
+struct stream_end stream_end_time(const struct stream *stream);
 
 // Offers what has arrived, without waiting for the loop's next poll. Not from within `take`.
 void stream_read_now(struct stream *stream);

@@ -55,20 +55,32 @@ int64_t stream_end_delay_ms(const struct stream *stream)
     return (int64_t)info.tcpi_last_data_recv - info.tcpi_last_ack_recv;
 }
 
-int64_t stream_active_ms(const struct stream *stream)
+struct stream_end stream_end_time(const struct stream *stream)
 {
+    uint64_t ms = uptime_us() / 1000;
     const struct tcp_info info = socket_info(stream);
+    bool has_replied = info.tcpi_last_data_sent < info.tcpi_last_data_recv;
 
-    return (int64_t)info.tcpi_last_data_sent - info.tcpi_last_ack_recv;
+    return (struct stream_end){
+        ms - (has_replied ? info.tcpi_last_data_recv : info.tcpi_last_ack_recv),
+        ms - info.tcpi_last_ack_recv};
+}
+
+// The latest possible time of an event whose age the kernel reports.
+static uint64_t latest_ms(uint32_t age_ms)
+{
+    return uptime_us() / 1000 - (age_ms > TICK_MS ? age_ms - TICK_MS : 0);
+}
+
+uint64_t stream_connected_ms(const struct stream *stream)
+{
+    return latest_ms(socket_info(stream).tcpi_last_data_sent);
 }
 
 // A time by which all bytes in the socket had arrived.
 static uint64_t socket_arrival_ms(const struct stream *stream)
 {
-    const struct tcp_info info = socket_info(stream);
-    uint64_t ms = uptime_us() / 1000;
-
-    return info.tcpi_last_data_recv > TICK_MS ? ms + TICK_MS - info.tcpi_last_data_recv : ms;
+    return latest_ms(socket_info(stream).tcpi_last_data_recv);
 }
 
 void stream_note_unread(struct stream *stream)
@@ -133,6 +145,8 @@ bool hub_notice_pause(struct hub *hub)
     if (!hub->pause_ms)
         return false;
     hub->running_ms = uptime_us() / 1000;
+    if (hub->running_ms - before_ms >= HUB_STALL_MS)
+        hub->stalled_ms = hub->running_ms;
     if (!before_ms || hub->running_ms - before_ms < hub->pause_ms)
         return false;
     hub->woke_ms = hub->running_ms;

@@ -249,6 +249,20 @@ static int rights_check(struct operation *op, const struct named *named,
     return err;
 }
 
+static int order_check(struct dynamo *dynamo, struct operation *op, const struct named *named,
+                       const struct dynamo_request *request)
+{
+    struct buffer items = {0};
+    bool is_admitted;
+
+    if (!request->admits || (named->right != DYNAMO_WRITE && named->begin != tables_delete))
+        return 0;
+    dynamo_parsed_keys(dynamo, op->request, &items);
+    is_admitted = request->admits(request->asker, &items);
+    buffer_done(&items);
+    return is_admitted ? 0 : scope_refuse(&op->scope, FAULT_DENIED, "The request was not started");
+}
+
 static bool is_consistent(const struct json *request)
 {
     const struct json *items = json_member(request, "RequestItems");
@@ -277,7 +291,7 @@ void dynamo_begin(struct dynamo *dynamo, const struct dynamo_request *request,
     if (!named)
         target_refuse(op, request->target);
     if (!named || request_read(op, named, request->body, &ignored) ||
-        rights_check(op, named, request)) {
+        rights_check(op, named, request) || order_check(dynamo, op, named, request)) {
         operation_reject(op, &op->scope);
     } else {
         ignored_report(&dynamo->ignored, request, named->name, ignored);

@@ -47,6 +47,7 @@ enum dynamo_right {
 // The names of all operations, from 0 on; then NULL.
 const char *dynamo_operation_name(size_t index);
 
+struct buffer;
 struct dynamo_request {
     struct slice target; // the header X-Amz-Target: DynamoDB_20120810.GetItem
     struct slice body;
@@ -61,6 +62,9 @@ struct dynamo_request {
     void *asker;
     uint64_t waited_ms; // since its arrival, which counts towards the deadline
     size_t weight;      // bytes charged to the store's account until the operation has ended
+    // Receives a struct written_key for each item of an authorized write or DeleteTable, before
+    // dynamo_begin returns. False rejects the request. May be NULL.
+    bool (*admits)(void *asker, const struct buffer *items);
 };
 
 // Good during the call.
@@ -74,16 +78,22 @@ struct dynamo_response {
 void dynamo_begin(struct dynamo *dynamo, const struct dynamo_request *request,
                   void (*then)(void *who, const struct dynamo_response *response), void *who);
 
-// Hashes that identify an item. `item` is 0 if its table's description is not cached.
+// Hashes that identify an item. `item` is 0 if its table's description is not cached, or if the
+// request names only the table.
 struct written_key {
     uint64_t table, item;
 };
+enum { WRITTEN_KEYS_MAX = 100 }; // in a valid request
 
 // Whether this X-Amz-Target writes items. If so, the second function appends a struct written_key
 // for each item in the request's body.
 bool dynamo_writes_items(struct slice target);
-struct buffer;
 void dynamo_written_keys(const struct dynamo *dynamo, struct slice body, struct buffer *out);
+
+// The same for a body that has been parsed.
+struct json;
+void dynamo_parsed_keys(const struct dynamo *dynamo, const struct json *request,
+                        struct buffer *out);
 
 // The `updater` for node_settings. Every node needs it, even if it does not serve this API.
 struct arena;

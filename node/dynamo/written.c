@@ -4,8 +4,6 @@
 #include "node/dynamo/dynamo.h"
 #include "node/dynamo/operations/engine.h"
 
-enum { ITEMS_MAX = 100 }; // in a valid request
-
 bool dynamo_writes_items(struct slice target)
 {
     static const char *const names[] = {
@@ -24,7 +22,7 @@ static struct written_key item_key(const struct dynamo *dynamo, struct slice nam
 {
     struct written_key key = {.table = hash_64(name)};
 
-    for (size_t i = 0; i < dynamo->known.count; i++) {
+    for (size_t i = 0; item && i < dynamo->known.count; i++) {
         const struct known *known = dynamo->known.tables[i];
 
         if (!slice_equal(known->table.name, name))
@@ -39,32 +37,28 @@ static struct written_key item_key(const struct dynamo *dynamo, struct slice nam
     return key;
 }
 
-// `write` has a Key or an Item. The table may be named by its ARN.
+// The table may be named by its ARN.
 static void write_add(const struct dynamo *dynamo, struct slice table, const struct json *write,
                       struct buffer *out)
 {
-    const struct json *item = json_member(write, json_member(write, "Key") ? "Key" : "Item");
+    const struct json *item = json_member(write, "Item");
     size_t at = table.size;
     struct written_key key;
 
-    if (!item || !table.size || out->size >= ITEMS_MAX * sizeof key)
+    if (!table.size || out->size >= WRITTEN_KEYS_MAX * sizeof key)
         return;
     while (at && table.data[at - 1] != '/')
         at -= 1;
-    key = item_key(dynamo, slice_of(table.data + at, table.size - at), item);
+    key = item_key(dynamo, slice_of(table.data + at, table.size - at),
+                   item ? item : json_member(write, "Key"));
     buffer_add(out, &key, sizeof key);
 }
 
-void dynamo_written_keys(const struct dynamo *dynamo, struct slice body, struct buffer *out)
+void dynamo_parsed_keys(const struct dynamo *dynamo, const struct json *request, struct buffer *out)
 {
-    const struct json *actions, *tables;
-    struct arena arena = {0};
-    struct json *request;
+    const struct json *actions = json_member(request, "TransactItems");
+    const struct json *tables = json_member(request, "RequestItems");
 
-    if (json_read(&arena, body, &request))
-        request = NULL;
-    actions = json_member(request, "TransactItems");
-    tables = json_member(request, "RequestItems");
     write_add(dynamo, json_member_text(request, "TableName"), request, out);
     for (const struct json *at = actions ? actions->first : NULL; at; at = at->next)
         write_add(dynamo, json_member_text(at->first, "TableName"), at->first, out);
@@ -72,5 +66,14 @@ void dynamo_written_keys(const struct dynamo *dynamo, struct slice body, struct 
         for (const struct json *at = table->first; at; at = at->next)
             write_add(dynamo, table->name, at->first, out);
     }
+}
+
+void dynamo_written_keys(const struct dynamo *dynamo, struct slice body, struct buffer *out)
+{
+    struct arena arena = {0};
+    struct json *request;
+
+    if (!json_read(&arena, body, &request))
+        dynamo_parsed_keys(dynamo, request, out);
     arena_done(&arena);
 }

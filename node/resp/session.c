@@ -431,6 +431,7 @@ static void queued_writes_add(struct session *session, const struct command *com
 {
     if (!session->queued_count)
         session->queued_writes = (struct filter){0};
+    session->has_queued_select |= command->start == connection_select;
     if ((command->flags & (COMMAND_WRITES | COMMAND_ALL)) == COMMAND_WRITES) {
         const struct filter filter = filter_of(command, &session->all->args);
 
@@ -537,6 +538,17 @@ static int begin(struct session *session, struct slice bytes, struct slice *rest
         filter = filter_of(command, args);
         if (session->all->calls->must_follow(session->client, command, &filter))
             return ERR_AGAIN;
+    }
+    if (session->all->orders_writes && rest && !session->is_stale &&
+        (command->flags & COMMAND_WRITES || command->start == connection_exec)) {
+        enum write_verdict verdict = session->all->calls->order(session, command);
+
+        if (verdict == WRITE_WAITS)
+            return ERR_AGAIN;
+        if (verdict == WRITE_REFUSED) {
+            session->is_stale = true;
+            command = unless_stale(session, command);
+        }
     }
     command = instead(session, command, bytes);
     filter = filter_of(command, args);
@@ -645,8 +657,10 @@ void session_end_multi(struct session *session)
     session->multi = MULTI_NONE;
     watched_key_forget(session);
     block_free(session);
-    if (!session->outer)
+    if (!session->outer) {
+        session->has_queued_select = false;
         return;
+    }
     session->multi = session->outer->multi;
     session->queued = session->outer->queued;
     session->queued_count = session->outer->queued_count;

@@ -4,6 +4,7 @@
 #include "base/err.h"
 #include "base/text.h"
 #include "node/io/config/settings.h"
+#include "node/io/frontend/overtaken.h"
 #include "node/wire/client.h"
 #include "node/wire/quick_get.h"
 #include "node/wire/quick_put.h"
@@ -42,6 +43,7 @@ static bool is_busy(const struct port_conn *base)
 // Ends the connection or reads on, if that has become possible.
 static void go_on(struct port_conn *base)
 {
+    port_conn_settle(base);
     if (base->stream.closing)
         return;
     if (base->stream.over && !is_busy(base))
@@ -95,24 +97,32 @@ static void send_got(struct conn *conn, const struct quick_get *get)
 
 // --- Requests ------------------------------------------------------------------------------------
 
+static enum write_verdict write_admit(struct conn *conn, struct wire_request *wire)
+{
+    // No client waits for a notification, so backpressure alone must not drop it.
+    if (wire->notification ? conn->base.stream.is_stale
+                           : !port_conn_deduct_wait(&conn->base, &wire->request))
+        return WRITE_REFUSED;
+    return port_orders_writes(conn->base.port)
+               ? port_conn_order_request(&conn->base, &wire->request)
+               : WRITE_RUNS;
+}
+
 static void start_request(struct conn *conn, struct wire_request *wire)
 {
     struct event event = {.kind = EVENT_REQUEST,
                           .request = &wire->request,
                           .who = login_identity(&conn->base.user),
                           .is_declining = &conn->is_declining};
+    enum write_verdict verdict =
+        method_writes(wire->request.method) ? write_admit(conn, wire) : WRITE_RUNS;
 
     // For --replace. A node certificate would also obtain the topology on the peer port.
     if (wire->request.method == METHOD_TOPOLOGY)
         event.who.is_node = tls_is_server(conn->base.stream.tls);
-    // No client waits for a notification, so backpressure alone must not drop it.
-    if (wire->notification && conn->base.stream.is_stale && method_writes(wire->request.method))
-        return;
-    if (!wire->notification && !port_conn_deduct_wait(&conn->base, &wire->request)) {
+    if (verdict == WRITE_REFUSED && !wire->notification)
         refuse(conn, wire->id, ERR_UNAVAILABLE, STALE_REQUEST_TEXT);
-        return;
-    }
-    if (port_conn_ask(&conn->base, &event, wire->id, wire->notification))
+    if (verdict != WRITE_RUNS || port_conn_ask(&conn->base, &event, wire->id, wire->notification))
         return;
     if (!wire->notification)
         refuse(conn, wire->id, ERR_OVERLOADED,
@@ -385,7 +395,7 @@ static size_t take(struct stream *stream, struct slice bytes)
     conn->base.is_taking = true;
     while (err == 0 && rest.size > 0 && !stream->paused && !stream->closing) {
         err = take_some(conn, rest, &gets, &size);
-        if (err)
+        if (err || conn->base.is_following)
             break;
         rest = slice_of(rest.data + size, rest.size - size);
         if (!has_room(&conn->base))

@@ -23,6 +23,8 @@ static void end_note(struct port_conn *conn, bool is_reset)
 {
     bool has_waited = stream_end_delay_ms(&conn->stream) >= PORT_BATCH_END_MS;
 
+    if (conn->port->protocol->is_busy(conn) || conn->stream.paused)
+        port_conn_time_end(conn);
     if (!has_waited && !is_reset && !conn->stream.tls)
         return;
     port_conn_depart(conn);
@@ -82,19 +84,16 @@ void departures_watch(struct port_conn *conn)
 
 bool port_conn_must_follow(struct port_conn *conn, void *write)
 {
-    const struct stream *stream = &conn->stream;
     struct port_conn *other;
 
-    if (stream->is_stale || (stream->tls && stream->tls->is_over)) // it cannot be offered again
+    if (conn->stream.is_stale || port_conn_is_last_offer(conn))
         return false;
     TAILQ_FOREACH(other, &conn->port->departed, departure) {
         bool listens =
-            other->end == END_HALF_CLOSED && !other->ended_in_login && !other->stream.closing;
+            other->end == END_HALF_CLOSED && !other->is_suspect && !other->stream.closing;
 
         if (other != conn && !listens && conn->port->protocol->is_writing(other, write)) {
-            conn->is_following = true;
-            conn->served_ms = stream->hub->running_ms; // the default timeout starts after the wait
-            port_conn_cool(conn);
+            port_conn_follow(conn);
             return true;
         }
     }

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "node/data/hash.h"
 #include "node/io/auth/admission.h"
+#include "node/io/frontend/overtaken.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,10 +16,53 @@ enum {
     HEAVY_BYTES = 16 << 10,
     PIECE_BYTES = 512,
     BRIEF_MS = 100, // well below the shortest client timeout that is safe
+    PROXY_MS = 60,  // that a proxy may take to pass a close on, with a tick of the kernel's clock
     COOL_MS = 50,
     RESUMED_MAX = 32,    // connections whose pause ends in one turn of the loop
     OVERDUE_MS_MAX = 175 // by which that limit may extend a pause
 };
+
+// ---- connections that others can overtake -------------------------------------------------------
+
+static void watcher_update(struct port_conn *conn)
+{
+    struct write_order *order = &conn->port->loop->order;
+
+    order->watchers -= conn->is_watcher;
+    conn->is_watcher = conn->login || conn->followed_ms || conn->is_suspect;
+    order->watchers += conn->is_watcher;
+}
+
+void port_conn_time_end(struct port_conn *conn)
+{
+    struct stream_end end;
+
+    if (conn->left_ms)
+        return;
+    end = stream_end_time(&conn->stream);
+    conn->left_ms = end.earliest_ms > conn->connected_ms + PROXY_MS ? end.earliest_ms - PROXY_MS
+                                                                    : conn->connected_ms;
+    conn->is_brief = !conn->stream.tls && end.latest_ms < conn->connected_ms + BRIEF_MS &&
+                     stream_end_delay_ms(&conn->stream) < PORT_BATCH_END_MS;
+}
+
+// The client of a brief batch has not timed out, so other writes of its keys are merely concurrent.
+static void suspect(struct port_conn *conn)
+{
+    port_conn_time_end(conn);
+    conn->is_suspect = !conn->is_brief;
+    watcher_update(conn);
+}
+
+void port_conn_follow(struct port_conn *conn)
+{
+    conn->is_following = true;
+    conn->served_ms = conn->stream.hub->running_ms; // the default timeout starts after the wait
+    if (!conn->followed_ms)
+        conn->followed_ms = conn->stream.hub->running_ms;
+    watcher_update(conn);
+    port_conn_cool(conn);
+}
 
 // ---- requests and logins ------------------------------------------------------------------------
 
@@ -65,6 +109,9 @@ static void on_login(void *holder, const struct login_user *user)
 
     conn->login = NULL;
     conn->was_held = true;
+    if (stream_remote(&conn->stream) == REMOTE_ENDED)
+        suspect(conn);
+    watcher_update(conn);
     conn->port->protocol->logged_in(conn, user);
 }
 
@@ -77,8 +124,10 @@ enum login_state port_conn_login(struct port_conn *conn, struct slice name, stru
                                       .password = password,
                                       .done = on_login,
                                       .holder = conn};
+    enum login_state state = logins_ask(conn->port->logins, &question, out, &conn->login);
 
-    return logins_ask(conn->port->logins, &question, out, &conn->login);
+    watcher_update(conn);
+    return state;
 }
 
 // A bulk client can have minutes of work in its socket. If it has named no timeout, only the time
@@ -260,12 +309,11 @@ static size_t take_in_turn(struct port_conn *conn, struct slice bytes)
 {
     struct loop *loop = conn->port->loop;
     uint64_t periods = loop->hub.now_ms / PERIOD_MS - conn->period;
-    bool is_last = conn->stream.tls && conn->stream.tls->is_over; // it is not offered again
     size_t taken;
 
     conn->period_bytes = periods < 32 ? conn->period_bytes >> periods : 0;
     conn->period += periods;
-    if (!conn->has_turn && !is_last && !conn->stream.uploaded &&
+    if (!conn->has_turn && !port_conn_is_last_offer(conn) && !conn->stream.uploaded &&
         conn->period_bytes + bytes.size > HEAVY_BYTES) {
         stream_pause(&conn->stream);
         loop_yield(loop, &conn->turn);
@@ -279,46 +327,27 @@ static size_t take_in_turn(struct port_conn *conn, struct slice bytes)
 
 // ---- input of a closed connection ---------------------------------------------------------------
 
-static uint64_t *user_closed_ms(const struct port_conn *conn)
-{
-    return &conn->port->closed_ms[hash_64(login_identity(&conn->user).user) % PORT_USER_SLOTS];
-}
-
-// Whether the connection's user has another one, or has had one since this input arrived.
-static bool user_has_other_conn(const struct port_conn *conn)
-{
-    const struct port_conn *other;
-
-    TAILQ_FOREACH(other, &conn->port->all, entry) {
-        if (other != conn &&
-            slice_equal(login_identity(&other->user).user, login_identity(&conn->user).user))
-            return true;
-    }
-    return *user_closed_ms(conn) + conn->stream.wait.ms >= conn->stream.hub->running_ms;
-}
-
-// Classifies the end of a client's output. END_OVERTAKEN means that the client may have given up
-// while other connections were served, for a reason other than its own pipeline. A single process
-// that stalls reads its sockets in the order in which they became ready.
-static enum port_end end_classify(struct port_conn *conn)
+// Whether other processes have served clients while this input waited, for a reason other than its
+// own pipeline. A single process that stalls reads its sockets in the order of their arrival.
+static bool has_fallen_behind(const struct port_conn *conn)
 {
     const struct stream *stream = &conn->stream;
     bool has_advanced = stream->hub->running_ms - conn->served_ms <= stream->wait.ms;
 
-    if (conn->is_following)
-        return conn->departed_ms ? END_OVERTAKEN : END_SEEN;
-    if (has_advanced)
-        return END_SEEN;
-    // Later, the acknowledgement of a reply would hide the time of the end.
-    conn->is_batch |= stream_end_delay_ms(stream) < PORT_BATCH_END_MS;
-    conn->ended_in_login |= conn->was_held && !conn->is_batch;
-    // A client that keeps sending until it gives up also ends like a batch, but not this early.
-    conn->is_brief |=
-        conn->is_batch && !stream->tls && !conn->has_offered && stream_active_ms(stream) < BRIEF_MS;
-    if (conn->was_held || conn->is_brief)
-        return END_SEEN;
-    return conn->port->listener.is_shared && stream->wait.ms >= PORT_CLOSE_GRACE_MS ? END_OVERTAKEN
-                                                                                    : END_SEEN;
+    return conn->port->listener.is_shared && !has_advanced &&
+           (stream->wait.ms >= PORT_CLOSE_GRACE_MS || hub_has_stalled(stream->hub));
+}
+
+// For delayed input whose client has stopped sending, and has not shown that it still listens.
+static void end_review(struct port_conn *conn)
+{
+    conn->end = END_SEEN;
+    if (conn->followed_ms || has_fallen_behind(conn))
+        suspect(conn);
+    // Once the timeout has passed, the client may write through another node, which no log shows.
+    if (conn->followed_ms && conn->departed_ms &&
+        conn->stream.hub->running_ms >= conn->followed_ms + TIMEOUT_MS_DEFAULT)
+        conn->end = END_OVERTAKEN;
 }
 
 // A closed socket answers a reply with a reset, and a half-closed one acknowledges it.
@@ -329,23 +358,20 @@ static bool reply_is_under_way(const struct port_conn *conn)
 }
 
 // Decides about input that has waited. A client that has closed its connection may have written
-// again through another, so its input runs at once or never. It waits only for a reply that will
-// tell a close from a half-close. Returns whether the protocol may take the input now.
+// again through another, so its input waits further only for a reply that will tell a close from a
+// half-close. Returns whether the protocol may take the input now.
 static bool delayed_input_admit(struct port_conn *conn)
 {
     struct stream *stream = &conn->stream;
     enum stream_remote remote = stream_remote(stream);
-    bool is_last = stream->tls && stream->tls->is_over; // it is not offered again
+    bool is_last = port_conn_is_last_offer(conn);
 
     if (remote == REMOTE_GONE) {
         stream_close(stream, UV_ECONNRESET);
         return false;
     }
     if ((remote == REMOTE_ENDED || is_last) && conn->end <= END_SEEN)
-        conn->end = end_classify(conn);
-    // A proxy acknowledges the reply to a login even if its client has given up and reconnected.
-    if (conn->ended_in_login && (conn->port->listener.is_shared || user_has_other_conn(conn)))
-        conn->end = END_OVERTAKEN;
+        end_review(conn);
     conn->was_held = conn->is_following = false;
     stream->is_stale |= conn->end == END_OVERTAKEN;
     if (is_last || (conn->end != END_SEEN && conn->end != END_PROBING))
@@ -361,19 +387,30 @@ static bool delayed_input_admit(struct port_conn *conn)
     return true;
 }
 
+static size_t input_take(struct port_conn *conn, struct slice bytes)
+{
+    const struct node *node = conn->port->loop->turn.node;
+
+    if (bytes.size > PIECE_BYTES && conn->end != END_SEEN && node && node_is_contended(node))
+        return take_in_turn(conn, bytes);
+    return conn->port->protocol->take(&conn->stream, bytes);
+}
+
 static size_t on_input(struct stream *stream, struct slice bytes)
 {
     struct port_conn *conn = (struct port_conn *)stream;
-    const struct node *node = conn->port->loop->turn.node;
+    size_t taken;
 
-    if ((stream->wait.ms >= PORT_CLOSE_GRACE_MS || conn->was_held || conn->is_following ||
-         conn->end) &&
-        !delayed_input_admit(conn))
-        return 0;
-    conn->has_offered = true;
-    if (bytes.size > PIECE_BYTES && conn->end != END_SEEN && node && node_is_contended(node))
-        return take_in_turn(conn, bytes);
-    return conn->port->protocol->take(stream, bytes);
+    if (stream->wait.ms < PORT_CLOSE_GRACE_MS && !conn->was_held && !conn->is_following &&
+        !conn->followed_ms && !conn->end &&
+        !(hub_has_stalled(stream->hub) && conn->port->listener.is_shared))
+        return input_take(conn, bytes);
+    taken = delayed_input_admit(conn) ? input_take(conn, bytes) : 0;
+    if (taken && conn->followed_ms) {
+        conn->followed_ms = conn->is_following ? stream->hub->running_ms : 0;
+        watcher_update(conn);
+    }
+    return taken;
 }
 
 // ---- the life of a connection -------------------------------------------------------------------
@@ -437,6 +474,8 @@ static void conn_open(struct port *port, int fd)
     struct port_conn *conn = memory_new(protocol->size);
 
     conn->port = port;
+    while (!conn->number)
+        conn->number = ++port->loop->order.last_number;
     conn->tickets.answer = on_answer;
     conn->turn.run = on_turn;
     conn->stream.keep = protocol->keep;
@@ -451,6 +490,7 @@ static void conn_open(struct port *port, int fd)
     if (fd < 0 ? stream_accept(&conn->stream, (uv_stream_t *)&port->listener.tcp)
                : stream_adopt(&conn->stream, fd))
         return;
+    conn->connected_ms = stream_connected_ms(&conn->stream);
     stream_keep_alive_idle(&conn->stream);
     departures_watch(conn);
     requester_init(conn);
@@ -495,13 +535,14 @@ void port_conn_free(struct port_conn *conn)
 {
     struct port *port = conn->port;
 
+    if (conn->claimed_ms)
+        port_conn_unclaim(conn);
     port_conn_cancel(conn);
     port->protocol->done(conn);
     login_forget(conn->login);
     loop_forget(port->loop, &conn->turn);
     cooling_end(conn);
-    if (conn->user.size)
-        *user_closed_ms(conn) = port->loop->hub.running_ms;
+    port->loop->order.watchers -= conn->is_watcher;
     if (conn->departed_ms)
         TAILQ_REMOVE(&port->departed, conn, departure);
     if (conn->is_refused)

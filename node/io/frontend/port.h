@@ -22,7 +22,7 @@ enum port_end {
     END_SEEN,        // it has closed or half-closed its connection
     END_PROBING,     // its input waits until a reply has shown which
     END_HALF_CLOSED, // it has acknowledged that reply, so its pipeline finishes
-    END_OVERTAKEN    // another connection may have served its next write, so its writes are refused
+    END_OVERTAKEN    // it may have written again since, so its writes are refused
 };
 
 struct port_conn {
@@ -37,17 +37,23 @@ struct port_conn {
     uint64_t period, period_bytes; // of input that was taken while the node was contended
     uint64_t served_ms;            // when a request last ended without a timeout or outage
     uint64_t departed_ms;          // when its client gave up; 0: it is not in port->departed
+    uint64_t connected_ms;
+    uint64_t left_ms; // after which its client may have given up; 0: no end has been seen
+    uint64_t
+        followed_ms;     // since when its next write waits for another connection's; 0: it does not
+    uint64_t claimed_ms; // since when it has claims (overtaken.c); 0: it has none
+    uint32_t first_claim; // their position in the log
+    uint32_t number;      // in this process; never 0
     enum port_end end;
     bool has_turn;
-    bool was_held;       // since the last offer, for a login
-    bool is_following;   // the same, for the write of a departed client
-    bool is_taking;      // the protocol's `take` is running
-    bool is_admitted;    // see port_conn_admit
-    bool is_refused;     // accepted beyond connections_max
-    bool is_batch;       // its client stopped sending within PORT_BATCH_END_MS of its last byte
-    bool ended_in_login; // it stopped later than that, during a password check
-    bool is_brief;       // a batch that ended too soon after connecting to have timed out
-    bool has_offered;    // some input has been admitted, so replies may have been sent
+    bool was_held;     // since the last offer, for a login
+    bool is_following; // the same, for the write of a departed client
+    bool is_taking;    // the protocol's `take` is running
+    bool is_admitted;  // see port_conn_admit
+    bool is_refused;   // accepted beyond connections_max
+    bool is_brief;     // a batch that ended too soon after connecting to have timed out
+    bool is_suspect;   // see overtaken.c
+    bool is_watcher;   // it counts in write_order.watchers
     TAILQ_ENTRY(port_conn) entry;
     TAILQ_ENTRY(port_conn) cooling;
     TAILQ_ENTRY(port_conn) departure;
@@ -90,8 +96,6 @@ struct protocol {
     bool (*is_writing)(struct port_conn *departed, void *write);
 };
 
-enum { PORT_USER_SLOTS = 64 };
-
 struct port {
     struct loop *loop;
     struct tickets *tickets;
@@ -112,7 +116,6 @@ struct port {
     struct log_limit log;
     bool is_stopping;
     bool is_closed;
-    uint64_t closed_ms[PORT_USER_SLOTS]; // when a connection last closed, by the hash of its user
 };
 
 // Binds and listens. The caller has set the members before `protocol`. ERR_CONNECT: see
@@ -190,6 +193,18 @@ static inline bool port_conn_is_drained(const struct port_conn *conn)
 {
     return stream_unsent(&conn->stream) <= PORT_UNSENT_MAX;
 }
+
+// During `take`: the TLS session has ended, so input that is not taken now is dropped.
+static inline bool port_conn_is_last_offer(const struct port_conn *conn)
+{
+    return conn->stream.tls && conn->stream.tls->is_over;
+}
+
+// During `take`: the next write waits for that of another connection, and is offered again later.
+void port_conn_follow(struct port_conn *conn);
+
+// Notes when the client stopped sending, before the acknowledgement of a reply hides that time.
+void port_conn_time_end(struct port_conn *conn);
 
 // Whether there is no memory to wait for the rest of a request of which `size` bytes have arrived.
 static inline bool port_conn_lacks_memory(const struct port_conn *conn, size_t size)

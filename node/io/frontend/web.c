@@ -6,6 +6,7 @@
 #include "node/dynamo/dynamo.h"
 #include "node/http/kv.h"
 #include "node/io/auth/admission.h"
+#include "node/io/frontend/overtaken.h"
 
 #include <stdlib.h>
 #include <time.h>
@@ -64,6 +65,7 @@ void web_respond(struct web_conn *conn, struct http_response *response)
         return;
     web_order_forget(conn);
     set_busy(conn, false);
+    port_conn_settle(&conn->base);
     if (!response->keep_alive || (conn->base.stream.over && !conn->base.is_taking))
         stream_finish(&conn->base.stream);
     else if (!conn->base.is_taking && may_read(&conn->base))
@@ -232,6 +234,14 @@ static void begin(struct web_conn *conn, const struct http_request *request)
     arena_reset(&web->arena);
 }
 
+// The request has turned out to be a write that must wait, and stays in the input.
+static void put_back(struct web_conn *conn)
+{
+    web_order_forget(conn);
+    set_busy(conn, false);
+    conn->is_asked = true; // its password is not checked again
+}
+
 // A signature covers the body, so until the body is here only the key's id can be checked.
 static bool names_key(const struct web_conn *conn, const struct http_request *head)
 {
@@ -288,8 +298,11 @@ static size_t take(struct stream *stream, struct slice bytes)
         if (err || !find_user(conn, &request) || web_tables_defers(conn, &request) ||
             web_order_defers(conn, &request))
             break;
-        rest = slice_of(rest.data + size, rest.size - size);
         begin(conn, &request);
+        if (conn->base.is_following)
+            put_back(conn);
+        else
+            rest = slice_of(rest.data + size, rest.size - size);
     }
     if (err == ERR_AGAIN)
         err = take_head(conn, rest);

@@ -140,6 +140,11 @@ void web_tables_forget(struct web_conn *conn);
 bool web_order_defers(struct web_conn *conn, const struct http_request *request);
 bool web_is_writing(struct port_conn *departed, void *write); // see struct protocol
 
+// Whether a request from kv_request, or a DynamoDB call that writes these items, may begin. If not,
+// it waits if `is_following` is set, and must otherwise be refused as late.
+bool web_order_admits(struct web_conn *conn, struct request *request);
+bool web_order_admits_items(struct web_conn *conn, const struct buffer *items);
+
 // A request from kv_request begins; any request ends.
 void web_order_note(struct web_conn *conn, const struct request *request);
 void web_order_forget(struct web_conn *conn);

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// The keys that an HTTP or DynamoDB request writes, for departed.c. They are worked out only when a
-// client has given up, so a DynamoDB call keeps its body until then.
+// The keys that an HTTP or DynamoDB request writes, for departed.c and overtaken.c. The first needs
+// them only when a client has given up, so a DynamoDB call keeps its body until then.
 #include "node/io/frontend/web.h"
 
 #include "node/data/hash.h"
 #include "node/dynamo/dynamo.h"
 #include "node/http/kv.h"
+#include "node/io/frontend/overtaken.h"
 
 struct next_write {
     struct web_conn *conn;
@@ -71,6 +72,25 @@ bool web_is_writing(struct port_conn *departed, void *write)
         keys_find(next->conn, next->http);
     next->http = NULL;
     return keys_meet(&other->written, &next->conn->written);
+}
+
+bool web_order_admits(struct web_conn *conn, struct request *request)
+{
+    return port_conn_deduct_wait(&conn->base, request) &&
+           (!method_writes(request->method) || !port_orders_writes(conn->base.port) ||
+            port_conn_order_request(&conn->base, request) == WRITE_RUNS);
+}
+
+bool web_order_admits_items(struct web_conn *conn, const struct buffer *items)
+{
+    const struct written_key *item = (const void *)items->data;
+    struct logged_key keys[WRITTEN_KEYS_MAX];
+    size_t count = items->size / sizeof *item;
+
+    for (size_t i = 0; i < count; i++)
+        keys[i] = (struct logged_key){(uint32_t)~item[i].table | (KEY_LOG_DATABASES + 1),
+                                      (uint32_t)item[i].item, conn->base.number, false};
+    return !count || port_conn_order(&conn->base, (struct port_write){keys, count}) == WRITE_RUNS;
 }
 
 bool web_order_defers(struct web_conn *conn, const struct http_request *request)

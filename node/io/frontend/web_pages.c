@@ -46,6 +46,13 @@ void web_kv_finish(struct web_conn *conn, const struct reply *reply)
     buffer_done(&body);
 }
 
+static void late_refuse(struct web_conn *conn)
+{
+    if (!conn->base.is_following)
+        web_refuse(conn, HTTP_STATUS_SERVICE_UNAVAILABLE, err_code(ERR_UNAVAILABLE),
+                   STALE_REQUEST_TEXT);
+}
+
 static void kv_open(struct web_conn *conn, const struct http_request *http)
 {
     struct request request;
@@ -58,9 +65,8 @@ static void kv_open(struct web_conn *conn, const struct http_request *http)
         method_refuse(conn, kv_methods(&request), ERR_INVALID, why);
     else if (status)
         web_refuse(conn, status, err_code(ERR_INVALID), why);
-    else if (!port_conn_deduct_wait(&conn->base, &request))
-        web_refuse(conn, HTTP_STATUS_SERVICE_UNAVAILABLE, err_code(ERR_UNAVAILABLE),
-                   STALE_REQUEST_TEXT);
+    else if (!web_order_admits(conn, &request))
+        late_refuse(conn);
     else if (request.method == METHOD_KEYS)
         web_keys_serve(conn, &request);
     else if (conn->kv_form & KV_TAGS && !port_conn_is_denied(&conn->base, &request))

@@ -11,6 +11,7 @@
 #include "node/dynamo/dynamo.h"
 #include "node/io/config/log_text.h"
 #include "node/io/config/settings.h"
+#include "node/io/frontend/overtaken.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -342,6 +343,22 @@ static bool is_page_poll(const struct http_request *http)
                                              slice_is(target, "DynamoDB_20120810.DescribeTable"));
 }
 
+#define THROTTLED "com.amazonaws.dynamodb.v20120810#ProvisionedThroughputExceededException"
+
+// See struct dynamo_request.
+static bool admits(void *asker, const struct buffer *items)
+{
+    struct web_conn *conn = asker;
+
+    if (web_order_admits_items(conn, items))
+        return true;
+    conn->call->conn = NULL; // which discards its response
+    conn->call = NULL;
+    if (!conn->base.is_following)
+        refuse(conn, THROTTLED, "UNAVAILABLE " STALE_REQUEST_TEXT);
+    return false;
+}
+
 void web_tables_serve(struct web_conn *conn, const struct http_request *http)
 {
     struct web_tables *tables = &conn->web->tables;
@@ -352,6 +369,7 @@ void web_tables_serve(struct web_conn *conn, const struct http_request *http)
                                      .random = rng_u64(&tables->rng),
                                      .refusal = refusal,
                                      .warn = warn,
+                                     .admits = port_orders_writes(conn->base.port) ? admits : NULL,
                                      .asker = conn,
                                      .weight = conn->call_bytes,
                                      .waited_ms = conn->base.stream.wait.ms};
@@ -370,7 +388,7 @@ void web_tables_serve(struct web_conn *conn, const struct http_request *http)
         return;
     }
     if (!web_tables_fits(conn) || is_late) {
-        refuse(conn, "com.amazonaws.dynamodb.v20120810#ProvisionedThroughputExceededException",
+        refuse(conn, THROTTLED,
                is_late ? "UNAVAILABLE " STALE_REQUEST_TEXT
                        : "OVERLOADED no memory for a request of this size now: try again later");
         return;

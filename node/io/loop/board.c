@@ -17,7 +17,8 @@ struct board *board_new(uint32_t count)
     if (board == MAP_FAILED)
         return NULL;
     board->count = count;
-    return board;
+    board->key_logs = key_logs_new(count);
+    return board->key_logs ? board : NULL;
 }
 
 bool board_is_serving(const struct board_slot *slot)

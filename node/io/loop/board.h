@@ -6,6 +6,7 @@
 
 #include "node/http/watch.h"
 #include "node/io/config/places.h"
+#include "node/io/loop/key_log.h"
 
 #include <stdatomic.h>
 
@@ -23,6 +24,7 @@ struct board_slot {
 
 struct board {
     uint32_t count;
+    struct key_logs *key_logs;
     atomic_uint stop_signals; // that the supervisor has received
     // The first process writes these before it first reports that it is serving.
     struct places places;

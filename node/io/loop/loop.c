@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "node/io/config/settings.h"
+#include "node/io/loop/board.h"
 
 #include <sys/statvfs.h>
 #include <time.h>
@@ -289,11 +290,21 @@ static void tell_disk_full(struct loop *loop)
         log_info("the disk has free space again: puts are accepted");
 }
 
+// Once no process has claims, writes need not search for them.
+static void claims_sweep(struct write_order *order, uint64_t now_ms)
+{
+    if (now_ms < order->claims_end_ms)
+        return;
+    order->claims_end_ms = 0;
+    order->logs->claimers &= ~(UINT64_C(1) << order->process);
+}
+
 static void on_sweep(uv_timer_t *timer)
 {
     struct loop *loop = timer->data;
 
     tell_disk_full(loop);
+    (void)hub_notice_pause(&loop->hub); // so that idle time is not taken for a stall
     if (loop->hub.paused_ms)
         log_warning("this process did not run for %.1f s: refusing the writes that waited in its "
                     "sockets meanwhile",
@@ -302,12 +313,21 @@ static void on_sweep(uv_timer_t *timer)
     loop->hub.now_ms = loop_now_us() / 1000;
     loop->memory.buffers.shortages += loop->turn.deferred.size > 0; // reads wait for memory
     hub_sweep(&loop->hub);
+    claims_sweep(&loop->order, loop->hub.now_ms);
     memory_trim(&loop->memory, loop->hub.now_ms);
     if (loop->on_sweep)
         loop->on_sweep(loop->data);
 }
 
 // --- Beginning and end ---------------------------------------------------------------------------
+
+static void order_init(struct write_order *order, const struct processes *processes)
+{
+    order->logs = processes->board ? processes->board->key_logs : key_logs_new(1);
+    check(order->logs);
+    order->process = processes->board ? processes->number - 1 : 0;
+    order->watchers = order->logs->count - 1;
+}
 
 void loop_init(struct loop *loop, const struct settings *settings)
 {
@@ -323,6 +343,7 @@ void loop_init(struct loop *loop, const struct settings *settings)
     err = uv_loop_init(&loop->uv);
     check(err == 0);
     hub_init(&loop->hub, &loop->uv, STREAM_READ_SIZE);
+    order_init(&loop->order, &settings->processes);
     memory_init(&loop->memory, &loop->hub, settings);
     loop->hub.pause_ms = TIMEOUT_MS_DEFAULT; // after which clients have given up
     loop->hub.shakes_max = HANDSHAKES_MAX;
@@ -388,5 +409,6 @@ int loop_done(struct loop *loop)
     turn_done(&loop->turn);
     seals_done(&loop->seals);
     audit_done(&loop->audit);
+    key_logs_free(loop->order.logs);
     return err ? ERR_INTERNAL : 0;
 }

@@ -15,6 +15,7 @@
 #include "net/uptime.h"
 #include "node/io/config/log_text.h"
 #include "node/io/loop/audit.h"
+#include "node/io/loop/key_log.h"
 #include "node/io/loop/memory.h"
 #include "node/io/loop/seals.h"
 #include "node/turn/turn.h"
@@ -35,6 +36,15 @@ struct loop_due {
     TAILQ_ENTRY(loop_due) entry;
 };
 TAILQ_HEAD(loop_dues, loop_due);
+
+// The state of frontend/overtaken.c, which all ports share.
+struct write_order {
+    struct key_logs *logs;
+    uint32_t process;       // its index in them
+    uint32_t watchers;      // connections and other processes that need writes to be logged
+    uint32_t last_number;   // of a connection
+    uint64_t claims_end_ms; // when the last claim of this process expires; 0: it has expired
+};
 
 struct loop {
     const struct settings *settings;
@@ -63,6 +73,7 @@ struct loop {
     uv_async_t wake;
     uv_prepare_t before_wait;
     uv_check_t after_wait;
+    struct write_order order;
 };
 
 // Sets up the event loop; store and node come later, with loop_run.

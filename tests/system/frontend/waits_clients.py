@@ -4,6 +4,7 @@ import base64
 import contextlib
 import os
 import re
+import select
 import signal
 import socket
 import struct
@@ -196,6 +197,28 @@ def has_failed(reply):
     return re.search(rb"^-|^HTTP/1.1 [45]", reply, re.MULTILINE)
 
 
+def half_close(links):
+    """Ends the output so late that the client may have timed out."""
+    time.sleep(0.15)
+    for link in links:
+        link.shutdown(socket.SHUT_WR)
+
+
+def rest(link):
+    return link.makefile("rb").read()
+
+
+def repeated(test):
+    """For a test that returns what was refused. A busy machine can make a write wait for so long
+    that it is rightly refused, so one attempt without refusals suffices. Assertions always hold."""
+    def run(self):
+        for _ in range(10):
+            if not (refused := test(self)):
+                return
+        self.fail(refused)
+    return run
+
+
 class Closed(unittest.TestCase):
     """NODE and PEER are two nodes, or the two processes of one."""
 
@@ -255,22 +278,61 @@ class Closed(unittest.TestCase):
             self.assertEqual(heard, b"+PONG\r\n:1\r\n:2\r\n:3\r\n")
 
 
-class TwoProcesses(Closed):
-    def test_a_client_that_sends_until_it_gives_up_is_no_batch(self):
-        with paused(PEER, 0), paused(NODE, 0.3):
-            link = send("redis", b"SET multiplexed v\r\n")
-            time.sleep(0.2)
-            link.send(b"PING\r\n", socket.MSG_MORE)
-            link.shutdown(socket.SHUT_WR)
-        self.assertIn(LATE, link.makefile("rb").read())
+def link_to(pid, port):
+    """Connects until this process has accepted the connection."""
+    while True:
+        link = send(port, b"PING\r\n" if port == "redis" else http("HEAD /missing"))
+        link.recv(4096)
+        row = rf":{int(PORTS[port]):04X} \w+:{link.getsockname()[1]:04X} 01(?: +\S+){{5}} +(\d+)"
+        inode = re.search(row, Path("/proc/net/tcp").read_text())
+        for descriptor in Path(f"/proc/{pid}/fd").iterdir():
+            with contextlib.suppress(OSError):
+                if inode and os.readlink(descriptor) == f"socket:[{inode[1]}]":
+                    return link
+        link.close()
 
-    def test_giving_up_during_a_login(self):
-        cli("user", "add", "shared")
-        with paused(PEER, 0), paused(NODE, 0):
-            link = send("redis", b"AUTH shared open-sesame\r\nSET shared v\r\n")
-            time.sleep(0.05)
-            link.shutdown(socket.SHUT_WR)
-        self.assertIn(LATE, link.makefile("rb").read())
+
+class TwoProcesses(Closed):
+    @repeated
+    def test_a_stall_refuses_only_overtaken_writes(self):
+        cases = [(f"stalled{i}", *case, *(link_to(pid, case[0]) for pid in (NODE, NODE, PEER)))
+                 for i, case in enumerate(self.CASES)]
+        for key, port, write, *_ in cases:
+            for pid in NODE, PEER:  # both cache the table's description
+                link = link_to(pid, port)
+                link.sendall(write(key + "alone", "first"))
+                replies(link)
+        with paused(NODE, 0.2):
+            for key, _, write, _, old, alone, _ in cases:
+                old.sendall(write(key, "old"))
+                alone.sendall(write(key + "alone", "v"))
+            half_close(link for case in cases for link in case[4:6])
+            for key, _, write, *_, new in cases:
+                new.sendall(write(key, "newer"))
+        refused = []
+        for key, port, _, read, old, alone, new in cases:
+            rest(old)
+            if has_failed(heard := new.recv(4096) + replies(new)):
+                refused.append(heard)
+            else:
+                self.assertIn(b"newer", answered(port, read(key)), key)
+            refused += filter(has_failed, [rest(alone)])
+        return refused
+
+    @repeated
+    def test_a_client_that_sends_until_it_gives_up(self):
+        old, new = link_to(NODE, "redis"), link_to(PEER, "redis")
+        with paused(NODE, 0.05):
+            old.sendall(b"SET multiplexed old\r\n")
+            time.sleep(0.35)
+            old.send(b"PING\r\n", socket.MSG_MORE)
+            old.shutdown(socket.SHUT_WR)
+            new.sendall(b"PING\r\nSET multiplexed newer\r\n")
+            heard = new.recv(4096)  # the other process has read both commands
+        if refused := has_failed(heard + replies(new)):
+            return refused
+        self.assertIn(LATE, rest(old))
+        return None
 
 
 class OneProcess(Closed):
@@ -300,22 +362,28 @@ class OneProcess(Closed):
             self.assertEqual(answered("redis", b"GET begun\r\n"), b"$5\r\nnewer\r\n")
 
     def test_every_api_holds_only_the_abandoned_key(self):
-        """A write that is held, and whose client then gives up too, is refused."""
+        """A held write does not reach the state machine. It runs later, despite a half-close."""
+        def requests():
+            return int(re.search(rb"\nquorate_requests_total\S* (\d+)",
+                                 replies(send("http", http("GET /metrics"))))[1])
+
         def is_held(port, write, key, second):
             for name in key, second:
                 answered(port, write(name, "first"))
             with paused(PEER, 0.1):
                 with send(port, write(key, "old")):
                     time.sleep(0.05)
+                before = requests()
                 link = send(port, write(second, "newer"))
                 time.sleep(0.05)
                 link.shutdown(socket.SHUT_WR)
-            return re.search(LATE + b"|EXECABORT", link.makefile("rb").read())
+                has_waited = requests() == before + 1  # the one for the metrics
+            return None if has_failed(rest(link)) else has_waited
 
         for i, (port, write, _) in enumerate(self.CASES):
             with self.subTest(case=i):  # a busy machine can spoil an attempt
-                self.assertTrue(any(is_held(port, write, f"h{i}", f"h{i}") for _ in range(5)))
-                self.assertFalse(all(is_held(port, write, f"h{i}", f"o{i}") for _ in range(5)))
+                self.assertIn(True, (is_held(port, write, f"h{i}", f"h{i}") for _ in range(10)))
+                self.assertIn(False, (is_held(port, write, f"h{i}", f"o{i}") for _ in range(10)))
 
     def test_every_port_has_a_keepalive_timer(self):
         for port in "client", "redis", "http":
@@ -327,6 +395,19 @@ class OneProcess(Closed):
                 time.sleep(0.05)
             self.assertTrue(timer, port)
             self.assertLessEqual(int(timer[1], 16), 60 * os.sysconf("SC_CLK_TCK"))
+
+
+AUTH = b"AUTH payments open-sesame\r\n"
+
+
+def behind_login(port, data):
+    """A wrong password takes a second, and the connection then keeps its former user."""
+    right, wrong = (b"AUTH batch %b\r\n" % password.encode() if port == "redis"
+                    else native("login", "batch", password) for password in ("open-sesame", "no"))
+    link = send(port, right)
+    link.recv(4096)
+    link.sendall(wrong + data)
+    return link
 
 
 class Logins(Waits):
@@ -377,15 +458,57 @@ class Logins(Waits):
             self.assertIn(b"newer",
                           answered("redis", b"AUTH proxied open-sesame\r\nGET proxied\r\n"))
 
-    def test_a_late_half_close_during_a_login(self):
-        began = time.monotonic()
-        with paused(NODE, 0):
-            link = send("redis", b"AUTH batch open-sesame\r\n" + b"INCR alone\r\n" * 2)
-            time.sleep(0.1)
-            link.shutdown(socket.SHUT_WR)
-        heard = link.makefile("rb").read()
-        if time.monotonic() - began < 1.5:  # a slower login rightly refuses the commands
-            self.assertEqual(heard, b"+OK\r\n:1\r\n:2\r\n")
+    @repeated
+    def test_a_login_refuses_only_overtaken_writes(self):
+        answered("redis", AUTH + b"MSET free first gap first\r\n")
+        running = [behind_login("redis", data) for data in (
+            b"SET free a\r\nSET free b\r\n", b"INCR sum\r\n", b"SELECT 1\r\nSET plain v\r\n",
+            b"MULTI\r\nGET plain\r\nSET unshared v\r\nEXEC\r\n")]
+        running.append(behind_login("client", native("put", "last", "free", "v")))
+        old = [behind_login("redis", data) for data in (
+            b"SET plain old\r\nSET gap old\r\n", b"SET record old\r\n",
+            b"SELECT 2\r\nMULTI\r\nSELECT 0\r\nMSET other old block old\r\nEXEC\r\n")]
+        old.append(behind_login("client", native("put", "last", "api", "old")))
+        sending = behind_login("redis", b"SET sending old\r\n")
+        half_close(running + old)
+        sending.send(b"PING\r\n", socket.MSG_MORE)
+        sending.shutdown(socket.SHUT_WR)
+        answered("redis", AUTH + b"MSET plain newer block newer sending newer\r\nINCR sum\r\n")
+        answered("http", http("PUT /kv/last/api", b"newer", "payments"))
+        replies(send("client", native("login", "payments", "open-sesame")
+                     + native("delete", "$redis.0", "\x06record")))
+        self.assertIn(b" 401 ", replies(send("http", http("PUT /kv/last/free", b"denied"))))
+        is_timely = not select.select(running, [], [], 0)[0]  # no login has ended yet
+        refusals = [len(re.findall(LATE + b"|EXECABORT", rest(link)))
+                    for link in (*old, sending, *running)]
+        if not is_timely:
+            return "the later writes came after the logins"
+        self.assertEqual(refusals[:5], [2, 1, 1, 1, 1])
+        self.assertNotIn(b"old", answered(
+            "redis", AUTH + b"MGET plain gap record block sending\r\n"))
+        return any(refusals[5:]) and refusals
+
+    @repeated
+    def test_other_apis_wait_while_a_delayed_write_runs(self):
+        def ask(line):
+            return replies(send("http", http(line, b"newer" * line.startswith("PUT"), "payments")))
+
+        answered("redis", AUTH)
+        answered("http", http("DELETE /kv/last/claimed", user="payments"))
+        login = native("login", "payments", "open-sesame")
+        old = behind_login("client", native("put", "last", "claimed", "old", timeout_ms=30000))
+        half_close([old])
+        old.recv(4096)
+        with paused(PEER, 0):
+            time.sleep(0.15)
+            heard = [ask(f"PUT /kv/last/{key}?w=1&timeout=200ms") for key in ("claimed", "other")]
+            new = send("client", login + native("put", "last", "claimed", "newest"))
+            first = new.recv(4096)
+        rest(old)
+        heard += [first + replies(new), ask("GET /kv/last/claimed")]
+        is_right = (LATE in heard[0] and b" 204 " in heard[1] and heard[2].count(b"acks") == 1
+                    and heard[3].endswith(b"newest"))
+        return None if is_right else heard
 
     def test_each_password_is_hashed_once(self):
         def ticks():

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+// Keeps a delayed write from replacing a later one, across all APIs and processes of a node. While
+// port_orders_writes is true, a front end passes each write to port_conn_order during `take`.
+#ifndef NODE_IO_FRONTEND_OVERTAKEN_H
+#define NODE_IO_FRONTEND_OVERTAKEN_H
+
+#include "node/io/frontend/port.h"
+#include "node/resp/session.h"
+
+// The keys of one request, command or block. Their `writer` is the connection's number.
+struct port_write {
+    const struct logged_key *keys;
+    size_t count;
+};
+
+// A single process logs writes only while a connection waits, or may still be unread after a stall.
+// Several processes always do, because one that stalls cannot tell the others.
+static inline bool port_orders_writes(const struct port *port)
+{
+    const struct loop *loop = port->loop;
+
+    return loop->order.watchers || loop->order.claims_end_ms || hub_has_stalled(&loop->hub);
+}
+
+// Whether the front end must leave out the keys that the client may not write. With several
+// processes, a second check of every write would cost too much, so a user's denied write is logged.
+static inline bool port_conn_checks_permission(const struct port_conn *conn)
+{
+    return conn->is_suspect || conn->port->loop->order.logs->count == 1;
+}
+
+// The rare parts of port_conn_order.
+enum write_verdict port_conn_await_claims(struct port_conn *conn, struct port_write write);
+enum write_verdict port_conn_order_suspect(struct port_conn *conn, struct port_write write);
+
+static inline enum write_verdict port_conn_log(struct port_conn *conn, struct port_write write)
+{
+    const struct loop *loop = conn->port->loop;
+    struct key_logs *logs = loop->order.logs;
+
+    for (size_t i = 0; i < write.count; i++)
+        key_log_add(&logs->processes[loop->order.process].writes, write.keys[i],
+                    conn->stream.wait.arrived_ms, loop->hub.running_ms);
+    return logs->claimers ? port_conn_await_claims(conn, write) : WRITE_RUNS;
+}
+
+// After WRITE_WAITS, `is_following` is set, and the write must stay in the input for a later offer.
+static inline enum write_verdict port_conn_order(struct port_conn *conn, struct port_write write)
+{
+    return conn->is_suspect ? port_conn_order_suspect(conn, write) : port_conn_log(conn, write);
+}
+
+// The same for a native or HTTP write, and for the Redis command that has just been parsed.
+enum write_verdict port_conn_order_request(struct port_conn *conn, const struct request *request);
+enum write_verdict redis_order(struct session *session, const struct command *command);
+
+// Lets the writes proceed that wait for this connection's. Only if `claimed_ms` is set.
+void port_conn_unclaim(struct port_conn *conn);
+
+// A front end calls this whenever a request has ended.
+static inline void port_conn_settle(struct port_conn *conn)
+{
+    if (conn->claimed_ms && !conn->port->protocol->is_busy(conn))
+        port_conn_unclaim(conn);
+}
+
+#endif

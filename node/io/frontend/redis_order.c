@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+// The keys that a Redis command or block writes, for overtaken.c.
+#include "node/io/frontend/overtaken.h"
+
+#include "base/check.h"
+#include "node/data/hash.h"
+#include "node/resp/connection.h"
+#include "node/resp/listing/scan.h"
+#include "node/resp/own.h"
+#include "node/resp/rename.h"
+
+#include <assert.h>
+
+static_assert(KEY_LOG_DATABASES == (1 << SESSION_DATABASES) - 1, "each database has a bit");
+
+static bool is_denied(const struct session *session, uint32_t databases, struct slice name)
+{
+    struct buffer key = {0};
+    struct request request;
+    bool denied = true;
+
+    group_encode(name, (struct slice){0}, &key);
+    request_init(&request, METHOD_PUT);
+    request.key = buffer_slice(&key);
+    for (; databases && denied; databases &= databases - 1) {
+        request.bucket = database_bucket((uint8_t)__builtin_ctz(databases));
+        denied = port_conn_is_denied(session->client, &request);
+    }
+    buffer_done(&key);
+    return denied;
+}
+
+static void keys_add(const struct session *session, const struct command *command,
+                     const struct resp_args *args, struct buffer *out)
+{
+    const struct port_conn *conn = session->client;
+    struct key_positions keys = command_key_positions(command, args);
+    struct logged_key key = {1u << session->scope.database, 0, conn->number,
+                             command->flags & COMMAND_ADDS};
+
+    if (!(command->flags & COMMAND_WRITES) ||
+        (command->start == own_command && !word_is(args->items[1], "put") &&
+         !word_is(args->items[1], "del")))
+        return;
+    if (session->has_queued_select || command->start == scan_flushall ||
+        (command->start == rename_copy && args->count > 4)) // with the option DB
+        key.bucket = KEY_LOG_DATABASES;
+    if (command->flags & COMMAND_ALL && session->all->may_flush &&
+        !is_denied(session, key.bucket, (struct slice){0}))
+        buffer_add(out, &key, sizeof key);
+    for (uint32_t i = keys.first; i < keys.end; i += keys.step) {
+        key.name = (uint32_t)hash_64(args->items[i]);
+        if (!port_conn_checks_permission(conn) || !is_denied(session, key.bucket, args->items[i]))
+            buffer_add(out, &key, sizeof key);
+    }
+}
+
+static void block_keys_add(const struct session *session, struct buffer *out)
+{
+    struct resp_scan scan = {.bulk_max = SIZE_MAX, .size_max = SIZE_MAX};
+    struct resp_args args = {0};
+
+    for (size_t at = 0, size = 0; at < session->queued.size; at += size) {
+        struct slice rest = slice_of(session->queued.data + at, session->queued.size - at);
+
+        check(resp_command_read(&scan, rest, &args, &size) == 0);
+        keys_add(session, command_for(&args), &args, out);
+    }
+    resp_args_done(&args);
+}
+
+// A suspect block is checked as a whole at EXEC. Other blocks are logged as they are queued, which
+// saves parsing them again.
+__attribute__((noinline)) static enum write_verdict order_any(const struct session *session,
+                                                              const struct command *command)
+{
+    struct port_conn *conn = session->client;
+    enum write_verdict verdict = WRITE_RUNS;
+    struct buffer keys = {0};
+
+    if (session->multi == MULTI_NONE || !conn->is_suspect)
+        keys_add(session, command, &session->all->args, &keys);
+    else if (session->multi == MULTI_QUEUES && command->start == connection_exec)
+        block_keys_add(session, &keys);
+    if (keys.size)
+        verdict = port_conn_order(conn, (struct port_write){(const void *)keys.data,
+                                                            keys.size / sizeof(struct logged_key)});
+    buffer_done(&keys);
+    return verdict;
+}
+
+enum write_verdict redis_order(struct session *session, const struct command *command)
+{
+    struct port_conn *conn = session->client;
+    struct logged_key key;
+
+    if (command->last != 1 || session->has_queued_select || port_conn_checks_permission(conn))
+        return order_any(session, command);
+    key.name = (uint32_t)hash_64(session->all->args.items[1]);
+    key.bucket = 1u << session->scope.database;
+    key.writer = conn->number;
+    key.adds = command->flags & COMMAND_ADDS;
+    return port_conn_log(conn, (struct port_write){&key, 1});
+}

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/io/loop/key_log.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+enum { PLAIN = KEY_LOG_DATABASES + 2 };
+
+static bool has(const struct key_log *log, uint32_t bucket, uint32_t name, uint64_t ms)
+{
+    return key_log_has(log, (struct logged_key){bucket, name, 1, false}, ms);
+}
+
+static void only_later_writes_of_the_key_by_others_count(void **state)
+{
+    struct key_logs *logs = key_logs_new(1);
+    struct key_log *log = &logs->processes[0].writes;
+
+    (void)state;
+    assert_false(has(log, 1, 0, 0));
+    key_log_add(log, (struct logged_key){1, 7, 2, true}, 10, 20);
+    key_log_add(log, (struct logged_key){1, 7, 3, false}, 5, 20); // it has waited
+    key_log_add(log, (struct logged_key){1, 7, 1, false}, 30, 30);
+    key_log_add(log, (struct logged_key){1, 7 + KEY_LOG_CHAINS, 4, false}, 30, 30);
+    assert_true(has(log, 1, 7, 9));
+    assert_false(has(log, 1, 7, 10));
+    assert_false(has(log, 2, 7, 0));
+    assert_false(has(log, PLAIN, 7, 0));
+    assert_false(key_log_has(log, (struct logged_key){1, 7, 1, true}, 9));
+    assert_true(key_log_has(log, (struct logged_key){1, 7, 1, true}, 4));
+    key_log_expire(log, 2, 0, 0);
+    assert_false(has(log, 1, 7, 9));
+    assert_true(has(log, 1, 7, 4));
+    key_logs_free(logs);
+}
+
+static void a_whole_bucket_conflicts_with_its_keys(void **state)
+{
+    struct key_logs *logs = key_logs_new(1);
+    struct key_log *log = &logs->processes[0].writes;
+
+    (void)state;
+    key_log_add(log, (struct logged_key){1, 7, 2, false}, 10, 10);
+    key_log_add(log, (struct logged_key){2, 0, 2, false}, 10, 10);
+    assert_true(has(log, 1, 0, 9));
+    assert_true(has(log, 2, 8, 9));
+    assert_true(has(log, KEY_LOG_DATABASES, 8, 9));
+    assert_false(has(log, 4, 0, 9));
+    key_logs_free(logs);
+}
+
+static void an_overwritten_entry_is_never_missed(void **state)
+{
+    struct key_logs *logs = key_logs_new(1);
+    struct key_log *log = &logs->processes[0].writes;
+
+    (void)state;
+    log->count = UINT32_MAX - 1000;
+    for (uint32_t i = 1; i < 2 * KEY_LOG_ENTRIES; i++) {
+        key_log_add(log, (struct logged_key){PLAIN, i, 2, false}, i, i);
+        assert_true(has(log, PLAIN, 1, 0));
+        assert_false(has(log, PLAIN, i + 1, i > 64000 ? i - 64000 : 0));
+    }
+    key_logs_free(logs);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_later_writes_of_the_key_by_others_count),
+        cmocka_unit_test(a_whole_bucket_conflicts_with_its_keys),
+        cmocka_unit_test(an_overwritten_entry_is_never_missed)};
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
