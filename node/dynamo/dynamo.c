@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "base/text.h"
+#include "node/data/hash.h"
 #include "node/dynamo/expressions/lexer.h"
 #include "node/dynamo/operations/catalog.h"
 #include "node/dynamo/operations/deadline.h"
@@ -222,6 +223,12 @@ static int right_check(struct operation *op, const struct named *named,
     return why ? scope_refuse(&op->scope, FAULT_DENIED, "%s: %s", named->name, why) : 0;
 }
 
+static struct slice table_of(const struct json *request)
+{
+    return json_member(request, "ResourceArn") ? params_table(request)
+                                               : json_member_text(request, "TableName");
+}
+
 // Whether who asks may do that with all tables that the request names. What the operation then asks
 // of the store, also in `$tables` and in indexes, is asked by the node itself.
 static int rights_check(struct operation *op, const struct named *named,
@@ -240,10 +247,7 @@ static int rights_check(struct operation *op, const struct named *named,
     if (actions)
         return err;
     if (!items)
-        return right_check(op, named, request, op->request,
-                           json_member(op->request, "ResourceArn")
-                               ? params_table(op->request)
-                               : json_member_text(op->request, "TableName"));
+        return right_check(op, named, request, op->request, table_of(op->request));
     for (const struct json *one = items->first; one && !err; one = one->next)
         err = right_check(op, named, request, op->request, params_table_name(one->name));
     return err;
@@ -255,9 +259,15 @@ static int order_check(struct dynamo *dynamo, struct operation *op, const struct
     struct buffer items = {0};
     bool is_admitted;
 
-    if (!request->admits || (named->right != DYNAMO_WRITE && named->begin != tables_delete))
+    if (!request->admits || (named->right != DYNAMO_WRITE && named->right != DYNAMO_ADMIN))
         return 0;
-    dynamo_parsed_keys(dynamo, op->request, &items);
+    if (named->right == DYNAMO_WRITE) {
+        dynamo_parsed_keys(dynamo, op->request, &items);
+    } else { // item 1 stands for the table's description
+        struct written_key key = {hash_64(table_of(op->request)), named->begin != tables_delete};
+
+        buffer_add(&items, &key, sizeof key);
+    }
     is_admitted = request->admits(request->asker, &items);
     buffer_done(&items);
     return is_admitted ? 0 : scope_refuse(&op->scope, FAULT_DENIED, "The request was not started");

@@ -62,7 +62,7 @@ struct dynamo_request {
     void *asker;
     uint64_t waited_ms; // since its arrival, which counts towards the deadline
     size_t weight;      // bytes charged to the store's account until the operation has ended
-    // Receives a struct written_key for each item of an authorized write or DeleteTable, before
+    // Receives a struct written_key for each item of an authorized write or table change, before
     // dynamo_begin returns. False rejects the request. May be NULL.
     bool (*admits)(void *asker, const struct buffer *items);
 };
@@ -79,7 +79,7 @@ void dynamo_begin(struct dynamo *dynamo, const struct dynamo_request *request,
                   void (*then)(void *who, const struct dynamo_response *response), void *who);
 
 // Hashes that identify an item. `item` is 0 if its table's description is not cached, or if the
-// request names only the table.
+// request concerns all items.
 struct written_key {
     uint64_t table, item;
 };

@@ -3,6 +3,7 @@
 #include "node/data/hash.h"
 #include "node/dynamo/dynamo.h"
 #include "node/dynamo/operations/engine.h"
+#include "node/dynamo/values/decimal.h"
 
 bool dynamo_writes_items(struct slice target)
 {
@@ -15,6 +16,17 @@ bool dynamo_writes_items(struct slice target)
             return true;
     }
     return false;
+}
+
+// 1 and 1.0 are the same key.
+static uint64_t value_hash(const struct json *value)
+{
+    uint8_t sorted[DECIMAL_SORTED_MAX];
+    struct decimal number;
+
+    if (slice_is(value->name, "N") && !decimal_parse(value->text, &number))
+        return hash_64(slice_of(sorted, decimal_sorted(&number, sorted)));
+    return hash_64(value->text);
 }
 
 static struct written_key item_key(const struct dynamo *dynamo, struct slice name,
@@ -30,7 +42,7 @@ static struct written_key item_key(const struct dynamo *dynamo, struct slice nam
         for (const struct json *at = item->first; at; at = at->next) {
             if (at->first && (slice_equal(at->name, known->table.keys.hash.name) ||
                               slice_equal(at->name, known->table.keys.range.name)))
-                key.item += hash_64(at->first->text);
+                key.item += value_hash(at->first);
         }
         break;
     }

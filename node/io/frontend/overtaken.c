@@ -13,34 +13,16 @@
 #include "node/data/group.h"
 #include "node/data/hash.h"
 
-enum {
-    CLAIM_MS = 10000, // longer than the default timeouts; a stopped process cannot end its claims
-    DRAIN_MS = 250    // after which a suspect pipeline pauses, so that its claims can end
-};
+enum { DRAIN_MS = 250 }; // after which a suspect pipeline pauses, so that its claims can end
 
-static struct key_log *claims_of(const struct write_order *order)
+static bool log_has(const struct key_log *log, bool is_own, struct port_write write, uint64_t after)
 {
-    return &order->logs->processes[order->process].claims;
-}
+    for (size_t i = 0; i < write.count; i++) {
+        struct logged_key key = write.keys[i];
 
-// Searches the writes or the claims of all processes.
-static bool logs_have(const struct port_conn *conn, struct port_write write, bool in_claims,
-                      uint64_t ms)
-{
-    const struct write_order *order = &conn->port->loop->order;
-    const struct key_logs *logs = order->logs;
-
-    for (uint32_t process = 0; process < logs->count; process++) {
-        const struct key_log *log =
-            in_claims ? &logs->processes[process].claims : &logs->processes[process].writes;
-
-        for (size_t i = 0; i < write.count; i++) {
-            struct logged_key key = write.keys[i];
-
-            key.writer = process == order->process ? key.writer : 0;
-            if (key_log_has(log, key, ms))
-                return true;
-        }
+        key.writer = is_own ? key.writer : 0;
+        if (key_log_has(log, key, after))
+            return true;
     }
     return false;
 }
@@ -50,50 +32,71 @@ static bool logs_have(const struct port_conn *conn, struct port_write write, boo
 static void claim(struct port_conn *conn, struct port_write write)
 {
     struct write_order *order = &conn->port->loop->order;
-    uint64_t now_ms = conn->stream.hub->running_ms;
+    uint64_t number = ++order->own->last_claim;
 
     if (!conn->claimed_ms) {
-        conn->claimed_ms = now_ms;
-        conn->first_claim = claims_of(order)->count;
+        conn->claimed_ms = conn->stream.hub->running_ms;
+        conn->first_claim = order->own->claims.count;
+        order->claimants++;
+        write_order_publish(order, conn->claimed_ms);
     }
-    order->claims_end_ms = now_ms + CLAIM_MS;
-    order->logs->claimers |= UINT64_C(1) << order->process;
     for (size_t i = 0; i < write.count; i++)
-        key_log_add(claims_of(order), write.keys[i], order->claims_end_ms, order->claims_end_ms);
+        key_log_add(&order->own->claims, write.keys[i], number, number);
 }
 
 void port_conn_unclaim(struct port_conn *conn)
 {
-    // A request that is cancelled with its connection can still begin at its coordinator.
-    uint64_t end_ms = conn->tickets.count ? conn->stream.hub->running_ms + TIMEOUT_MS_DEFAULT : 0;
+    struct write_order *order = &conn->port->loop->order;
+    uint64_t now_ms = conn->stream.hub->running_ms;
 
-    key_log_expire(claims_of(&conn->port->loop->order), conn->number, conn->first_claim, end_ms);
+    // A request that is cancelled with its connection can still begin at its coordinator.
+    if (conn->stream.closing && conn->tickets.count)
+        order->linger_until_ms = now_ms + TIMEOUT_MS_DEFAULT;
+    else
+        key_log_expire(&order->own->claims, conn->number, conn->first_claim);
     conn->claimed_ms = 0;
+    order->claimants--;
+    write_order_publish(order, now_ms);
 }
 
 enum write_verdict port_conn_await_claims(struct port_conn *conn, struct port_write write)
 {
-    if (port_conn_is_last_offer(conn) ||
-        !logs_have(conn, write, true, conn->stream.hub->running_ms))
-        return WRITE_RUNS;
-    port_conn_follow(conn);
-    return WRITE_WAITS;
+    const struct write_order *order = &conn->port->loop->order;
+
+    for (uint32_t i = 0; i < order->logs->count && !port_conn_is_last_offer(conn); i++) {
+        const struct process_keys *process = &order->logs->processes[i];
+
+        if (process->lease_end_ms > conn->stream.hub->running_ms &&
+            log_has(&process->claims, process == order->own, write, process->ended_claim)) {
+            port_conn_follow(conn);
+            return WRITE_WAITS;
+        }
+    }
+    return WRITE_RUNS;
 }
 
 // ---- suspect writes -----------------------------------------------------------------------------
 
 static bool is_overtaken(const struct port_conn *conn, struct port_write write)
 {
+    const struct write_order *order = &conn->port->loop->order;
     uint64_t arrived_ms = conn->stream.hub->running_ms - conn->stream.wait.ms;
-
     // After a stall, the kernel knows only when the last byte arrived. A client that kept sending
     // may have written again by then.
-    return logs_have(conn, write, false, arrived_ms < conn->left_ms ? arrived_ms : conn->left_ms);
+    uint64_t after_ms = arrived_ms < conn->left_ms ? arrived_ms : conn->left_ms;
+
+    for (uint32_t i = 0; i < order->logs->count; i++) {
+        const struct process_keys *process = &order->logs->processes[i];
+
+        if (log_has(&process->writes, process == order->own, write, after_ms))
+            return true;
+    }
+    return false;
 }
 
 enum write_verdict port_conn_order_suspect(struct port_conn *conn, struct port_write write)
 {
-    struct key_log *claims = claims_of(&conn->port->loop->order);
+    struct key_log *claims = &conn->port->loop->order.own->claims;
     uint32_t first = claims->count;
     enum write_verdict verdict;
 
@@ -103,16 +106,18 @@ enum write_verdict port_conn_order_suspect(struct port_conn *conn, struct port_w
         port_conn_cool(conn);
         return WRITE_WAITS;
     }
+    if (port_conn_await_claims(conn, write) == WRITE_WAITS) // its retries must not fill the logs
+        return WRITE_WAITS;
     claim(conn, write);
     verdict = is_overtaken(conn, write) ? WRITE_REFUSED : port_conn_log(conn, write);
-    if (verdict != WRITE_RUNS) // so that two waiting writes cannot block each other
-        key_log_expire(claims, conn->number, first, 0);
-    if (verdict != WRITE_RUNS && conn->first_claim == first)
-        conn->claimed_ms = 0;
-    if (verdict == WRITE_REFUSED) { // with all its further writes, so that its batch has no gap
-        conn->end = END_OVERTAKEN;
-        conn->stream.is_stale = true;
-    }
+    if (verdict == WRITE_RUNS)
+        return verdict;
+    // Only a running write keeps its claims, so two waiting ones cannot block each other.
+    key_log_expire(claims, conn->number, first);
+    if (conn->first_claim == first)
+        port_conn_unclaim(conn);
+    if (verdict == WRITE_REFUSED)
+        port_conn_refuse_writes(conn);
     return verdict;
 }
 

@@ -19,7 +19,7 @@ static inline bool port_orders_writes(const struct port *port)
 {
     const struct loop *loop = port->loop;
 
-    return loop->order.watchers || loop->order.claims_end_ms || hub_has_stalled(&loop->hub);
+    return loop->order.watchers || loop->order.linger_until_ms || hub_has_stalled(&loop->hub);
 }
 
 // Whether the front end must leave out the keys that the client may not write. With several
@@ -36,12 +36,11 @@ enum write_verdict port_conn_order_suspect(struct port_conn *conn, struct port_w
 static inline enum write_verdict port_conn_log(struct port_conn *conn, struct port_write write)
 {
     const struct loop *loop = conn->port->loop;
-    struct key_logs *logs = loop->order.logs;
 
     for (size_t i = 0; i < write.count; i++)
-        key_log_add(&logs->processes[loop->order.process].writes, write.keys[i],
-                    conn->stream.wait.arrived_ms, loop->hub.running_ms);
-    return logs->claimers ? port_conn_await_claims(conn, write) : WRITE_RUNS;
+        key_log_add(&loop->order.own->writes, write.keys[i], conn->stream.wait.arrived_ms,
+                    loop->hub.running_ms);
+    return loop->order.logs->claimers ? port_conn_await_claims(conn, write) : WRITE_RUNS;
 }
 
 // After WRITE_WAITS, `is_following` is set, and the write must stay in the input for a later offer.

@@ -136,6 +136,8 @@ static uint64_t waited_ms(const struct port_conn *conn, uint32_t timeout_ms)
 {
     uint64_t stopped_ms = conn->stream.hub->running_ms - conn->served_ms;
 
+    if (conn->followed_ms && stopped_ms < port_conn_orphaned_ms(conn))
+        stopped_ms = port_conn_orphaned_ms(conn);
     return !timeout_ms && stopped_ms < conn->stream.wait.ms ? stopped_ms : conn->stream.wait.ms;
 }
 
@@ -338,18 +340,6 @@ static bool has_fallen_behind(const struct port_conn *conn)
            (stream->wait.ms >= PORT_CLOSE_GRACE_MS || hub_has_stalled(stream->hub));
 }
 
-// For delayed input whose client has stopped sending, and has not shown that it still listens.
-static void end_review(struct port_conn *conn)
-{
-    conn->end = END_SEEN;
-    if (conn->followed_ms || has_fallen_behind(conn))
-        suspect(conn);
-    // Once the timeout has passed, the client may write through another node, which no log shows.
-    if (conn->followed_ms && conn->departed_ms &&
-        conn->stream.hub->running_ms >= conn->followed_ms + TIMEOUT_MS_DEFAULT)
-        conn->end = END_OVERTAKEN;
-}
-
 // A closed socket answers a reply with a reset, and a half-closed one acknowledges it.
 static bool reply_is_under_way(const struct port_conn *conn)
 {
@@ -370,8 +360,11 @@ static bool delayed_input_admit(struct port_conn *conn)
         stream_close(stream, UV_ECONNRESET);
         return false;
     }
-    if ((remote == REMOTE_ENDED || is_last) && conn->end <= END_SEEN)
-        end_review(conn);
+    if ((remote == REMOTE_ENDED || is_last) && conn->end <= END_SEEN) {
+        conn->end = END_SEEN;
+        if (conn->followed_ms || has_fallen_behind(conn))
+            suspect(conn);
+    }
     conn->was_held = conn->is_following = false;
     stream->is_stale |= conn->end == END_OVERTAKEN;
     if (is_last || (conn->end != END_SEEN && conn->end != END_PROBING))

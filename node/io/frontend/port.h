@@ -203,6 +203,24 @@ static inline bool port_conn_is_last_offer(const struct port_conn *conn)
 // During `take`: the next write waits for that of another connection, and is offered again later.
 void port_conn_follow(struct port_conn *conn);
 
+// How long a suspect write has waited for another since its client left. This counts towards a
+// default timeout, because the client may then write through another node, which no log shows.
+static inline uint64_t port_conn_orphaned_ms(const struct port_conn *conn)
+{
+    uint64_t since_ms = conn->followed_ms > conn->left_ms ? conn->followed_ms : conn->left_ms;
+
+    if (!conn->followed_ms || !conn->is_suspect || since_ms > conn->stream.hub->running_ms)
+        return 0;
+    return conn->stream.hub->running_ms - since_ms;
+}
+
+// During `take`: refuses all further writes, so that a batch has no gap.
+static inline void port_conn_refuse_writes(struct port_conn *conn)
+{
+    conn->end = END_OVERTAKEN;
+    conn->stream.is_stale = true;
+}
+
 // Notes when the client stopped sending, before the acknowledgement of a reply hides that time.
 void port_conn_time_end(struct port_conn *conn);
 

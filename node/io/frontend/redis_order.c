@@ -70,7 +70,7 @@ static void block_keys_add(const struct session *session, struct buffer *out)
 }
 
 // A suspect block is checked as a whole at EXEC. Other blocks are logged as they are queued, which
-// saves parsing them again.
+// saves parsing them again unless their EXEC arrives later.
 __attribute__((noinline)) static enum write_verdict order_any(const struct session *session,
                                                               const struct command *command)
 {
@@ -78,10 +78,11 @@ __attribute__((noinline)) static enum write_verdict order_any(const struct sessi
     enum write_verdict verdict = WRITE_RUNS;
     struct buffer keys = {0};
 
-    if (session->multi == MULTI_NONE || !conn->is_suspect)
-        keys_add(session, command, &session->all->args, &keys);
-    else if (session->multi == MULTI_QUEUES && command->start == connection_exec)
+    if (command->start == connection_exec && session->multi == MULTI_QUEUES &&
+        (conn->is_suspect || session->resumes_multi))
         block_keys_add(session, &keys);
+    else if (session->multi == MULTI_NONE || !conn->is_suspect)
+        keys_add(session, command, &session->all->args, &keys);
     if (keys.size)
         verdict = port_conn_order(conn, (struct port_write){(const void *)keys.data,
                                                             keys.size / sizeof(struct logged_key)});

@@ -65,12 +65,28 @@ bool key_log_has(const struct key_log *log, struct logged_key key, uint64_t ms)
            log->entries[(log->count - REACH) % KEY_LOG_ENTRIES].bound_ms > ms;
 }
 
-void key_log_expire(struct key_log *log, uint32_t writer, uint32_t from, uint64_t ms)
+void key_log_expire(struct key_log *log, uint32_t writer, uint32_t from)
 {
     for (uint32_t at = from; at != log->count; at++) {
         struct key_log_entry *entry = &log->entries[at % KEY_LOG_ENTRIES];
 
-        if (entry->writer == writer && entry->ms > ms)
-            entry->ms = ms;
+        if (entry->writer == writer)
+            entry->ms = 0;
+    }
+}
+
+void write_order_publish(struct write_order *order, uint64_t now_ms)
+{
+    enum { LEASE_MS = 10000 };
+    uint64_t bit = UINT64_C(1) << (order->own - order->logs->processes);
+
+    if (now_ms >= order->linger_until_ms)
+        order->linger_until_ms = 0;
+    if (order->claimants || order->linger_until_ms) {
+        order->own->lease_end_ms = now_ms + LEASE_MS;
+        order->logs->claimers |= bit;
+    } else if (order->logs->claimers & bit) {
+        order->own->ended_claim = order->own->last_claim;
+        order->logs->claimers &= ~bit;
     }
 }

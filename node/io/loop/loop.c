@@ -290,15 +290,6 @@ static void tell_disk_full(struct loop *loop)
         log_info("the disk has free space again: puts are accepted");
 }
 
-// Once no process has claims, writes need not search for them.
-static void claims_sweep(struct write_order *order, uint64_t now_ms)
-{
-    if (now_ms < order->claims_end_ms)
-        return;
-    order->claims_end_ms = 0;
-    order->logs->claimers &= ~(UINT64_C(1) << order->process);
-}
-
 static void on_sweep(uv_timer_t *timer)
 {
     struct loop *loop = timer->data;
@@ -313,7 +304,7 @@ static void on_sweep(uv_timer_t *timer)
     loop->hub.now_ms = loop_now_us() / 1000;
     loop->memory.buffers.shortages += loop->turn.deferred.size > 0; // reads wait for memory
     hub_sweep(&loop->hub);
-    claims_sweep(&loop->order, loop->hub.now_ms);
+    write_order_publish(&loop->order, loop->hub.now_ms);
     memory_trim(&loop->memory, loop->hub.now_ms);
     if (loop->on_sweep)
         loop->on_sweep(loop->data);
@@ -325,7 +316,7 @@ static void order_init(struct write_order *order, const struct processes *proces
 {
     order->logs = processes->board ? processes->board->key_logs : key_logs_new(1);
     check(order->logs);
-    order->process = processes->board ? processes->number - 1 : 0;
+    order->own = &order->logs->processes[processes->board ? processes->number - 1 : 0];
     order->watchers = order->logs->count - 1;
 }
 

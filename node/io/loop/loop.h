@@ -37,15 +37,6 @@ struct loop_due {
 };
 TAILQ_HEAD(loop_dues, loop_due);
 
-// The state of frontend/overtaken.c, which all ports share.
-struct write_order {
-    struct key_logs *logs;
-    uint32_t process;       // its index in them
-    uint32_t watchers;      // connections and other processes that need writes to be logged
-    uint32_t last_number;   // of a connection
-    uint64_t claims_end_ms; // when the last claim of this process expires; 0: it has expired
-};
-
 struct loop {
     const struct settings *settings;
     uv_loop_t uv;

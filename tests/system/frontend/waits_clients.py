@@ -461,6 +461,8 @@ class Logins(Waits):
     @repeated
     def test_a_login_refuses_only_overtaken_writes(self):
         answered("redis", AUTH + b"MSET free first gap first\r\n")
+        split = send("redis", AUTH + b"MULTI\r\nSET split newer\r\n")
+        answered("redis", AUTH)
         running = [behind_login("redis", data) for data in (
             b"SET free a\r\nSET free b\r\n", b"INCR sum\r\n", b"SELECT 1\r\nSET plain v\r\n",
             b"MULTI\r\nGET plain\r\nSET unshared v\r\nEXEC\r\n")]
@@ -469,11 +471,14 @@ class Logins(Waits):
             b"SET plain old\r\nSET gap old\r\n", b"SET record old\r\n",
             b"SELECT 2\r\nMULTI\r\nSELECT 0\r\nMSET other old block old\r\nEXEC\r\n")]
         old.append(behind_login("client", native("put", "last", "api", "old")))
+        old.append(behind_login("redis", b"SET split old\r\n"))
         sending = behind_login("redis", b"SET sending old\r\n")
         half_close(running + old)
         sending.send(b"PING\r\n", socket.MSG_MORE)
         sending.shutdown(socket.SHUT_WR)
         answered("redis", AUTH + b"MSET plain newer block newer sending newer\r\nINCR sum\r\n")
+        split.sendall(b"EXEC\r\n")
+        replies(split)
         answered("http", http("PUT /kv/last/api", b"newer", "payments"))
         replies(send("client", native("login", "payments", "open-sesame")
                      + native("delete", "$redis.0", "\x06record")))
@@ -483,10 +488,10 @@ class Logins(Waits):
                     for link in (*old, sending, *running)]
         if not is_timely:
             return "the later writes came after the logins"
-        self.assertEqual(refusals[:5], [2, 1, 1, 1, 1])
+        self.assertEqual(refusals[:6], [2, 1, 1, 1, 1, 1])
         self.assertNotIn(b"old", answered(
             "redis", AUTH + b"MGET plain gap record block sending\r\n"))
-        return any(refusals[5:]) and refusals
+        return any(refusals[6:]) and refusals
 
     @repeated
     def test_other_apis_wait_while_a_delayed_write_runs(self):
@@ -502,13 +507,16 @@ class Logins(Waits):
         with paused(PEER, 0):
             time.sleep(0.15)
             heard = [ask(f"PUT /kv/last/{key}?w=1&timeout=200ms") for key in ("claimed", "other")]
+            orphan = send("client", login + native("put", "last", "claimed", "orphan"))
+            half_close([orphan])
+            has_expired = LATE in rest(orphan)
             new = send("client", login + native("put", "last", "claimed", "newest"))
             first = new.recv(4096)
         rest(old)
         heard += [first + replies(new), ask("GET /kv/last/claimed")]
         is_right = (LATE in heard[0] and b" 204 " in heard[1] and heard[2].count(b"acks") == 1
                     and heard[3].endswith(b"newest"))
-        return None if is_right else heard
+        return None if is_right and has_expired else heard
 
     def test_each_password_is_hashed_once(self):
         def ticks():

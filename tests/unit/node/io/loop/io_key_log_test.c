@@ -31,7 +31,7 @@ static void only_later_writes_of_the_key_by_others_count(void **state)
     assert_false(has(log, PLAIN, 7, 0));
     assert_false(key_log_has(log, (struct logged_key){1, 7, 1, true}, 9));
     assert_true(key_log_has(log, (struct logged_key){1, 7, 1, true}, 4));
-    key_log_expire(log, 2, 0, 0);
+    key_log_expire(log, 2, 0);
     assert_false(has(log, 1, 7, 9));
     assert_true(has(log, 1, 7, 4));
     key_logs_free(logs);
