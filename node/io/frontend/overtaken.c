@@ -59,7 +59,8 @@ void port_conn_unclaim(struct port_conn *conn)
     write_order_publish(order, now_ms);
 }
 
-enum write_verdict port_conn_await_claims(struct port_conn *conn, struct port_write write)
+__attribute__((noinline)) enum write_verdict port_conn_await_claims(struct port_conn *conn,
+                                                                    struct port_write write)
 {
     const struct write_order *order = &conn->port->loop->order;
 
@@ -94,7 +95,8 @@ static bool is_overtaken(const struct port_conn *conn, struct port_write write)
     return false;
 }
 
-enum write_verdict port_conn_order_suspect(struct port_conn *conn, struct port_write write)
+__attribute__((noinline)) enum write_verdict port_conn_order_suspect(struct port_conn *conn,
+                                                                     struct port_write write)
 {
     struct key_log *claims = &conn->port->loop->order.own->claims;
     uint32_t first = claims->count;

@@ -462,7 +462,7 @@ class Logins(Waits):
     def test_a_login_refuses_only_overtaken_writes(self):
         answered("redis", AUTH + b"MSET free first gap first\r\n")
         split = send("redis", AUTH + b"MULTI\r\nSET split newer\r\n")
-        answered("redis", AUTH)
+        split.recv(4096)
         running = [behind_login("redis", data) for data in (
             b"SET free a\r\nSET free b\r\n", b"INCR sum\r\n", b"SELECT 1\r\nSET plain v\r\n",
             b"MULTI\r\nGET plain\r\nSET unshared v\r\nEXEC\r\n")]
