@@ -15,6 +15,7 @@
 #include "node/core/conditional/divided.h"
 #include "node/core/conditional/leader.h"
 #include "node/core/conditional/leftover.h"
+#include "node/core/conditional/region_relay.h"
 #include "node/core/conditional/term.h"
 #include "node/core/convergence.h"
 #include "node/core/corruption/api.h"
@@ -219,16 +220,23 @@ static void clock_message(struct node *node, uint64_t from, const struct message
         clocks_asked(node, from, message);
 }
 
-// Somebody who takes over a place has asked, or a leader.
-static void led_message(struct node *node, uint64_t from, const struct message *message)
+// MESSAGE_LED answers either a leader or a node that takes over a replica.
+static void conditional_message(struct node *node, uint64_t from, const struct message *message)
 {
-    if (!takeover_told(node, from, message))
+    if (message->kind == MESSAGE_LEAD || message->kind == MESSAGE_DECIDE)
+        acceptor_asked(node, from, message);
+    else if (message->kind == MESSAGE_RELAY)
+        region_relay_asked(node, from, message);
+    else if (message->kind == MESSAGE_RELAYED)
+        region_relay_answered(node, from, message);
+    else if (!takeover_told(node, from, message))
         op_answered(node, from, message);
 }
 
 static void forwarded_step(struct node *node, uint64_t from, const struct message *message)
 {
     struct origin origin = {.kind = ORIGIN_PEER,
+                            .met_silence = message->err == ERR_TIMEOUT,
                             .id = message->op,
                             .peer = from,
                             .since_us = node->now_us,
@@ -295,12 +303,12 @@ static void message_step(struct node *node, uint64_t from, const struct message 
     case MESSAGE_FEED:
         source_asked(node, from, message);
         break;
-    case MESSAGE_LED:
-        led_message(node, from, message);
-        break;
     case MESSAGE_LEAD:
+    case MESSAGE_LED:
     case MESSAGE_DECIDE:
-        acceptor_asked(node, from, message);
+    case MESSAGE_RELAY:
+    case MESSAGE_RELAYED:
+        conditional_message(node, from, message);
         break;
     case MESSAGE_FORWARD:
         forwarded_step(node, from, message);

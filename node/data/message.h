@@ -634,7 +634,9 @@ enum {
     X(READY, "ready", PAYLOAD, false)            /* propose these steps (topology/proposer.c) */   \
     X(SEARCH, "search", NAME, false)             /* like NAME, but any member answers */           \
     X(RECOVER, "recover", BALLOT, false)         /* decide this shard's divided commits */         \
-    X(RECOVERED, "recovered", BALLOT, false)     /* they are applied or void */
+    X(RECOVERED, "recovered", BALLOT, false)     /* they are applied or void */                    \
+    X(RELAY, "relay", PAYLOAD, false)            /* ask this owner (conditional/region_relay.c) */ \
+    X(RELAYED, "relayed", PAYLOAD, true)         /* its answer, or that it is down */
 
 #define X(id, ...) MESSAGE_##id,
 enum message_kind { MESSAGE_MAP(X) MESSAGE_KIND_COUNT };

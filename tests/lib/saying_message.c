@@ -187,7 +187,8 @@ bool saying_to_the_end(enum message_kind kind)
            kind == MESSAGE_ACCESS || kind == MESSAGE_CONFIRM || kind == MESSAGE_CONFIRMED ||
            kind == MESSAGE_FEED || kind == MESSAGE_FED || kind == MESSAGE_USAGE ||
            kind == MESSAGE_EXTEND || kind == MESSAGE_RETRACT || kind == MESSAGE_RETRACTED ||
-           kind == MESSAGE_DIFFED || kind == MESSAGE_READY;
+           kind == MESSAGE_DIFFED || kind == MESSAGE_READY || kind == MESSAGE_RELAY ||
+           kind == MESSAGE_RELAYED;
 }
 
 static void record_message(struct saying *saying, enum message_kind kind, struct message *out)

@@ -42,7 +42,9 @@ struct batch {
     struct buffer parts;    // of a program that needs several proposals (overlay_seal_parts)
     size_t parts_at;        // where the next of them begins
     bool awaits_region;     // see region_wait.c; it is termless, but can have several programs
-    uint64_t asked_us;      // when such a batch last sent its question
+    bool region_lags;       // the client's region has missed one of the parts
+    size_t region_at;       // where the first part begins that the region has not acknowledged
+    uint64_t asked_us;      // when a batch with `awaits_region` last sent its question
 };
 
 #define TERM_LAST ((struct term){UINT64_MAX, UINT64_MAX}) // no owner has promised a later one

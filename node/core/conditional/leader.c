@@ -47,7 +47,7 @@
 enum {
     TERM_PATIENCE_US = 500000, // after which a stalled disk counts as the reason for a late term
     TERM_LOOK_US = 50000,
-    REGION_ASK_US = 500000, // between the questions to a slow region
+    REGION_ASK_US = 500000, // between the questions to a region that has been slow for so long
     TERMLESS_US = 400000    // that a program which may write holds its locks without a term
 };
 
@@ -182,10 +182,17 @@ static void part_next(struct node *node, struct batch *batch)
         parts_abandon(node, batch);
         return;
     }
+    region_wait_note_part(node, batch);
     queue_remove(&batch->open);
     batch->number = batch->proposal.size = 0;
     overlay_next_part(node, buffer_slice(&batch->parts), &batch->parts_at, &batch->proposal);
     accept_begin(node, batch);
+}
+
+static bool awaits_owners(struct node *node, struct batch *batch)
+{
+    return (cluster_has_regions(node) && region_wait_in_round(node, batch)) ||
+           execute_awaits_owners(node, batch);
 }
 
 static void apply_end(struct node *node, struct batch *batch)
@@ -198,7 +205,7 @@ static void apply_end(struct node *node, struct batch *batch)
         if (task->dot.counter && program_add_fallbacks(node, &task->levels, poll))
             apply_ask(node, batch);
     }
-    if (batch->runs_programs && execute_awaits_owners(node, batch))
+    if (batch->runs_programs && awaits_owners(node, batch))
         return;
     // The next part needs a number, and only the oldest open proposal frees one.
     if (has_more && leading && leading->phase == TERM_LEADS &&
@@ -407,7 +414,7 @@ static void diff_end(struct node *node, struct batch *batch)
         return;
     }
     batch_void(batch);
-    if (execute_awaits_owners(node, batch)) {
+    if (awaits_owners(node, batch)) {
         read_ask(node, batch, UINT32_MAX);
         return;
     }
@@ -595,7 +602,8 @@ static void batch_settle(struct node *node, struct op *op)
     enum quorum_verdict verdict;
 
     if (batch->awaits_region) {
-        region_wait_settle(node, batch);
+        if (region_wait_settle(node, batch))
+            apply_begin(node, batch);
         return;
     }
     if (!is_in_round(node, batch))
@@ -640,6 +648,8 @@ static void batch_answered(struct node *node, struct op *op, uint64_t from,
             term_yield(node, batch_term(node, batch), message->ballot);
         return;
     }
+    if (batch->poll.relayed >> rank & 1 && !message->err) // a direct answer counts for more
+        round_drop_relayed(&batch->poll, (uint32_t)rank);
     if (batch->state == BATCH_READS && !message->err) {
         if (!memory_admits_answer(node, op, message->payload.size))
             return; // the owner is asked again
@@ -658,8 +668,9 @@ static void batch_look(struct node *node, struct op *op)
         moved_ask(node, batch);
     if (!is_in_round(node, batch))
         return;
-    if (batch->awaits_region && !node_once_in(node, &batch->asked_us, REGION_ASK_US)) {
-        region_wait_settle(node, batch);
+    if (batch->awaits_region && op_age_us(node, op) >= REGION_ASK_US &&
+        !node_once_in(node, &batch->asked_us, REGION_ASK_US)) {
+        batch_settle(node, op);
         return;
     }
     if (batch->state < BATCH_ACCEPTS)
@@ -677,6 +688,10 @@ static void batch_renewed(struct node *node, struct op *op)
 
     batch->poll.generation = owners_generation(node, batch->poll.key.shard);
     node->conditional->terms_changed = true;
+    for (struct task *task = batch_first(batch); task; task = task_next(task)) {
+        task->relay = (struct relaying){0}; // the ranks have changed
+        task->late = 0;
+    }
     if (batch->state == BATCH_APPLIES)
         apply_begin(node, batch);
     else if (batch->is_termless)

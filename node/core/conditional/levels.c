@@ -9,17 +9,18 @@
 #include "node/core/conditional/levels.h"
 
 #include "node/core/conditional/api.h"
+#include "node/core/conditional/round.h"
 #include "node/core/quorum/guest.h"
 #include "node/core/quorum/levels.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/shard/first.h"
+#include "node/core/shard/silence.h"
 #include "node/data/program.h"
 #include "node/data/region.h"
 
 enum { SILENT_US = 250000 }; // after which a fallback node may replace an owner
-enum { REREAD_US = 500000 }; // that a round waits for a region whose writes the leader lacks
 
 static bool is_weak(int r, int w, const struct bucket_properties *properties, uint32_t replicas)
 {
@@ -50,8 +51,7 @@ struct program_levels program_levels(const struct node *node, const struct reque
     uint32_t replicas = replicas_count(node);
     struct program_levels levels = {
         .is_sloppy = guests_allowed(node, properties->strict),
-        .awaits_first =
-            has_regions && is_weak_in_region(program.r, request->w, properties, replicas)};
+        .is_weak = has_regions && is_weak_in_region(program.r, request->w, properties, replicas)};
 
     for (int i = 0; i < 4; i++) {
         int level = level_pick(chosen[i], defaults[i], 0), count = level_resolve(level, replicas);
@@ -77,7 +77,7 @@ struct program_levels program_levels(const struct node *node, const struct reque
             need->owners = (uint8_t)count;
     }
     // That owner passes a lock on before the previous holder's write has reached other replicas.
-    levels.awaits_first |= levels.is_regional && request->lock.id;
+    levels.awaits_first = levels.is_weak || (levels.is_regional && request->lock.id);
     return levels;
 }
 
@@ -123,7 +123,7 @@ static bool need_is_met(const struct node *node, struct level_need need, const s
     uint32_t count =
         need.is_each ? topology_region_groups(node->topology, round->key.shard, regions) : 0;
 
-    ranks &= (1u << round->owner_count) - 1;
+    ranks &= ((1u << round->owner_count) - 1) & ~(uint32_t)round->relayed;
     if (count_of(ranks) < need.owners)
         return false;
     for (uint32_t rank = 0; rank < round->owner_count && fallbacks; rank++) {
@@ -168,18 +168,6 @@ bool program_is_replicated(const struct node *node, const struct program_levels 
                        levels->is_sloppy ? count_of(answered >> round->owner_count) : 0);
 }
 
-// The time since an owner last answered. A task's own age includes its wait for locks.
-static uint64_t silence_us(const struct node *node, const struct poll *round)
-{
-    uint64_t last_us = 0;
-
-    for (const struct answer *at = round->answers; at < round->answers + round->owner_count; at++) {
-        if (at->state == ANSWER_OK && at->answered_us > last_us)
-            last_us = at->answered_us;
-    }
-    return node->now_us - last_us;
-}
-
 // A silent owner must not make the other programs of the slot time out. A task that relies on
 // fallback nodes gets the time to use them, though.
 static bool may_wait(const struct node *node, const struct program_levels *levels,
@@ -191,7 +179,7 @@ static bool may_wait(const struct node *node, const struct program_levels *level
         return true;
     return levels->is_sloppy &&
            (levels->read.replicas || levels->write.replicas || levels->write.is_each) &&
-           silence_us(node, round) < left_us;
+           round_silence_us(node, round) < left_us;
 }
 
 bool program_add_fallbacks(struct node *node, const struct program_levels *levels,
@@ -205,8 +193,8 @@ bool program_add_fallbacks(struct node *node, const struct program_levels *level
     round->sloppy = true;
     for (uint32_t rank = 0; rank < before; rank++) {
         struct answer *answer = &round->answers[rank];
-        bool is_missing =
-            answer_is_guest(round, rank) ? answer->busy : silence_us(node, round) >= SILENT_US;
+        bool is_missing = answer_is_guest(round, rank) ? answer->busy
+                                                       : round_silence_us(node, round) >= SILENT_US;
 
         if (answer->state == ANSWER_OK || answer->replaced ||
             !answer_is_replaceable(node, round, rank))
@@ -248,24 +236,27 @@ uint32_t program_lacks_in_region(const struct node *node, const struct program_l
 }
 
 // A fallback node may have replaced one owner of a plain write, so a majority is better than half.
+// A task does not wait twice: region_wait.c sets `has_read`, and the time for which the client's
+// node has waited counts towards the half of the timeout.
 static bool region_is_awaited(const struct node *node, const struct program_levels *levels,
-                              const struct poll *round, const struct origin *client)
+                              const struct poll *round, const struct op *task)
 {
-    return region_lacks(node, levels, round, client, true) & ~round->quorum.failed;
+    if (task->origin.has_read ||
+        (task->origin.met_silence &&
+         op_age_us(node, task) + FORWARD_SILENT_US >= op_time_us(task) / 2))
+        return false;
+    return region_lacks(node, levels, round, &task->origin, true) & ~round->quorum.failed;
 }
 
-// region_wait.c sets `has_read` and `rereads`.
 bool program_read_waits(struct node *node, const struct program_levels *levels,
                         const struct poll *round, const struct op *task)
 {
-    bool awaits_region =
-        !task->origin.has_read && region_is_awaited(node, levels, round, &task->origin);
-
     if (!may_wait(node, levels, round, task))
-        return awaits_region && task->origin.rereads && silence_us(node, round) < REREAD_US;
+        return false;
     return !need_can_be_met(node, levels->read,
-                            levels->is_sloppy && silence_us(node, round) >= SILENT_US, round) ||
-           !program_may_write(node, levels, round) || awaits_region;
+                            levels->is_sloppy && round_silence_us(node, round) >= SILENT_US,
+                            round) ||
+           !program_may_write(node, levels, round) || region_is_awaited(node, levels, round, task);
 }
 
 bool program_apply_waits(const struct node *node, const struct program_levels *levels,
@@ -274,6 +265,5 @@ bool program_apply_waits(const struct node *node, const struct program_levels *l
     if (!may_wait(node, levels, round, task))
         return false;
     return !program_is_replicated(node, levels, round) ||
-           (!(levels->is_sloppy && task->origin.has_read) &&
-            region_is_awaited(node, levels, round, &task->origin));
+           region_is_awaited(node, levels, round, task);
 }

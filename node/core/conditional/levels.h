@@ -18,6 +18,7 @@ struct program_levels {
     bool is_regional;  // a majority in the client's region, as far as its owners are up
     bool awaits_first; // the first owner in the client's region, if it is up
     bool is_invalid;
+    bool is_weak; // plain commands may use only that first owner
 };
 
 struct program_levels program_levels(const struct node *node, const struct request *request,

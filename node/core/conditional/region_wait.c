@@ -6,14 +6,16 @@
 //
 //     READS ────▶ ask for diffs again ─────▶ this replica has their writes ──▶ restart and run
 //                                      └───▶ otherwise ──────────────────────▶ restart and read
-//     APPLIES ──▶ send the commit again ───▶ reply
+//     APPLIES ──▶ send the commit again ───▶ the same for further parts ─────▶ reply
 //
 // Half of the region's owners suffice, because they overlap each of its majorities. The task's
 // timeout grows meanwhile. It does not wait for owners that are down, so scripts remain available
 // in a region that has lost its replicas. A sloppy database prefers availability, so there the
-// owners get only the time that healthy ones need.
+// owners get only the time that healthy ones need. In a strict one, an owner that the leader cannot
+// reach is down only if the client's node cannot reach it either (region_relay.c).
 #include "node/core/conditional/region_wait.h"
 
+#include "node/core/conditional/region_relay.h"
 #include "node/core/conditional/round.h"
 #include "node/core/overlay/api.h"
 #include "node/core/runtime/disk_watch.h"
@@ -21,12 +23,14 @@
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/park.h"
 #include "node/core/runtime/peers.h"
+#include "node/core/shard/first.h"
 #include "node/core/shard/silence.h"
+#include "node/data/region.h"
 
 enum {
-    DOWN_US = 2000000,   // without a link or an answer to a probe, or with a stalled disk
     RELINK_US = 3000000, // within which a broken link returns, if the peer can be reached
-    SLOPPY_US = 200000,  // beyond its round trip, for an owner of a sloppy database to answer
+    REREAD_US = 500000,  // that a round waits for a relay, or for writes that the leader lacks
+    REREADS_MAX = 3,     // that wait grows with each of so many restarts
     LEFT_US = 1600000    // that a waiting task keeps for its remaining rounds
 };
 
@@ -35,37 +39,95 @@ static bool may_reconnect(const struct node *node, const struct peer *owner, con
 {
     const struct peer *client = peer_find(node, task->origin.peer);
 
-    if (owner->has_exited)
-        return false;
-    if (!node_reachable(node, owner->id) && node->now_us < owner->absent_us + DOWN_US)
-        return true;
-    return client && op_age_us(node, task) < RELINK_US &&
+    return !owner->has_exited && client && op_age_us(node, task) < RELINK_US &&
            (node->now_us < client->changed_us + RELINK_US ||
             node->now_us < client->returned_us + RELINK_US);
 }
 
-// A corrupt, incomplete or full replica can refuse for hours.
-static bool is_down(const struct node *node, const struct answer *answer, const struct task *task)
+// An owner that is only busy answers probes.
+static bool seems_cut_off(const struct node *node, uint64_t owner)
 {
-    const struct peer *peer = peer_find(node, answer->node);
-    const struct op *op = &task->poll.op;
+    return !node_reachable(node, owner) || peer_is_avoided(node, owner) ||
+           peer_is_overdue(node, owner, COORDINATOR_LATE_US);
+}
 
-    if (!peer || member_is_dead(node, answer->node) || answer->err == ERR_DISK_FULL)
+// Whether a healthy owner would have answered by now.
+static bool is_late(const struct node *node, uint32_t rank, const struct task *task)
+{
+    const struct poll *round = task->rounds;
+    uint64_t waited_us = ((const struct batch *)round)->awaits_region
+                             ? node->now_us - round->begun_us
+                             : round_silence_us(node, round);
+
+    return task->late >> rank & 1 ||
+           waited_us >= OWNER_ANSWER_US + peer_distance_us(node, round->answers[rank].node);
+}
+
+// If the client's node met the silence first, the leader only checks that it hears nothing either.
+static bool is_lost(const struct node *node, const struct peer *owner, uint32_t rank,
+                    const struct task *task)
+{
+    const struct op *op = &task->poll.op;
+    bool has_relay = region_relay_is_possible(node, task);
+
+    return (!has_relay || task->relay.down >> rank & 1) && !may_reconnect(node, owner, op) &&
+           owner_is_lost(node, owner,
+                         has_relay && op->origin.met_silence ? FORWARD_SILENT_US : OWNER_DOWN_US);
+}
+
+// A corrupt, incomplete or full replica can refuse for hours.
+static bool is_down(const struct node *node, uint32_t rank, const struct task *task)
+{
+    static const struct peer unknown;
+    const struct answer *answer = &task->rounds->answers[rank];
+    const struct peer *peer = peer_find(node, answer->node);
+
+    if (answer->node == node->settings.self.id || member_is_dead(node, answer->node) ||
+        answer->err == ERR_DISK_FULL)
         return true;
-    if (!node_reachable(node, peer->id) || peer_is_overdue(node, peer->id, DOWN_US))
-        return !may_reconnect(node, peer, op);
-    if (disk_is_stalled(node, peer->id) && node->now_us >= peer->stalled_us + DOWN_US)
+    if (!peer) // this node has not heard of the owner since it started
+        peer = &unknown;
+    if (is_lost(node, peer, rank, task))
+        return true;
+    if (owner_is_hung(node, peer) && !seems_cut_off(node, peer->id) && is_late(node, rank, task))
         return true;
     if (answer->err == ERR_NOT_SERVING && !table_find(&node->transitions, task->poll.key.shard))
         return true;
     return answer->err && answer->err != ERR_CLOSED && answer->err != ERR_OVERLOADED &&
-           op_age_us(node, op) >= DOWN_US;
+           op_age_us(node, &task->poll.op) >= OWNER_DOWN_US;
 }
 
-static bool is_skipped(const struct node *node, uint64_t owner, const struct task *task)
+static bool is_skipped(const struct node *node, uint32_t rank, const struct task *task)
 {
-    return !task->poll.properties.strict && ((const struct batch *)task->rounds)->awaits_region &&
-           op_age_us(node, &task->rounds->op) >= SLOPPY_US + peer_distance_us(node, owner);
+    return !task->poll.properties.strict &&
+           (is_late(node, rank, task) ||
+            peer_is_overdue(node, task->rounds->answers[rank].node, OWNER_ANSWER_US));
+}
+
+// The ranks in the region of the task's node, or all if that node is no member.
+static uint32_t region_ranks(const struct node *node, const struct task *task)
+{
+    const struct topology *topology = node->topology;
+    uint64_t client = task->poll.op.origin.peer;
+    int member = client ? topology_member(topology, client) : node->self;
+
+    if (member < 0)
+        return RANKS_ALL;
+    return topology_region_ranks(topology, task->rounds->key.shard,
+                                 topology->members[member].region);
+}
+
+// The ranks that the leader passes over, but that may be the first owner for the client's node.
+static uint32_t hidden_firsts(const struct node *node, const struct task *task)
+{
+    const struct poll *round = task->rounds;
+    uint32_t local = region_ranks(node, task);
+    uint64_t first = leader_among(node, round->key.shard, local);
+    uint32_t ranks = 0;
+
+    for (uint32_t at = 0; at < round->owner_count && round->answers[at].node != first; at++)
+        ranks |= (uint32_t)seems_cut_off(node, round->answers[at].node) << at;
+    return ranks & local & ~round->quorum.ok & ~task->relay.avoided;
 }
 
 // The ranks of the owners whose answers the task still needs.
@@ -77,16 +139,37 @@ static uint32_t awaited_by(const struct node *node, const struct task *task)
     if (task->poll.op.origin.kind == ORIGIN_NONE)
         return 0;
     ranks = program_lacks_in_region(node, &task->levels, round, &task->poll.op.origin);
+    if (task->levels.awaits_first && region_relay_is_possible(node, task))
+        ranks |= hidden_firsts(node, task);
     for (uint32_t rank = 0; rank < round->owner_count; rank++) {
-        const struct answer *at = &round->answers[rank];
-
-        if (ranks >> rank & 1 && (is_down(node, at, task) || is_skipped(node, at->node, task)))
+        if (ranks >> rank & 1 && (is_down(node, rank, task) || is_skipped(node, rank, task)))
             ranks &= ~(1U << rank);
     }
     return ranks;
 }
 
-// ---- leaving the batch --------------------------------------------------------------------------
+static void owners_probe(struct node *node, const struct poll *round, uint32_t ranks)
+{
+    for (uint32_t rank = 0; rank < round->owner_count; rank++) {
+        if (ranks >> rank & 1)
+            coordinator_probe(node, round->answers[rank].node);
+    }
+}
+
+// Returns whether the task awaits any of these owners through its node.
+static bool owners_relay(struct node *node, struct task *task, uint32_t ranks)
+{
+    for (uint32_t rank = 0; rank < task->rounds->owner_count; rank++) {
+        if (!seems_cut_off(node, task->rounds->answers[rank].node))
+            ranks &= ~(1U << rank);
+    }
+    if (!ranks || !region_relay_is_possible(node, task))
+        return false;
+    region_relay_ask(node, task, ranks);
+    return true;
+}
+
+// ---- in the slot's queue ------------------------------------------------------------------------
 
 // A task whose other levels cannot be met gets its error at once.
 static bool must_wait(struct node *node, const struct batch *batch, const struct task *task)
@@ -97,26 +180,10 @@ static bool must_wait(struct node *node, const struct batch *batch, const struct
         return false;
     if (batch->dot.counter)
         return task->dot.counter && batch_meets_levels(node, batch, task) &&
-               (batch->state != BATCH_APPLIES || awaited_by(node, task));
+               (batch->state != BATCH_APPLIES || batch->region_lags || awaited_by(node, task));
     return !task->poll.op.origin.has_read && awaited_by(node, task) &&
            program_may_run(node, levels, &batch->poll) &&
            program_may_write(node, levels, &batch->poll);
-}
-
-static struct batch *waiting_new(struct node *node, const struct batch *from)
-{
-    struct batch *batch = batch_new(node, from->poll.op.form, &from->poll.key);
-
-    batch->awaits_region = batch->is_termless = batch->runs_programs = true;
-    batch->asked_us = node->now_us;
-    batch->dot = from->dot;
-    if (batch->dot.counter) {
-        buffer_add_slice(&batch->proposal, buffer_slice(&from->proposal));
-        op_account(node, &batch->poll.op, batch->proposal.size);
-    } else {
-        batch->term = TERM_LAST;
-    }
-    return batch;
 }
 
 static void task_prolong(struct node *node, struct task *task)
@@ -128,14 +195,100 @@ static void task_prolong(struct node *node, struct task *task)
         may_grow = op_prolong(node, op);
 }
 
+// Only the diffs of this round reach the programs. If the leader cannot sync with the region, a
+// task that waits outside the queue must therefore come back and read again.
+static bool task_holds_round(struct node *node, struct task *task, bool is_relayed)
+{
+    const struct op *op = &task->poll.op;
+    uint64_t rereads = task->dot.counter ? 0 : op->origin.rereads;
+
+    if (rereads)
+        task_prolong(node, task);
+    else if (!is_relayed || op_age_us(node, op) >= op_left_us(node, op))
+        return false;
+    return round_silence_us(node, task->rounds) <
+           REREAD_US * (is_relayed && rereads ? rereads : 1) +
+               peer_distance_us(node, op->origin.peer);
+}
+
+// At a weak level, an early probe would end the wait for the first owner too soon.
+bool region_wait_in_round(struct node *node, struct batch *batch)
+{
+    uint64_t silence_us = round_silence_us(node, &batch->poll);
+    bool waits = false;
+
+    for (struct task *task = batch_first(batch); task; task = task_next(task)) {
+        uint32_t ranks = must_wait(node, batch, task) ? awaited_by(node, task) : 0;
+
+        if (!ranks)
+            continue;
+        if (task->poll.op.origin.met_silence ||
+            silence_us >= (task->levels.is_weak ? FORWARD_SILENT_US : FORWARD_LOOK_US))
+            owners_probe(node, &batch->poll, ranks);
+        waits |= task_holds_round(node, task, owners_relay(node, task, ranks));
+    }
+    return waits;
+}
+
+// Waiting between two parts could leave the commit incomplete, so the region catches up afterwards.
+void region_wait_note_part(const struct node *node, struct batch *batch)
+{
+    batch->region_lags |= awaited_by(node, batch_first(batch)) != 0;
+    if (!batch->region_lags)
+        batch->region_at = batch->parts_at;
+}
+
+// ---- leaving the batch --------------------------------------------------------------------------
+
+static void part_load(struct node *node, struct batch *batch)
+{
+    batch->poll.begun_us = node->now_us;
+    batch->proposal.size = 0;
+    overlay_next_part(node, buffer_slice(&batch->parts), &batch->parts_at, &batch->proposal);
+}
+
+static struct batch *waiting_new(struct node *node, struct batch *from)
+{
+    struct batch *batch = batch_new(node, from->poll.op.form, &from->poll.key);
+
+    batch->awaits_region = batch->is_termless = batch->runs_programs = true;
+    batch->asked_us = node->now_us;
+    batch->dot = from->dot;
+    if (from->region_lags) {
+        buffer_done(&batch->parts);
+        batch->parts = from->parts;
+        batch->parts_at = from->region_at;
+        from->parts = (struct buffer){0};
+        part_load(node, batch);
+    } else if (batch->dot.counter) {
+        buffer_add_slice(&batch->proposal, buffer_slice(&from->proposal));
+    } else {
+        batch->term = TERM_LAST;
+    }
+    op_account(node, &batch->poll.op, batch->proposal.size + batch->parts.size);
+    return batch;
+}
+
+// The apply round does not wait for these owners again.
+static void late_note(const struct node *node, struct task *task)
+{
+    uint32_t ranks =
+        program_lacks_in_region(node, &task->levels, task->rounds, &task->poll.op.origin);
+
+    for (uint32_t rank = 0; ranks >> rank; rank++)
+        task->late |= ranks & (uint32_t)is_late(node, rank, task) << rank;
+}
+
 struct batch *region_wait_split(struct node *node, struct batch *batch)
 {
     struct batch *waiting = NULL;
 
     for (struct task *task = batch_first(batch), *next; task; task = next) {
         next = task_next(task);
-        if (!must_wait(node, batch, task))
+        if (!must_wait(node, batch, task)) {
+            late_note(node, task);
             continue;
+        }
         if (!waiting)
             waiting = waiting_new(node, batch);
         queue_remove(&task->member);
@@ -167,7 +320,7 @@ static bool has_their_writes(struct node *node, const struct poll *round)
     return true;
 }
 
-void region_wait_settle(struct node *node, struct batch *batch)
+bool region_wait_settle(struct node *node, struct batch *batch)
 {
     struct poll *round = &batch->poll;
     bool is_current = !batch->dot.counter && has_their_writes(node, round);
@@ -181,22 +334,27 @@ void region_wait_settle(struct node *node, struct batch *batch)
         awaited |= ranks;
         if (ranks) {
             task_prolong(node, task);
+            (void)owners_relay(node, task, ranks);
+        } else if (batch->parts_at < batch->parts.size &&
+                   round->quorum.ok & region_ranks(node, task)) {
+            task_prolong(node, task); // a commit in parts has no other task
+            part_load(node, batch);
+            return true;
         } else if (task->dot.counter) {
             task_reply_held(node, task);
         } else {
             struct origin *origin = &task->poll.op.origin;
 
             origin->has_read = is_current || (origin->rereads && !task->poll.properties.strict);
-            origin->rereads = 1;
+            if (origin->rereads < REREADS_MAX)
+                origin->rereads += 1;
             task_restart(node, task);
         }
     }
-    for (uint32_t rank = 0; rank < round->owner_count; rank++) {
-        if (awaited >> rank & 1)
-            coordinator_probe(node, round->answers[rank].node);
-    }
+    owners_probe(node, round, awaited);
     if (!awaited)
         batch_end(node, batch);
     else if (!round->op.look.item.place)
         op_look_at(node, &round->op, node->now_us + ROUND_SILENT_US);
+    return false;
 }

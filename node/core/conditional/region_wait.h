@@ -5,11 +5,19 @@
 
 #include "node/core/conditional/batch.h"
 
+// For a read or apply round that has its majority. Probes the late owners of the clients' regions,
+// and relays to those that seem cut off. Returns whether the round should wait for them.
+bool region_wait_in_round(struct node *node, struct batch *batch);
+
+// The apply round of a part has ended, and another part follows.
+void region_wait_note_part(const struct node *node, struct batch *batch);
+
 // For a batch that is about to run its programs, or to report its commit. Moves the tasks that
 // still need their region to a new batch, whose round the caller begins. NULL if there are none.
 struct batch *region_wait_split(struct node *node, struct batch *batch);
 
 // Restarts or answers the tasks of such a batch that need not wait any more. It ends with the last.
-void region_wait_settle(struct node *node, struct batch *batch);
+// Returns true if the caller must begin an apply round, for the next part of a commit.
+bool region_wait_settle(struct node *node, struct batch *batch);
 
 #endif

@@ -30,6 +30,7 @@ void round_begin(struct node *node, struct poll *poll)
         poll->answers[rank].object.size = 0;
         poll->answers[rank] = (struct answer){.object = poll->answers[rank].object};
     }
+    poll->relayed = 0;
     poll_begin(node, poll, replicas_count(node) / 2 + 1, 0);
 }
 
@@ -98,6 +99,17 @@ void round_ask(struct node *node, struct poll *poll, const struct message *messa
         op_look_at(node, &poll->op, node->now_us + silent_us(node));
 }
 
+uint64_t round_silence_us(const struct node *node, const struct poll *poll)
+{
+    uint64_t last_us = 0;
+
+    for (const struct answer *at = poll->answers; at < poll->answers + poll->owner_count; at++) {
+        if (at->state == ANSWER_OK && at->answered_us > last_us)
+            last_us = at->answered_us;
+    }
+    return node->now_us - last_us;
+}
+
 bool round_lacks(const struct poll *poll)
 {
     uint32_t expected = 0;
@@ -162,6 +174,25 @@ static void lives_forget(const struct node *node, struct poll *poll)
     }
 }
 
+void round_drop_relayed(struct poll *poll, uint32_t rank)
+{
+    poll->relayed &= (uint8_t) ~(1U << rank);
+    poll->answers[rank].object.size = 0;
+    quorum_forget(&poll->quorum, rank);
+    answer_fail(poll, rank, ERR_CLOSED);
+}
+
+// A leader does not notice the restart of an owner that it reaches only through another node. Such
+// answers therefore count only while a majority has answered directly.
+static void relayed_forget(struct poll *poll)
+{
+    uint32_t direct = poll->quorum.ok & poll->quorum.owners & ~(uint32_t)poll->relayed;
+
+    poll->relayed &= (uint8_t)poll->quorum.ok;
+    while (poll->relayed && __builtin_popcount(direct) < poll->quorum.needed)
+        round_drop_relayed(poll, ranks_first(poll->relayed));
+}
+
 static bool waits_for_us(const struct node *node, const struct poll *poll)
 {
     int rank = poll_rank(poll, node->settings.self.id);
@@ -180,9 +211,12 @@ enum quorum_verdict round_verdict_kept(struct node *node, struct poll *poll)
 
 enum quorum_verdict round_verdict(struct node *node, struct poll *poll)
 {
-    enum quorum_verdict verdict = poll_verdict(node, poll);
+    enum quorum_verdict verdict;
     uint32_t left = 0;
 
+    if (poll->relayed)
+        relayed_forget(poll);
+    verdict = poll_verdict(node, poll);
     for (uint32_t rank = 0; rank < poll->owner_count; rank++)
         left += may_answer(node, &poll->answers[rank]);
     return verdict == QUORUM_IMPOSSIBLE && left >= poll->quorum.needed ? QUORUM_WAIT : verdict;

@@ -18,11 +18,17 @@ void round_ask(struct node *node, struct poll *poll, const struct message *messa
 // The time at which a read that begins now asks the remaining owners too. `request` can be NULL.
 uint64_t round_hedge_us(const struct node *node, const struct op *request);
 
+// The time since an owner last answered. A task's own age includes its wait for locks.
+uint64_t round_silence_us(const struct node *node, const struct poll *poll);
+
 // Whether so many have failed, or are busy, that too few of those asked can still answer.
 bool round_lacks(const struct poll *poll);
 
 // Takes an answer of this round: 0, or why there is none. False: it is no news.
 bool round_answered(struct node *node, struct poll *poll, uint64_t from, int err);
+
+// Discards an answer that came through another node.
+void round_drop_relayed(struct poll *poll, uint32_t rank);
 
 // Whether enough have answered, or that many can be reached at all.
 enum quorum_verdict round_verdict(struct node *node, struct poll *poll);

@@ -7,6 +7,13 @@
 #include "node/core/conditional/levels.h"
 #include "node/core/runtime/queue.h"
 
+// Sets of ranks, which the leader reaches through the task's node (region_relay.c).
+struct relaying {
+    uint64_t round, repeat_us; // in which they were asked, and when to ask again
+    uint32_t asked;
+    uint32_t avoided, down; // as that node has reported
+};
+
 struct task {
     struct poll poll;      // the replicas' answers are copied here only for the slow log
     struct poll *rounds;   // of its batch
@@ -17,6 +24,8 @@ struct task {
     uint64_t claim;        // see task_keep_claim
     struct program_levels levels;
     bool has_withdrawn; // from its lock, so it must restart before it runs
+    struct relaying relay;
+    uint32_t late; // the ranks for which its read round has waited in vain (region_wait.c)
 };
 
 // Returns 0, or why the request is invalid.

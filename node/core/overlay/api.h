@@ -31,6 +31,7 @@ struct diff {
     bool is_ahead;       // the leader may lack writes of this slot
     bool is_full;        // the owner's disk, so it would refuse a proposal
     bool is_partial;     // the leader lacks too much of some key for one answer
+    bool is_relayed;     // set by a leader that cannot expect to sync with this owner
     struct slice groups; // encoded
 };
 

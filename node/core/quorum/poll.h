@@ -52,6 +52,7 @@ struct poll {
     bool is_clock_only; // see struct internal_read
     bool explain;
     uint8_t first_asked; // 1 + the rank of an owner that was asked before the poll began; or 0
+    uint8_t relayed;     // the ranks that have answered a leader only through another node
     uint64_t begun_us;   // when replicas were first asked, for the slow log; 0: not yet
     uint64_t generation; // of the shard, when its owners were listed
     struct buffer trace; // explain: sentences, each terminated by 0

@@ -16,6 +16,7 @@
 #include "node/core/read/confirm.h"
 #include "node/core/runtime/action.h"
 #include "node/core/runtime/memory.h"
+#include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/send.h"
@@ -187,6 +188,17 @@ int replica_apply(struct node *node, uint64_t from, const struct message *messag
     return answer.err;
 }
 
+// This node also asks itself on behalf of another leader (conditional/region_relay.c).
+static bool is_own_question(const struct node *node, uint64_t from, const struct message *message)
+{
+    const struct op *op;
+
+    if (from != node->settings.self.id)
+        return false;
+    op = cluster_has_regions(node) ? op_asked(node, message->op) : NULL;
+    return !op || op->form->kind != OP_RELAY;
+}
+
 static void diff_read(struct node *node, uint64_t from, const struct message *message)
 {
     struct message answer = {.kind = MESSAGE_DIFFED, .op = message->op};
@@ -203,7 +215,7 @@ static void diff_read(struct node *node, uint64_t from, const struct message *me
     if (!answer.err && (node->wait_count >= WAITS_MAX || memory_step_is_full(node)))
         answer.err = ERR_OVERLOADED;
     if (!answer.err)
-        answer.err = diff_answer(node, &key, message->payload, from == node->settings.self.id,
+        answer.err = diff_answer(node, &key, message->payload, is_own_question(node, from, message),
                                  &answer.payload);
     answer_when_durable(node, from, &answer, position_entered(node, store_data_end(node->store)));
 }

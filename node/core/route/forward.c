@@ -461,6 +461,9 @@ static bool others_can_serve(const struct node *node, const struct forward *forw
 
     if (forward->request.lock.mode == LOCK_SHARED && !request_is_led(&forward->request))
         return owners_reachable(node, poll->key.shard) > 1; // it only wanted the key's lock
+    if (forward->request.lock.is_set && forward->request.lock.mode == LOCK_JOINT &&
+        !bucket_last_known(node, forward->request.bucket)->strict)
+        return true; // its program can run without the region (region_lock.c)
     for (uint32_t rank = 0; rank < poll->answer_count; rank++) {
         const struct answer *answer = &poll->answers[rank];
 

@@ -21,6 +21,7 @@
 #include "node/core/runtime/park.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/shard/first.h"
+#include "node/core/shard/silence.h"
 #include "node/data/program.h"
 
 enum { RENEW_US = 100000, RETRY_US = 50000, LONG_WAIT_US = 1000000, PATIENCE_US = 5000000 };
@@ -36,6 +37,7 @@ struct region_lock {
     struct request program;
     struct lock_use use;
     uint64_t ticket, leader, first;
+    uint32_t shard;
 };
 
 static struct request lock_request(const struct region_lock *lock)
@@ -61,9 +63,25 @@ static void notice_send(struct node *node, const struct region_lock *lock, bool 
     park_restart(node, &(struct origin){.since_us = node->now_us}, &request);
 }
 
-static void lock_renew(struct node *node, struct op *op)
+// If the first owner is silent, others may be too. Probing them now makes the waits overlap.
+static void region_probe(struct node *node, uint32_t shard)
 {
-    notice_send(node, (struct region_lock *)op, false);
+    uint64_t owners[REPLICAS_MAX];
+
+    for (uint32_t rank = owners_list(node, shard, owners); rank-- > 0;) {
+        if (!member_is_remote(node, owners[rank]))
+            coordinator_probe(node, owners[rank]);
+    }
+}
+
+static void lock_look(struct node *node, struct op *op)
+{
+    const struct region_lock *lock = (struct region_lock *)op;
+
+    if (lock->state == HELD)
+        notice_send(node, lock, false);
+    else if (peer_is_overdue(node, lock->first, COORDINATOR_LATE_US))
+        region_probe(node, lock->shard);
     op_look_at(node, op, node->now_us + RENEW_US);
 }
 
@@ -104,7 +122,8 @@ static bool is_worth_retrying(const struct node *node, const struct region_lock 
            node_reachable(node, lock->first) && !peer_is_stuck(node, lock->first);
 }
 
-// The wait for the set does not count against the program's timeout.
+// The wait for the set does not count against the program's timeout. If the owner was silent,
+// the leader shortens its own wait for the region.
 static void acquisition_end(struct node *node, struct region_lock *lock, struct origin origin,
                             int err)
 {
@@ -119,13 +138,14 @@ static void acquisition_end(struct node *node, struct region_lock *lock, struct 
     } else {
         lock->program.lock.id = lock->use.id;
         lock->program.lock.mode = LOCK_SHARED;
-        op_look_at(node, &lock->op, node->now_us + RENEW_US);
     }
     if (err && has_lease && is_worth_retrying(node, lock, err)) {
         lock_acquire(node, lock, &origin, RETRY_US);
         return;
     }
     lock->state = err ? REFUSED : HELD;
+    origin.met_silence = op_age_us(node, &lock->op) >= FORWARD_SILENT_US &&
+                         (peer_is_stuck(node, lock->first) || !node_reachable(node, lock->first));
     park_restart(node, &origin, &lock->program);
 }
 
@@ -166,7 +186,7 @@ bool region_lock_admit(struct node *node, const struct origin *origin,
 {
     static const struct op_form form = {.kind = OP_WATCH,
                                         .size = sizeof(struct region_lock),
-                                        .look = lock_renew,
+                                        .look = lock_look,
                                         .timed_out = lock_release};
     uint64_t leader = cluster_has_regions(node) ? remote_leader(node, request, shard) : 0;
     struct region_lock *lock;
@@ -179,14 +199,15 @@ bool region_lock_admit(struct node *node, const struct origin *origin,
     lock->program = op_copy_request(node, &lock->op, request);
     lock->ticket = origin->id;
     lock->leader = leader;
+    lock->shard = shard;
     lock->first = leader_among(node, shard, owners_local(node, shard));
     table_set(&node->route->region_locks, origin->id + 1, lock);
     node->on_region_reply = reply_take;
+    op_look_at(node, &lock->op, node->now_us + RENEW_US);
     if (request->lock.id) { // its block has a set, which the release of one key only keeps alive
         lock->state = HELD;
         lock->use = request->lock;
         lock->use.is_bare = lock->use.releases = true;
-        op_look_at(node, &lock->op, node->now_us + RENEW_US);
         return true;
     }
     lock_acquire(node, lock, origin, 0);

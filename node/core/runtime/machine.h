@@ -123,7 +123,8 @@ struct origin {
     bool read_timed_out : 1;  // too few owners have answered that read in time
     bool is_watched : 1;      // its key has an abandoned put (abandoned/abandoned.c)
     int8_t repair_err;        // why the local replica could not apply what was read, or 0
-    uint8_t rereads : 7;      // how often an expire or a program has had to read again
+    uint8_t rereads : 6;      // how often an expire or a program has had to read again
+    bool met_silence : 1;     // a program has waited for a silent owner's lock (region_lock.c)
     bool is_stray : 1;        // it was routed before a slow node changed the leaders (route/hold.c)
     uint32_t op; // the low bits of the id of the last operation that had it, for the slow log
     uint8_t flow, cost;   // share.c; flow 0: none
@@ -175,6 +176,7 @@ enum op_kind {
     OP_CHANGES,          // a request for a page of the change feed
     OP_FED,              // an owner's answer to one, which waits for the disk
     OP_WATCH,            // waits for a request's reply (abandoned.c, region_lock.c)
+    OP_RELAY,            // a leader's question has been passed on (region_relay.c)
     OP_POLLS = OP_PARKED // those before are a struct poll
 };
 

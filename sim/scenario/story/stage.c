@@ -156,8 +156,9 @@ static void caught_note(struct stage *stage, uint32_t from, uint32_t to,
         struct caught *caught = &stage->caught[i];
 
         if (caught->from != from || caught->to != to || caught->kind != message->kind ||
-            caught->frame.size)
+            (caught->frame.size && sim_now_us(stage->sim) >= caught->until_us))
             continue;
+        caught->frame.size = 0;
         peer_message_encode(message, &caught->frame);
         // The world looks at this right after it has told of the message, and before the next.
         stage->sim->settings.loss = caught->lose ? MILLION : 0;
@@ -531,6 +532,9 @@ static void catch_next(struct stage *stage, struct phrase *words, bool lose)
         caught->lose = lose;
     else
         stage_wrong(stage, "a message caught needs a name");
+    if (caught && lose)
+        caught->until_us =
+            sim_now_us(stage->sim) + stage_time(stage, phrase_value(words, "for", "0s"));
 }
 
 void scene_catch(struct stage *stage, struct phrase *words)
