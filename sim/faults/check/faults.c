@@ -529,7 +529,7 @@ static void begin_disk(struct faults *faults, const struct fault *fault, uint32_
         host_hang_disk(sim, node, fault->draw >> 8 & 3 ? HANG_ALL : HANG_CHECKPOINTS);
         break;
     case FAULT_FULL:
-        incident_note(faults, INCIDENT_LOG_TRIMMED, node);
+        incident_note(faults, INCIDENT_LOG_TRIMMED | INCIDENT_DISK_FULL, node);
         host_fill_disk(sim, node, (uint32_t)(fault->draw >> 8) % 3);
         break;
     case FAULT_DISK_ERROR:
@@ -590,6 +590,12 @@ static void begin(struct faults *faults, struct fault *fault)
     }
 }
 
+static void end_full(struct faults *faults, uint32_t node)
+{
+    incident_note(faults, INCIDENT_DISK_FULL, node);
+    host_room_disk(faults->sim, node);
+}
+
 static void end(struct faults *faults, struct fault *fault)
 {
     struct sim *sim = faults->sim;
@@ -607,7 +613,7 @@ static void end(struct faults *faults, struct fault *fault)
     else if (fault->kind == FAULT_SLOW_DISK)
         host_slow_disk(sim, node, 1);
     else if (fault->kind == FAULT_FULL)
-        host_room_disk(sim, node);
+        end_full(faults, node);
     else if (fault->kind == FAULT_CLOCK)
         host_set_wall(sim, faults->liar, 0);
     else if (fault->kind == FAULT_HIDE && fault->draw >> 62 & 1) // else for good

@@ -46,7 +46,7 @@
     X(REDIS_SLOPPY, "redis-sloppy", LEVEL,                                                         \
       "a command at a sloppy quorum misses a write after a fault has reached its key")             \
     X(REDIS_LOCAL, "redis-local", LEVEL,                                                           \
-      "a `local` command misses a write: the key has two regions, or an owner was down")           \
+      "a `local` command misses a write: the key has two regions, or its region was down")         \
     X(REDIS_INTERLEAVED, "redis-interleaved", DESIGN,                                              \
       "no sequential order is found for a key after a fault or a second region reached it")        \
     X(REDIS_REWRITE_RACE, "redis-rewrite-race", DESIGN,                                            \

@@ -11,10 +11,16 @@ struct delivery {
     struct delivery *earlier;
 };
 
+struct program_use {
+    const struct program_run *run;
+    struct program_use *earlier;
+};
+
 void incidents_done(struct incidents *incidents)
 {
     table_done(&incidents->keys);
     table_done(&incidents->deliveries);
+    table_done(&incidents->programs);
     arena_done(&incidents->arena);
 }
 
@@ -138,4 +144,36 @@ uint64_t incidents_delivered(const struct incidents *incidents, uint64_t hash, u
             last = at->last;
     }
     return last;
+}
+
+struct program_run *incidents_add_program(struct incidents *incidents, struct slice groups,
+                                          uint64_t now)
+{
+    struct program_run *run = arena_new(&incidents->arena, sizeof *run);
+
+    run->began = now;
+    for (size_t at = 0; at < groups.size; at += sizeof(uint64_t)) {
+        struct program_use *use = arena_alloc(&incidents->arena, sizeof *use);
+        uint64_t hash = bytes_u64(groups.data + at);
+
+        *use = (struct program_use){run, table_find(&incidents->programs, hash)};
+        table_set(&incidents->programs, hash, use);
+    }
+    return run;
+}
+
+// Without a reply, nothing was recorded about the end of the run.
+bool incidents_bypassed_region(const struct incidents *incidents, uint64_t hash, bool is_sloppy,
+                               uint64_t from, uint64_t to)
+{
+    const struct program_use *use = incidents ? table_find(&incidents->programs, hash) : NULL;
+
+    for (; use; use = use->earlier) {
+        const struct program_run *run = use->run;
+
+        if (run->began <= to && (run->ended ? run->ended : run->began) >= from &&
+            (!run->ended || run->region_was_down || (is_sloppy && run->region_was_late)))
+            return true;
+    }
+    return false;
 }

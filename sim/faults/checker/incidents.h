@@ -18,7 +18,7 @@ enum incident {
     INCIDENT_DECLARED_DEAD = 1 << 3, // a member that has held the shard was declared dead
     INCIDENT_MOVED = 1 << 4,         // the shard's owners changed
     INCIDENT_FILLED = 1 << 5,        // a replica received a full shard transfer
-    INCIDENT_OWNER_DOWN = 1 << 6,    // a program on the key may have run without one of its owners
+    INCIDENT_DISK_FULL = 1 << 6,     // a disk that has held the shard began or ceased to be full
     INCIDENT_LOG_TRIMMED = 1 << 7, // a change log neared its bound, or its disk was full or failed
     INCIDENT_CLOCK_WRONG = 1 << 8, // this concerns all shards, as do the next two
     INCIDENT_CLOCK_FAR = 1 << 9,   // it was wrong by years
@@ -48,6 +48,13 @@ struct incident_times {
     uint64_t last[INCIDENT_KINDS];
 };
 
+// One request for a Redis program, and whether it may have run without its client's region.
+struct program_run {
+    uint64_t began, ended; // `ended` is 0 until its node has replied
+    bool region_was_down;  // most of the region's owners, as the client's node saw them
+    bool region_was_late;  // any owner as any node saw it, which suffices in a sloppy database
+};
+
 // Zero it before use.
 struct incidents {
     uint64_t hash_seed;
@@ -56,6 +63,7 @@ struct incidents {
     struct table keys;       // struct incident_times, by hash
     struct table deliveries; // by hash: when each version of the key reached replicas
     struct arena arena;
+    struct table programs; // by hash: the runs that named the key
 };
 
 void incidents_done(struct incidents *incidents);
@@ -98,5 +106,13 @@ void incidents_add_coordinator(struct incidents *incidents, uint64_t hash, uint3
 // When the last replica applied the versions of the key that were written within an interval.
 uint64_t incidents_delivered(const struct incidents *incidents, uint64_t hash, uint64_t from,
                              uint64_t to);
+
+// `groups` has the hashes of the program's keys. The caller completes the result.
+struct program_run *incidents_add_program(struct incidents *incidents, struct slice groups,
+                                          uint64_t now);
+
+// Whether a program on the key, within an interval, may have run without its client's region.
+bool incidents_bypassed_region(const struct incidents *incidents, uint64_t hash, bool is_sloppy,
+                               uint64_t from, uint64_t to);
 
 #endif

@@ -5,6 +5,7 @@
 #include "node/core/runtime/disk_watch.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
+#include "node/core/shard/copies.h"
 #include "node/core/shard/first.h"
 #include "node/data/program.h"
 #include "sim/cluster/world/host.h"
@@ -56,10 +57,6 @@ static unsigned incidents_seen(const struct sim *sim, const struct exposed_reque
         if (!sees_owners(node, shard) || net_has_reordered(sim, i, request->began_us) ||
             (node->resumed_us && node->resumed_us + RECENT_US > node->now_us))
             kinds |= INCIDENT_DISTURBED;
-        if (request->is_program &&
-            (!sees_owners(node, shard) || disk_is_stalled(node, node->settings.self.id) ||
-             sim_now_us(sim) - request->began_us >= DOWN_US))
-            kinds |= INCIDENT_OWNER_DOWN;
         if (is_off(sim, host_wall_ms(sim, i)) ||
             (host_monotonic_us(sim, i) < sim_now_us(sim) && host_time_is_unsure(sim, i)))
             kinds |= INCIDENT_CLOCK_USED;
@@ -69,16 +66,69 @@ static unsigned incidents_seen(const struct sim *sim, const struct exposed_reque
     return kinds;
 }
 
+// Whether the client's node has lost the owner at some time during the request.
+static bool was_lost(const struct node *client, uint64_t owner, uint64_t since_us)
+{
+    const struct peer *peer = peer_find(client, owner);
+
+    return !node_reachable(client, owner) || member_is_dead(client, owner) ||
+           peer_is_stuck(client, owner) || disk_is_stalled(client, owner) ||
+           (peer && (peer->changed_us >= since_us || peer->returned_us >= since_us ||
+                     peer->stalled_us >= since_us));
+}
+
+static bool replica_refuses(const struct node *node, uint64_t hash)
+{
+    return !node || !node->topology || node_disk_is_stalled(node) || store_refusal(node->store) ||
+           !node_serves(node, (uint32_t)(hash % node->topology->shards));
+}
+
+// What the leader can reach is no excuse, unless release 0.7 prevents a relay.
+static void program_note(const struct sim *sim, const struct incidents *incidents,
+                         const struct exposed_request *request, unsigned kinds)
+{
+    const struct node *client = host_node(sim, request->node);
+    uint32_t shard = (uint32_t)(request->hash % client->topology->shards), owners = 0, down = 0;
+    bool lacks_relay = client->self < 0 || !(net_features(sim, request->node) & FEATURE_0_8);
+    uint64_t now_us = sim_now_us(sim);
+    struct program_run *run = request->run;
+
+    for (uint32_t i = 0; i < sim_nodes(sim); i++) {
+        uint64_t id = host_member(sim, i)->id;
+
+        if (owner_rank(client, shard, id) < 0)
+            continue;
+        lacks_relay |= !(net_features(sim, i) & FEATURE_0_8);
+        if (member_is_remote(client, id))
+            continue;
+        owners += 1;
+        down += was_lost(client, id, request->node_began_us) ||
+                replica_refuses(host_node(sim, i), request->hash);
+    }
+    run->region_was_late |= kinds & INCIDENT_DISTURBED;
+    run->region_was_down |=
+        2 * down > owners || (lacks_relay && run->region_was_late) ||
+        incidents_on_key(incidents, INCIDENT_DISK_FULL, request->hash, run->began, now_us) ||
+        (now_us - run->began >= DOWN_US && // a corrupt replica is down once it has refused so long
+         incidents_on_key(incidents, INCIDENT_DISK_LOST, request->hash, 0, now_us));
+}
+
+static struct incidents *incidents_of(const struct frontend *frontend)
+{
+    return frontend->setup.verdict ? frontend->setup.verdict->incidents : NULL;
+}
+
 static void exposure_note(const struct frontend *frontend, const struct exposed_request *request,
                           unsigned kinds)
 {
     const struct sim *sim = frontend->setup.sim;
-    struct incidents *incidents =
-        frontend->setup.verdict ? frontend->setup.verdict->incidents : NULL;
+    struct incidents *incidents = incidents_of(frontend);
 
     if (request->is_ignored || !incidents)
         return;
     kinds |= incidents_seen(sim, request);
+    if (request->run && host_node(sim, request->node))
+        program_note(sim, incidents, request, kinds);
     if (!incidents_any(incidents, INCIDENT_CLOCK_WRONG, ALL_SLOTS))
         kinds &= ~(unsigned)INCIDENT_TIME_UNSURE;
     if (!request->slots)
@@ -107,6 +157,10 @@ struct exposed_request redis_exposure_begin(const struct frontend *frontend, uin
     }
     exposed.is_program = request_write(request)->is_program;
     exposed.awaits_repair = exposed.is_program && program_of(request).need <= NEED_CONDITIONAL;
+    exposed.node_began_us = host_node(frontend->setup.sim, node)->now_us;
+    if (exposed.is_program && topology && topology->regions.count && incidents_of(frontend))
+        exposed.run = incidents_add_program(incidents_of(frontend), program_of(request).groups,
+                                            exposed.began_us);
     exposure_note(frontend, &exposed, 0);
     return exposed;
 }
@@ -118,4 +172,6 @@ void redis_exposure_end(const struct frontend *frontend, const struct exposed_re
     bool is_slow = sim_now_us(frontend->setup.sim) - request->began_us > SLOW_US;
 
     exposure_note(frontend, request, has_failed || is_slow ? INCIDENT_DISTURBED : 0);
+    if (request->run)
+        request->run->ended = sim_now_us(frontend->setup.sim);
 }

@@ -12,8 +12,10 @@ struct exposed_request {
     uint64_t began_us;
     uint32_t node;
     bool is_program;
-    bool awaits_repair; // a corrupt or lagging leader must not cost that program its atomicity
-    bool is_ignored;    // it concerns no keys
+    bool awaits_repair;      // a corrupt or lagging leader must not cost that program its atomicity
+    bool is_ignored;         // it concerns no keys
+    struct program_run *run; // of a program in a cluster with regions, or NULL
+    uint64_t node_began_us;  // on the monotonic clock of its node
 };
 
 struct exposed_request redis_exposure_begin(const struct frontend *frontend, uint32_t node,

@@ -211,14 +211,15 @@ static bool was_in_transit(const struct sight *sight, const struct redis_op *wri
     return false;
 }
 
-// Within one region, only a program that ran without that region's owners can cause a miss. A full,
-// corrupt or incomplete replica counts as down.
-static bool may_have_bypassed_region(const struct sight *sight, const struct redis_op *op)
+// Within one region, the event that causes a miss must lie between the write and the command: a
+// program that ran without the region's owners, or a replica that moved or was lost.
+static bool may_have_bypassed_region(const struct sight *sight, const struct redis_op *op,
+                                     const struct redis_op *write)
 {
     return has_crossed_regions(sight->key, op, op->ended) ||
-           key_had(sight,
-                   INCIDENT_OWNER_DOWN | INCIDENT_LOG_TRIMMED | INCIDENT_DISK_LOST | INCIDENT_MOVED,
-                   0, op->ended);
+           incidents_bypassed_region(sight->incidents, sight->key->hash, sight->rules->is_sloppy,
+                                     write->began, op->ended) ||
+           key_had(sight, INCIDENT_DISK_LOST | INCIDENT_MOVED, write->began, op->ended);
 }
 
 // Whether a command may miss a write that was acknowledged before it began. Even at a sloppy
@@ -232,7 +233,7 @@ static bool may_miss(const struct sight *sight, const struct redis_op *op,
     if (op->is_final || (op->is_faultless && (op == sight->by || write->is_faultless)))
         return false;
     if (sight->rules->spans_regions && allows(sight, EXEMPT_REDIS_LOCAL) &&
-        (!op->is_local || may_have_bypassed_region(sight, op)) &&
+        (!op->is_local || may_have_bypassed_region(sight, op, write)) &&
         (!is_removal || was_in_transit(sight, write, op)))
         return true;
     if (sight->rules->is_sloppy && allows(sight, EXEMPT_REDIS_SLOPPY) &&
