@@ -75,7 +75,7 @@ struct caught {
     uint32_t from;
     uint32_t to;
     enum message_kind kind;
-    bool lose; // it shall not arrive
+    bool lose;         // it shall not arrive
     uint64_t until_us; // nor shall the later ones of its kind, before this time
     struct buffer frame;
 };
