@@ -30,9 +30,8 @@
 #include "node/core/topology/api.h"
 
 enum {
-    STALL_NOTICED_US = 1000000, // a disk has stalled for so long when its node reports that
-    BYTES_PER_US = 4,           // a large commit gets time to travel before it is repeated
-    ANSWER_MS = 4000            // for which the client's node awaits an owner's answer
+    BYTES_PER_US = 4, // a large commit gets time to travel before it is repeated
+    ANSWER_MS = 4000  // for which the client's node awaits an owner's answer
 };
 
 enum report {
@@ -47,12 +46,6 @@ bool owner_is_lost(const struct node *node, const struct peer *owner, uint64_t f
         return peer_is_overdue(node, owner->id, for_us);
     return owner->has_exited ||
            node->now_us >= (owner->absent_us ? owner->absent_us : node->started_us) + for_us;
-}
-
-bool owner_is_hung(const struct node *node, const struct peer *owner)
-{
-    return disk_is_stalled(node, owner->id) &&
-           node->now_us + STALL_NOTICED_US >= owner->stalled_us + OWNER_DOWN_US;
 }
 
 static void payload_send(struct node *node, uint64_t to, struct message message,
@@ -209,9 +202,8 @@ static void answer_return(struct node *node, struct op *op, uint64_t from,
 static void answer_missed(struct node *node, struct op *op)
 {
     const struct path *path = &((struct relay *)op)->path;
-    const struct peer *owner = peer_find(node, path->owner);
 
-    if (owner ? owner_is_hung(node, owner) : disk_is_stalled(node, path->owner))
+    if (disk_is_hung(node, path->owner))
         report_send(node, path, REPORT_DOWN, NULL);
 }
 

@@ -6,16 +6,12 @@
 #include "node/core/conditional/batch.h"
 
 enum {
-    OWNER_DOWN_US = 2000000, // of silence, or with a stalled disk
+    OWNER_DOWN_US = 2000000, // of silence
     OWNER_ANSWER_US = 200000 // that a healthy owner needs, beyond its round trip
 };
 
 // Whether the owner's port refuses this node, or the owner has not answered it for so long.
 bool owner_is_lost(const struct node *node, const struct peer *owner, uint64_t for_us);
-
-// Whether its disk stalled OWNER_DOWN_US ago. That lasts beyond the disk's recovery, so the owner
-// is down only if it also fails to answer.
-bool owner_is_hung(const struct node *node, const struct peer *owner);
 
 // ---- at the leader
 

@@ -89,7 +89,7 @@ static bool is_down(const struct node *node, uint32_t rank, const struct task *t
         peer = &unknown;
     if (is_lost(node, peer, rank, task))
         return true;
-    if (owner_is_hung(node, peer) && !seems_cut_off(node, peer->id) && is_late(node, rank, task))
+    if (disk_is_hung(node, peer->id) && !seems_cut_off(node, peer->id) && is_late(node, rank, task))
         return true;
     if (answer->err == ERR_NOT_SERVING && !table_find(&node->transitions, task->poll.key.shard))
         return true;
@@ -320,6 +320,14 @@ static bool has_their_writes(struct node *node, const struct poll *round)
     return true;
 }
 
+// Whether an owner in the task's region, other than this node, has answered the round.
+static bool region_has_answered(const struct node *node, const struct task *task)
+{
+    int self = poll_rank(task->rounds, node->settings.self.id);
+
+    return task->rounds->quorum.ok & region_ranks(node, task) & ~(self < 0 ? 0 : 1U << self);
+}
+
 bool region_wait_settle(struct node *node, struct batch *batch)
 {
     struct poll *round = &batch->poll;
@@ -335,8 +343,7 @@ bool region_wait_settle(struct node *node, struct batch *batch)
         if (ranks) {
             task_prolong(node, task);
             (void)owners_relay(node, task, ranks);
-        } else if (batch->parts_at < batch->parts.size &&
-                   round->quorum.ok & region_ranks(node, task)) {
+        } else if (batch->parts_at < batch->parts.size && region_has_answered(node, task)) {
             task_prolong(node, task); // a commit in parts has no other task
             part_load(node, batch);
             return true;

@@ -61,9 +61,9 @@ static uint64_t patience_us(const struct node *node, const struct answer *answer
                         : silent_us(node) + peer_distance_us(node, answer->node);
 }
 
-static bool is_due(const struct node *node, const struct answer *answer)
+static bool is_due(const struct node *node, const struct answer *answer, bool is_relayed)
 {
-    return answer->state != ANSWER_OK && node_reachable(node, answer->node) &&
+    return (answer->state != ANSWER_OK || is_relayed) && node_reachable(node, answer->node) &&
            !member_is_dead(node, answer->node) &&
            (!answer->asked_us || node->now_us >= answer->asked_us + patience_us(node, answer));
 }
@@ -77,13 +77,14 @@ void round_ask(struct node *node, struct poll *poll, const struct message *messa
     if (message_has(&asks, BODY_REPLICA))
         asks.replica.generation = poll->generation;
     for (uint32_t rank = 0; rank < poll->answer_count; rank++)
-        due |= (uint32_t)is_due(node, &poll->answers[rank]) << rank;
+        due |= (uint32_t)is_due(node, &poll->answers[rank], poll->relayed >> rank & 1) << rank;
     while (due && count > 0) {
         uint32_t rank = ranks_first(count < poll->answer_count ? nearest_in(node, poll, due) : due);
         struct answer *answer = &poll->answers[rank];
 
         due &= ~(1u << rank);
-        if (answer->state != ANSWER_FAILED) // where it has failed its answer still outweighs that
+        if (answer->state ==
+            ANSWER_UNASKED) // a failure or a relayed answer stands until it answers
             answer->state = ANSWER_WAITING;
         if (message_has(&asks, BODY_REPLICA))
             asks.replica.guest = answer_is_guest(poll, rank);

@@ -39,6 +39,7 @@ struct disk_watch {
     struct wait_count idle; // for the log to grow
     uint32_t good;          // upkeeps since the disk was last slow during a stall
     uint32_t probation;     // 0: it has never stalled
+    uint32_t bad;           // consecutive upkeeps that have found a reason for a stall
 };
 
 void disk_watch_new(struct node *node)
@@ -123,6 +124,7 @@ static void peers_tell(struct node *node)
     struct message message = {.kind = MESSAGE_DISK, .err = node->counts.disk_stalled ? ERR_IO : 0};
     const struct peer *peer;
 
+    message.op = message.err && !node->disk_watch->bad; // it is only on probation
     for (size_t at = 0; (peer = table_next(&node->peers, &at));) {
         if (node_reachable(node, peer->id))
             node_send(node, peer->id, &message);
@@ -135,6 +137,7 @@ bool disk_watch_upkeep(struct node *node)
     bool was_stalled = node->counts.disk_stalled, is_slow;
     const char *reason = disk_measure(node, &is_slow);
 
+    watch->bad = reason ? watch->bad + 1 : 0;
     if (reason && !was_stalled)
         stall_begin(node, reason);
     watch->good = is_slow && node->counts.disk_stalled ? 0 : watch->good + 1;
@@ -154,8 +157,8 @@ bool disk_watch_message(struct node *node, uint64_t from, const struct message *
     struct peer *peer = peer_find(node, from);
     bool was_stalled = disk_is_stalled(node, from);
 
-    if (peer && !was_stalled)
-        peer->stalled_us = node->now_us;
+    if (peer && (!was_stalled || message->op))
+        peer->stalled_us = node->now_us + (message->op ? UPKEEP_US : 0);
     if (peer)
         peer->stalled_until_us = message->err ? node->now_us + REPORT_US : 0;
     return was_stalled != disk_is_stalled(node, from);
@@ -169,6 +172,14 @@ bool disk_is_stalled(const struct node *node, uint64_t id)
         return node->counts.disk_stalled;
     peer = peer_find(node, id);
     return peer && node->now_us < peer->stalled_until_us;
+}
+
+bool disk_is_hung(const struct node *node, uint64_t id)
+{
+    if (id == node->settings.self.id)
+        return node->disk_watch->bad > SECOND;
+    return disk_is_stalled(node, id) &&
+           node->now_us >= peer_find(node, id)->stalled_us + (uint64_t)SECOND * UPKEEP_US;
 }
 
 bool node_disk_is_stalled(const struct node *node)

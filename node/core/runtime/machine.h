@@ -103,7 +103,7 @@ struct peer {
     bool is_aside;             // other owners lead in its place
     uint64_t ready_for_us;     // the time of this node's last announcement that it has answered
     uint64_t returns_by_us;    // it has announced that it will lead again by then
-    uint64_t stalled_us;       // when it first reported the latest stall of its disk
+    uint64_t stalled_us;       // the first report of its stall; on probation, its next report
     uint64_t absent_us;        // while it is unreachable: since when it has not answered
 };
 
