@@ -45,3 +45,16 @@ soon() {
     fail "quorate ${*:2}: never exit code $1 with '${SOON_HAS:-}': $out"
     exit 1
 }
+
+# await_ports NAME PID: waits for the node's port file NAME.ports, which appears after the startup
+# messages in NAME.log. If the node ends first, so does the script, because a client with an empty
+# endpoint would use the default port.
+await_ports() {
+    until [ -s "$1.ports" ]; do
+        kill -0 "$2" 2>/dev/null || {
+            fail "$1 does not start: $(tail -n 3 "$1.log")"
+            exit 1
+        }
+        sleep 0.05
+    done
+}

@@ -115,13 +115,14 @@ done
 quorate-members --all --wait 3 127.0.0.1:7401 >/dev/null || fail 'the nodes did not meet'
 check 'quorate cluster init'
 soon 0 cluster status
-says 0 put user:1 Ann
+says 0 put user:1 Ann --timeout 30s
 printf 'id,email\n1,ann@example.org\n' >users.csv
 # Later examples use what these leave.
 check 'quorate '{put,get,expire,dump,load,backup,restore} quorate 'quorate '{counter,set,hash,bucket,cluster}
 is_checked['quorate cluster plan']=1
 check "${commands[@]}"
 start n4 127.0.0.4 --join 127.0.0.1:7401
+quorate-members --wait 4 127.0.0.{1..4}:7401 >/dev/null || fail 'n4 did not meet the others'
 SOON_HAS=n4 soon 0 cluster status
 is_checked=()
 check quorate-members quorate-sim 'quorate cluster plan' 'quorate access'

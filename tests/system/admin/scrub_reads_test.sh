@@ -35,7 +35,6 @@ solo_start n1
 "$QUORATE_BIN/quorate" -e "$solo" bench --keys 6000 --value-size 1000 --timeout 1m --load-only write \
     >/dev/null || fail 'loading failed'
 node_stop 10
-rm n1.ports
 dd if=n1/tree/data.mdb iflag=nocache count=0 status=none
 echo 'scrub-reads = 10' >n1.conf
 truncate -s 24 shifts

@@ -236,7 +236,7 @@ by ada 7 get -b people a:1
 by root 0 user remove bob
 by bob 7 get -b people b:1
 node_start 3 "$QUORATE_BIN/quorate-node" --http 127.0.0.1:0 --http-open metrics
-node_ready 3
+node_ready 3 || exit 1
 http=$(sed -n 's/^http=//p' ports3)
 asks 200 /metrics
 asks 200 /healthz
@@ -258,7 +258,7 @@ echo 'root:found again' >admin
 chmod 600 admin
 node_stop 3
 node_start 3 "$QUORATE_BIN/quorate-node" --admin admin --http 127.0.0.1:0 --http-open none
-node_ready 3
+node_ready 3 || exit 1
 http=$(sed -n 's/^http=//p' ports3)
 asks 401 /metrics
 asks 401 /healthz
@@ -283,10 +283,7 @@ says 0 cert client eve
     --peer 127.0.0.1:0 --gossip-profile local --port-file sealed.ports --redis 127.0.0.1:0 --tls required \
     --tls-ca ca.crt --tls-cert sealed.pem 2>sealed.log &
 node_pids[4]=$!
-for ((i = 0; i < 400; i++)); do
-    [ -s sealed.ports ] && break
-    sleep 0.05
-done
+await_ports sealed $!
 sealed=(--tls-ca ca.crt -e "$(sed -n 's/^client=//p' sealed.ports)")
 gives 'r00t of it all' 0 cluster init --nodes 1 --replicas 1 --admin root "${sealed[@]}"
 says 0 user add ada --no-password "${sealed[@]}"

@@ -33,7 +33,7 @@ node_begin() {
         --port-file "$name.ports" --tls required --tls-ca ca.crt --tls-cert "$name.pem" "$@" \
         2>>"$name.log" &
     pids+=($!)
-    until_logged "$name" ' cluster'
+    await_ports "$name" $!
 }
 
 port_of() {

@@ -90,7 +90,7 @@ check_hint() {
     local node hint i
     "$QUORATE_BIN/quorate-node" --data hinted --listen 127.0.0.1:0 --gossip 127.0.0.1:0 2>log &
     node=$!
-    for i in $(seq 200); do
+    for i in $(seq 1200); do
         hint=$(sed -n 's/.*run once: quorate //p' log)
         [ -n "$hint" ] && break
         sleep 0.05

@@ -43,8 +43,9 @@ has '3 siblings'
 
 # Commands that reach both sides of a partition stay with the owners, and replies name fallback nodes.
 plays 0 < <(
-    printf '%s\n' 'bucket set default --conflict lww' 'put cart book --w all' 'counter add visits --w all' \
-        '\cut n1,n2' '\wait' "put cart 'book and pen' --timeout 20s"
+    printf '%s --timeout 20s\n' 'bucket set default --conflict lww' 'put cart book --w all' \
+        'counter add visits --w all'
+    printf '%s\n' '\cut n1,n2' '\wait' "put cart 'book and pen' --timeout 20s"
     for _ in {1..9}; do
         printf '%s --timeout 20s\n' 'get cart' 'get cart --r 1' 'counter add visits --w 1'
     done

@@ -12,27 +12,28 @@ cd "${TMPDIR:?}" || exit 1
 # until_logged WORDS: the node's log says them, within ten seconds.
 until_logged() {
     for _ in $(seq 200); do
-        grep -sqF -- "$1" log && return 0
+        grep -sqF -- "$1" node.log && return 0
         sleep 0.05
     done
-    fail "no '$1' in the log: $(cat log)"
+    fail "no '$1' in the log: $(cat node.log)"
 }
 
 # hung_up NAME SAID [SETTING...]
 hung_up() {
     local name=$1 said=$2 node
     shift 2
-    rm -f ports log
+    rm -f node.ports
     "$QUORATE_BIN/quorate-node" --data "$name" --listen 127.0.0.1:0 --gossip 127.0.0.1:0 \
-        --port-file ports "$@" 2>log &
+        --port-file node.ports "$@" 2>node.log &
     node=$!
+    await_ports node "$node"
     until_logged 'no cluster yet'
     kill -HUP "$node"
     until_logged "$said"
     kill -HUP "$node"
-    says 0 ping -e "$(sed -n 's/^client=//p' ports)"
+    says 0 ping -e "$(sed -n 's/^client=//p' node.ports)"
     kill -TERM "$node"
-    wait "$node" || fail "$name ends with $?: $(tail -n 3 log)"
+    wait "$node" || fail "$name ends with $?: $(tail -n 3 node.log)"
 }
 
 hung_up plain 'SIGHUP: no keys or certificates to reload'

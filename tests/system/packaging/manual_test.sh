@@ -11,6 +11,7 @@
 #
 #     manual_test.sh [PAGE...]
 set -u
+export QUORATE_NODE_STEP_ASIDE=no # a busy machine must not change routes or add warnings
 self=$(realpath "$0")
 cd "$(dirname "$0")/../../.." || exit 1
 isolate=(unshare --map-root-user --net --pid --fork --kill-child --mount-proc)

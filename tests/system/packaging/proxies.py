@@ -170,6 +170,8 @@ for name, front in zip(NAMES, HTTP + REDIS):
 
 # n1 stays up but is cut off, so HAProxy must close only the connections to n2 and n3.
 # Before that, new connections already avoid n2.
+until(lambda: not any(is_down(f"{group}/n{n}") for group in ("http", "redis-health")
+                      for n in (1, 2, 3)))  # HAProxy has noticed the restarts
 links, (n2, n3) = [pinged() for _ in range(6)], map(int, step.split()[1:])
 with paused([n2]):
     until(lambda: is_down("http/n2"))
