@@ -671,10 +671,29 @@ static void member_name(const struct sim_settings *settings, uint32_t index, str
                  (settings->has_processes ? label : index) + 1);
 }
 
+static uint64_t host_seed(const struct sim_settings *settings, uint32_t index)
+{
+    return rng_mix(rng_mix(settings->seed) + 0x1000 + index);
+}
+
+void host_describe(const struct sim_settings *settings, uint32_t index, struct member *out)
+{
+    // A topology sorts its members by id, and a script relies on their numbers.
+    out->id = settings->is_scripted ? 0x1000 + index : host_seed(settings, index) | 1;
+    out->weight = 100;
+    member_name(settings, index, out);
+    snprintf(out->client_address, sizeof out->client_address, "10.0.0.%u:7400", index + 1);
+    snprintf(out->peer_address, sizeof out->peer_address, "10.0.0.%u:7500", index + 1);
+    if (settings->regions)
+        snprintf(out->region, sizeof out->region, "%s", settings->regions[index]);
+    if (settings->zones)
+        snprintf(out->zone, sizeof out->zone, "%s", settings->zones[index]);
+}
+
 void host_init(struct sim *sim, uint32_t index)
 {
     struct host *host = &sim->hosts[index];
-    uint64_t seed = rng_mix(rng_mix(sim->settings.seed) + 0x1000 + index);
+    uint64_t seed = host_seed(&sim->settings, index);
 
     host->index = index;
     host->sim = sim;
@@ -682,20 +701,8 @@ void host_init(struct sim *sim, uint32_t index)
     rng_init(&host->disk_rng, seed ^ 0xd15c);
     rng_init(&host->process_rng, seed ^ 0x970c);
     happenings_init(&host->parked);
-    // A topology sorts its members by id, and a script relies on their numbers.
-    host->member.id = sim->settings.is_scripted ? 0x1000 + index : seed | 1;
+    host_describe(&sim->settings, index, &host->member);
     sim->ids[index] = host->member.id;
-    host->member.weight = 100;
-    member_name(&sim->settings, index, &host->member);
-    snprintf(host->member.client_address, sizeof host->member.client_address, "10.0.0.%u:7400",
-             index + 1);
-    snprintf(host->member.peer_address, sizeof host->member.peer_address, "10.0.0.%u:7500",
-             index + 1);
-    if (sim->settings.regions)
-        snprintf(host->member.region, sizeof host->member.region, "%s",
-                 sim->settings.regions[index]);
-    if (sim->settings.zones)
-        snprintf(host->member.zone, sizeof host->member.zone, "%s", sim->settings.zones[index]);
     host->disk = disk_memory_new(sim->settings.segment_bytes, rng_u64(&host->disk_rng));
     host->tree = tree_memory_new();
     host->feed = feed_files_memory(NULL);

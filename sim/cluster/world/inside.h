@@ -205,6 +205,8 @@ void host_cache_done(struct sim *sim, struct host *host);
 // host.c
 void host_init(struct sim *sim, uint32_t index);
 void host_done(struct host *host);
+// Fills in a zeroed member as host_init does, without a simulation.
+void host_describe(const struct sim_settings *settings, uint32_t index, struct member *out);
 
 // net.c
 void net_init(struct sim *sim);

@@ -16,9 +16,11 @@ static int member_compare(const void *a, const void *b)
 }
 
 // What table cluster init would make of these members: n1, n2, n3 are the owners, in this order.
-static bool owns_in_order(const struct sim *sim, uint32_t replicas)
+static bool owns_in_order(const struct sim_settings *settings, uint32_t replicas)
 {
-    struct member members[STAGE_NODES_MAX];
+    struct member members[STAGE_NODES_MAX] = {0};
+    uint64_t ids[STAGE_NODES_MAX] = {0};
+    uint32_t founders = settings->founders ? settings->founders : settings->nodes;
     uint16_t owners[REPLICAS_MAX];
     uint32_t shared;
     struct topology topology = {.epoch = 1,
@@ -26,16 +28,18 @@ static bool owns_in_order(const struct sim *sim, uint32_t replicas)
                                 .shards = 1,
                                 .replicas = replicas,
                                 .members = members,
-                                .member_count = sim->settings.founders,
+                                .member_count = founders,
                                 .owners = owners};
 
-    for (uint32_t i = 0; i < topology.member_count; i++)
-        members[i] = *host_member(sim, i);
+    for (uint32_t i = 0; i < founders; i++) {
+        host_describe(settings, i, &members[i]);
+        ids[i] = members[i].id;
+    }
     qsort(members, topology.member_count, sizeof *members, member_compare);
     if (plan_table(&topology, NULL, &shared))
         return true; // let cluster init refuse it
     for (uint32_t i = 0; i < replicas; i++) {
-        if (members[owners[i]].id != host_member(sim, i)->id)
+        if (members[owners[i]].id != ids[i])
             return false;
     }
     return true;
@@ -61,9 +65,11 @@ bool cast_reads_well(const struct sim_settings *settings, uint32_t replicas)
     struct sim *sim;
     bool well;
 
+    if (!owns_in_order(settings, replicas)) // most seeds fail here, before any node starts
+        return false;
     silent.calls = (struct sim_calls){0};
     sim = sim_new(&silent);
-    well = owns_in_order(sim, replicas) && sim_init(sim, 1, replicas) == 0 && stands_in_order(sim);
+    well = sim_init(sim, 1, replicas) == 0 && stands_in_order(sim);
 
     sim_free(sim);
     return well;
