@@ -60,9 +60,11 @@ programs = $(call pick,$(patsubst %.c,build/$1/%,$(call below,tests/$2,*_test.c)
 # tests and scenarios of the same code have: they would take several times as long.
 LONG     := $(filter true,$(CI))$(T)
 # The tests in SIZED repeat random rounds. They run all of them when picked, and in `make release-check`.
-BRIEF    := $(if $(T),,ROUNDS=15 PLACES=8 QUORATE_APART=10 SYNC_SEEDS=50 STORE_SEEDS=50)
+BRIEF    := $(if $(T),,ROUNDS=15 PLACES=8 QUORATE_APART=10 SYNC_SEEDS=50 STORE_SEEDS=50 FEWER_SEEDS=yes)
 SIZED    := $(addprefix build/release/tests/,system/kv/kill_test system/repair/damage_test \
-            unit/node/store/store_history_test unit/node/store/wal/store_sync_test) \
+            unit/node/store/store_history_test unit/node/store/wal/store_sync_test unit/node/core/node_fault_test \
+            unit/node/core/repair/node_repair_seeds_test unit/sim/faults/check/sim_check_test) \
+            tests/system/client/client_node_test.sh tests/system/sim/sim_swarm_test.sh \
             tests/system/kv/partition_test.sh $(patsubst %,tests/campaign/sim_%_test.sh,asserts dynamo redis)
 units    = $(strip $(call programs,$1,unit) $(call programs,$1,scenario) \
            $(call pick,$(patsubst %.c,build/$1/%,$(wildcard tests/fuzz/*_fuzz.c))))
@@ -71,6 +73,8 @@ UNIT     := $(call units,asan)
 TEST_CFG := $(if $(filter true,$(CI)),asan,release)
 SYSTEM   := $(strip $(call programs,release,system) $(call pick,$(call below,tests/system,*_test.sh) \
             $(if $(LONG),$(wildcard tests/campaign/*_test.sh))))
+# sim_campaign_test.sh runs the same swarm with more seeds.
+SYSTEM   := $(filter-out $(if $(filter %/sim_campaign_test.sh,$(SYSTEM)),%/sim_swarm_test.sh),$(SYSTEM))
 CHECKS   := $(call pick,$(filter-out %/files.sh,$(wildcard tests/check/*.sh)))
 FUZZERS  := $(call pick,$(patsubst %.c,build/fuzz/%,$(wildcard tests/fuzz/*_fuzz.c)))
 BIN      := $(CURDIR)/build/release/bin
@@ -276,6 +280,11 @@ LDFLAGS_asan    += $(if $(GCC),-static-libasan -static-libubsan)
 SANITIZE_asan := -fsanitize=address,undefined -fno-sanitize-recover=all
 SANITIZE_tsan := -fsanitize=thread
 SANITIZE_fuzz := -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=all
+# In CI, undefined behaviour gives a stack trace but no description. The descriptions slow down the
+# compiler and the start of every test. The warnings that depend on inlining are left to the release build.
+ifeq ($(CI)$(GCC),trueyes)
+FLAGS_asan += -fsanitize-undefined-trap-on-error -Wno-maybe-uninitialized -Wno-format-truncation -Wno-format-overflow
+endif
 
 ifeq ($(CC_$(CFG)),)
 $(error unknown configuration CFG=$(CFG): release, asan, clang, lint, tsan, fuzz, plant or coverage)

@@ -24,8 +24,11 @@ cd "$(dirname "$0")/.." || exit 1
 timeout_seconds=${TEST_TIMEOUT:-300}
 export CMOCKA_MESSAGE_OUTPUT=stdout
 unset NOTIFY_SOCKET # of a service manager that runs the tests: no node under test speaks for them
-# handle_segv=2: the sanitizer's stack, not cmocka's one line, tells of a wild pointer.
-export ASAN_OPTIONS=${ASAN_OPTIONS:-detect_stack_use_after_return=1:strict_string_checks=1:handle_segv=2}
+# With handle_segv=2 and handle_sigill=2, a crash prints the sanitizer's stack instead of cmocka's one line.
+asan_options=detect_stack_use_after_return=1:strict_string_checks=1:handle_segv=2:handle_sigill=2
+# CI saves time with short allocation stacks, and reuses freed memory after 64 MiB instead of 256.
+[ "${CI:-}" != true ] || asan_options+=:malloc_context_size=4:quarantine_size_mb=64
+export ASAN_OPTIONS=${ASAN_OPTIONS:-$asan_options}
 export UBSAN_OPTIONS=${UBSAN_OPTIONS:-print_stacktrace=1}
 
 # Sums cmocka's closing lines (a program may run several groups): "passed failed skipped groups".

@@ -21,11 +21,20 @@ install_into() {
 
 # What is tested is packed from here; the repository must do as well, with what is committed.
 install_client() {
-    local packed
+    local packed repository=$PWD
     packed=$(client/package/npm.sh "$TMPDIR") &&
         install_into app "$TMPDIR/$packed" || return 1
     [ -e .git ] || return 0
-    install_into other "git+file://$PWD" && node -e "require('$TMPDIR/other/node_modules/quorate')"
+    # npm takes half a minute for the whole repository, so only `make release-check` uses that.
+    if [ "${THOROUGH:-}" != yes ]; then
+        repository=$TMPDIR/repository
+        git init -q "$repository" &&
+            git archive HEAD ':(glob)*' client/node | tar x -C "$repository" &&
+            git -C "$repository" add . &&
+            git -C "$repository" -c user.name=test -c user.email=test@example.com commit -qm test ||
+            return 1
+    fi
+    install_into other "git+file://$repository" && node -e "require('$TMPDIR/other/node_modules/quorate')"
 }
 
 # acknowledged_more COUNT: waits until so many more writes were acknowledged.

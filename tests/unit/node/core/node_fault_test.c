@@ -7,6 +7,7 @@
 #include "node/store/tree/tree_memory.h"
 #include "node/store/wal/disk_memory.h"
 #include "tests/lib/query.h"
+#include "tests/lib/seeds.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -80,7 +81,7 @@ static void two_inits_at_once_decide_at_most_one(void **state)
     uint32_t decided = 0;
 
     (void)state;
-    for (uint64_t seed = 100; seed < 400; seed++) {
+    for (uint64_t seed = 100; seed < 100 + seeds_to_run(300); seed++) {
         struct world *world = world_of(4, seed, seed % 2);
         struct request init = init_of(4);
         uint64_t tickets[2];
@@ -105,7 +106,7 @@ static void two_inits_at_once_decide_at_most_one(void **state)
         assert_all_born(world, 4);
         world_free(world);
     }
-    assert_true(decided > 100);
+    assert_true(decided > seeds_to_run(100));
 }
 
 // Kills a node at every moment of an init; afterwards it can always be brought to an end.

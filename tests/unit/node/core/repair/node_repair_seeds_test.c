@@ -7,6 +7,7 @@
 #include "base/err.h"
 #include "tests/lib/level.h"
 #include "tests/lib/query.h"
+#include "tests/lib/seeds.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -26,7 +27,7 @@ enum {
 };
 
 static uint64_t first_seed = 1;
-static uint64_t seed_count = SEEDS;
+static uint64_t seed_count;
 
 // One write: which dots it was meant to supersede is its request's token.
 struct wrote {
@@ -278,6 +279,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(when_faults_stop_all_become_equal),
     };
 
+    seed_count = seeds_to_run(SEEDS);
     if (argc == 3) {
         first_seed = strtoull(argv[1], NULL, 10);
         seed_count = strtoull(argv[2], NULL, 10);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What clients may not do to a node, and what they are told: forged and swollen tokens, refusals
 // that leave no trace, sentences with the right numbers, properties that do not get lost.
+#include "base/check.h"
 #include "base/err.h"
 #include "node/core/runtime/machine.h"
 #include "node/core/store.h"
@@ -28,12 +29,13 @@ static struct world *world_of(uint32_t nodes, uint64_t seed)
 static int put_forged(struct world *world, const char *name, uint64_t actor, uint32_t runs)
 {
     struct request request = query_put(name, "value");
-    struct clock context = {0};
+    struct clock context = {memory_new(runs * sizeof(struct run)), runs, runs, NULL};
     struct buffer token = {0};
     int err;
 
-    for (uint32_t i = 0; i < runs; i++)
-        clock_add(&context, (struct dot){actor, 1 + 2 * (uint64_t)i});
+    for (uint64_t i = 0; i < runs; i++) // clock_add would validate the whole clock each time
+        context.runs[i] = (struct run){actor, 1 + 2 * i, 1 + 2 * i};
+    assert_true(clock_valid(&context));
     token_encode(request.bucket, request.key, &context, &token);
     request.write.has_token = true;
     request.write.token = buffer_slice(&token);

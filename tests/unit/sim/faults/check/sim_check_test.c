@@ -2,6 +2,7 @@
 // Seeds, knobs and shrinking of `quorate-sim check`, and a few whole runs.
 #include "base/err.h"
 #include "sim/faults/campaign/shrink.h"
+#include "tests/lib/seeds.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -183,7 +184,7 @@ static void short_runs_keep_all_promises_and_repeat(void **state)
     trial.set.is[KNOB_MIX] = trial.set.is[KNOB_SECONDS] = trial.set.is[KNOB_THINK_US] = true;
     trial.set.to[KNOB_SECONDS] = 5;
     trial.set.to[KNOB_THINK_US] = 100000;
-    for (trial.seed = 1; trial.seed <= 48; trial.seed++) {
+    for (trial.seed = 1; trial.seed <= seeds_to_run(48); trial.seed++) {
         uint64_t hash;
 
         trial.set.to[KNOB_MIX] = trial.seed <= 4; // front ends take longer
