@@ -47,14 +47,15 @@ soon() {
 }
 
 # await_ports NAME PID: waits for the node's port file NAME.ports, which appears after the startup
-# messages in NAME.log. If the node ends first, so does the script, because a client with an empty
+# messages in NAME.log. If it does not appear, the script ends, because a client with an empty
 # endpoint would use the default port.
 await_ports() {
+    local deadline=$((SECONDS + 60))
     until [ -s "$1.ports" ]; do
-        kill -0 "$2" 2>/dev/null || {
+        if ((SECONDS > deadline)) || ! kill -0 "$2" 2>/dev/null; then
             fail "$1 does not start: $(tail -n 3 "$1.log")"
             exit 1
-        }
+        fi
         sleep 0.05
     done
 }

@@ -9,6 +9,7 @@ import random
 import signal
 import sys
 import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from redis_sorted import Connection
@@ -65,21 +66,38 @@ def syncs_are_shared(redis, nodes):
             assert 0 < syncs <= SYNCS_MAX
 
 
-def blocks_take_turns_by_default(node, pid):
+def keys_appear_in_order(reader, names, writing):
+    """Once a key is seen, later reads see all earlier keys. TIME cannot show this order, because
+    the leaders' estimates of the cluster time differ."""
+    absent, last, is_done = reader.run([["get", "absent"]])[0], 0, False
+    while not is_done:
+        is_done = writing.done()
+        seen = [reply != absent for reply in reader.run([["get", name] for name in names])]
+        assert all(seen if is_done else seen[:last]), seen
+        last = max(i * is_seen for i, is_seen in enumerate(seen))
+
+
+def blocks_take_turns_by_default(node, reader, pid):
     folder, counter = Path(os.environ["TMPDIR"]), Path(os.environ["SYNC_COUNT"])
     (folder / "node.conf").write_text("")
     os.kill(pid, signal.SIGHUP)
     while "SIGHUP: reloaded" not in (folder / "n1.log").read_text():
         time.sleep(0.05)
+    delay = Path(os.environ["SLOW_DISK"])
+    delay.write_text("30 /n3/")  # overlapping blocks would overtake those that n3 leads
     for keys in 1, DEPTH:
         counter.write_text("")
-        blocks = [block(["time"], ["incr", f"n{i % keys}"]) for i in range(DEPTH)]
-        replies = node.run(sum(blocks, []))
-        times = [[int(part.split()[1]) for part in reply[1][1:]] for reply in replies[3::4]]
-        assert times == sorted(times), times
+        names = [f"turn{keys}-{i % keys}" for i in range(DEPTH)]
+        blocks = [block(["time"], ["incr", name]) for name in names]
+        with ThreadPoolExecutor() as pool:
+            writing = pool.submit(node.run, sum(blocks, []))
+            keys_appear_in_order(reader, names[:keys], writing)
+        counts = [int(reply[2][1:]) for reply in writing.result()[3::4]]
+        assert counts == [i // keys + 1 for i in range(DEPTH)], counts
         syncs = counter.stat().st_size / 3
         print(f"{DEPTH} ordered blocks on {keys} keys: {syncs:.0f} syncs per node", flush=True)
         assert (syncs < DEPTH) == (keys == 1)
+    delay.unlink()
 
 
 def order_is_kept(redis, node):
@@ -133,7 +151,7 @@ def main(pid, *ports):
     for node in nodes:
         compare(redis, node, [["script", "load", ADD]])
     syncs_are_shared(redis, nodes)
-    blocks_take_turns_by_default(nodes[0], int(pid))
+    blocks_take_turns_by_default(nodes[0], nodes[1], int(pid))
     for node in nodes:
         order_is_kept(redis, node)
     large_programs_keep_their_place(redis, nodes[0])

@@ -4,7 +4,6 @@
 # Pipelined blocks, scripts and sorted-set commands share their syncs, and give the replies of a
 # real redis-server.
 set -u
-export QUORATE_NODE_STEP_ASIDE=no # a busy machine must not change routes or add warnings
 cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=tests/lib/says.sh
 . tests/lib/says.sh

@@ -11,7 +11,6 @@
 #
 #     manual_test.sh [PAGE...]
 set -u
-export QUORATE_NODE_STEP_ASIDE=no # a busy machine must not change routes or add warnings
 self=$(realpath "$0")
 cd "$(dirname "$0")/../../.." || exit 1
 isolate=(unshare --map-root-user --net --pid --fork --kill-child --mount-proc)
@@ -101,6 +100,8 @@ command_run() {
 page_run() {
     local page=$1 steps step kind text token=''
     mapfile -t steps < <(steps_of "$page")
+    # A busy machine must not add a slow-node warning to a quoted status line.
+    [[ ! ${steps[*]} =~ output\ (healthy|degraded): ]] || export QUORATE_NODE_STEP_ASIDE=no
     mkdir "${TMPDIR:?}/${page##*/}" && cd "$TMPDIR/${page##*/}" && ip link set lo up || exit 1
     export PATH=$TMPDIR/bin:${QUORATE_BIN:?}:$PATH NO_COLOR=1 SHELL=$BASH
     for step in "${steps[@]}"; do
