@@ -162,6 +162,17 @@ bool session_is_writing(const struct session *session, const struct command *com
     return false;
 }
 
+bool session_has_write(const struct session *session)
+{
+    for (uint32_t i = 0; i < session->count; i++) {
+        const struct task *task = task_nth(session, i);
+
+        if (!task->is_done && task->command->flags & COMMAND_WRITES)
+            return true;
+    }
+    return session->multi == MULTI_RUNS;
+}
+
 // Who logs in is somebody else for what follows, and not for what went before.
 static bool is_apart(const struct session *session, const struct command *command)
 {
@@ -713,6 +724,7 @@ static size_t take_one(struct session *session, struct slice bytes)
         err = begin(session, slice_of(bytes.data, size), &rest);
     if (err == ERR_AGAIN)
         return 0;
+    session->was_ordered = false;
     if (err)
         break_off(session);
     return bytes.size - rest.size;

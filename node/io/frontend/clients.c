@@ -40,6 +40,16 @@ static bool is_busy(const struct port_conn *base)
     return base->tickets.count > 0 || base->login;
 }
 
+static bool has_write(const struct port_conn *base)
+{
+    const struct ticket *places = base->port->tickets->places;
+    uint32_t at = base->tickets.first;
+
+    while (at && !places[at - 1].has_claim)
+        at = places[at - 1].next;
+    return at != 0;
+}
+
 // Ends the connection or reads on, if that has become possible.
 static void go_on(struct port_conn *base)
 {
@@ -397,6 +407,7 @@ static size_t take(struct stream *stream, struct slice bytes)
         err = take_some(conn, rest, &gets, &size);
         if (err || conn->base.is_following)
             break;
+        conn->base.is_logged = false;
         rest = slice_of(rest.data + size, rest.size - size);
         if (!has_room(&conn->base))
             stream_pause(stream);
@@ -479,6 +490,7 @@ int clients_open(struct clients *clients, const struct sockaddr *address, struct
                                            .refuse = tell_full,
                                            .may_read = may_read,
                                            .is_busy = is_busy,
+                                           .has_write = has_write,
                                            .logged_in = on_login,
                                            .cooled = go_on};
 

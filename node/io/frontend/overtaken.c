@@ -27,35 +27,24 @@ static bool log_has(const struct key_log *log, bool is_own, struct port_write wr
     return false;
 }
 
-// ---- claims -------------------------------------------------------------------------------------
-
-static void claim(struct port_conn *conn, struct port_write write)
+static enum write_verdict refuse(struct port_conn *conn)
 {
-    struct write_order *order = &conn->port->loop->order;
-    uint64_t number = ++order->own->last_claim;
-
-    if (!conn->claimed_ms) {
-        conn->claimed_ms = conn->stream.hub->running_ms;
-        conn->first_claim = order->own->claims.count;
-        order->claimants++;
-        write_order_publish(order, conn->claimed_ms);
-    }
-    for (size_t i = 0; i < write.count; i++)
-        key_log_add(&order->own->claims, write.keys[i], number, number);
+    port_conn_refuse_writes(conn);
+    return WRITE_REFUSED;
 }
+
+// ---- claims -------------------------------------------------------------------------------------
 
 void port_conn_unclaim(struct port_conn *conn)
 {
     struct write_order *order = &conn->port->loop->order;
     uint64_t now_ms = conn->stream.hub->running_ms;
+    // A write that is cancelled with its connection can still begin at its coordinator.
+    bool lingers = conn->tickets.count && conn->port->protocol->has_write(conn);
 
-    // A request that is cancelled with its connection can still begin at its coordinator.
-    if (conn->stream.closing && conn->tickets.count)
-        order->linger_until_ms = now_ms + TIMEOUT_MS_DEFAULT;
-    else
-        key_log_expire(&order->own->claims, conn->number, conn->first_claim);
+    key_log_expire(&order->own->claims, conn->number, conn->first_claim,
+                   lingers ? now_ms + TIMEOUT_MS_DEFAULT : 0);
     conn->claimed_ms = 0;
-    order->claimants--;
     write_order_publish(order, now_ms);
 }
 
@@ -63,15 +52,18 @@ __attribute__((noinline)) enum write_verdict port_conn_await_claims(struct port_
                                                                     struct port_write write)
 {
     const struct write_order *order = &conn->port->loop->order;
+    uint64_t now_ms = conn->stream.hub->running_ms;
 
-    for (uint32_t i = 0; i < order->logs->count && !port_conn_is_last_offer(conn); i++) {
+    for (uint32_t i = 0; i < order->logs->count; i++) {
         const struct process_keys *process = &order->logs->processes[i];
 
-        if (process->lease_end_ms > conn->stream.hub->running_ms &&
-            log_has(&process->claims, process == order->own, write, process->ended_claim)) {
-            port_conn_follow(conn);
-            return WRITE_WAITS;
-        }
+        if (process->lease_end_ms <= now_ms ||
+            !log_has(&process->claims, process == order->own, write, now_ms))
+            continue;
+        if (port_conn_is_last_offer(conn)) // it cannot wait
+            return refuse(conn);
+        port_conn_follow(conn);
+        return WRITE_WAITS;
     }
     return WRITE_RUNS;
 }
@@ -85,11 +77,14 @@ static bool is_overtaken(const struct port_conn *conn, struct port_write write)
     // After a stall, the kernel knows only when the last byte arrived. A client that kept sending
     // may have written again by then.
     uint64_t after_ms = arrived_ms < conn->left_ms ? arrived_ms : conn->left_ms;
+    bool is_only_suspect = order->other_suspect_ms <= after_ms;
 
     for (uint32_t i = 0; i < order->logs->count; i++) {
         const struct process_keys *process = &order->logs->processes[i];
+        bool is_own = process == order->own;
 
-        if (log_has(&process->writes, process == order->own, write, after_ms))
+        if (log_has(&process->writes, is_own, write, after_ms) ||
+            (!(is_own && is_only_suspect) && log_has(&process->suspects, is_own, write, after_ms)))
             return true;
     }
     return false;
@@ -98,28 +93,35 @@ static bool is_overtaken(const struct port_conn *conn, struct port_write write)
 __attribute__((noinline)) enum write_verdict port_conn_order_suspect(struct port_conn *conn,
                                                                      struct port_write write)
 {
-    struct key_log *claims = &conn->port->loop->order.own->claims;
-    uint32_t first = claims->count;
-    enum write_verdict verdict;
+    struct write_order *order = &conn->port->loop->order;
+    struct key_log *log = &order->own->suspects;
+    uint64_t now_ms = conn->stream.hub->running_ms;
+    uint32_t first = order->own->claims.count;
+    bool can_drain = conn->claimed_ms && !port_conn_is_last_offer(conn);
+    enum write_verdict verdict = port_conn_await_claims(conn, write);
 
-    if (conn->claimed_ms && conn->stream.hub->running_ms >= conn->claimed_ms + DRAIN_MS &&
-        !port_conn_is_last_offer(conn)) {
+    if (verdict != WRITE_RUNS) // its retries must not fill the ring of claims
+        return verdict;
+    if ((can_drain && now_ms >= conn->claimed_ms + DRAIN_MS) ||
+        !write_order_claim(order, write.keys, write.count, now_ms)) {
+        if (!can_drain)
+            return refuse(conn);
         conn->is_following = true;
         port_conn_cool(conn);
         return WRITE_WAITS;
     }
-    if (port_conn_await_claims(conn, write) == WRITE_WAITS) // its retries must not fill the logs
-        return WRITE_WAITS;
-    claim(conn, write);
-    verdict = is_overtaken(conn, write) ? WRITE_REFUSED : port_conn_log(conn, write);
-    if (verdict == WRITE_RUNS)
-        return verdict;
+    if (order->last_suspect != conn->number)
+        order->other_suspect_ms = log->entries[(log->count - 1) % KEY_LOG_ENTRIES].bound_ms;
+    order->last_suspect = conn->number;
+    verdict = is_overtaken(conn, write) ? refuse(conn) : port_conn_log(conn, log, write);
     // Only a running write keeps its claims, so two waiting ones cannot block each other.
-    key_log_expire(claims, conn->number, first);
-    if (conn->first_claim == first)
-        port_conn_unclaim(conn);
-    if (verdict == WRITE_REFUSED)
-        port_conn_refuse_writes(conn);
+    if (verdict != WRITE_RUNS) {
+        key_log_expire(&order->own->claims, conn->number, first, 0);
+        write_order_publish(order, now_ms);
+    } else if (!conn->claimed_ms) {
+        conn->claimed_ms = now_ms;
+        conn->first_claim = first;
+    }
     return verdict;
 }
 
@@ -140,7 +142,7 @@ __attribute__((noinline)) static struct logged_key redis_key(const struct port_c
 
 enum write_verdict port_conn_order_request(struct port_conn *conn, const struct request *request)
 {
-    bool is_stranger = !conn->user.size && node_asks_who(conn->port->loop->turn.node);
+    bool is_stranger = !logins_trust(conn->port->logins, &conn->user);
     struct logged_key key;
 
     if ((is_stranger || port_conn_checks_permission(conn)) && port_conn_is_denied(conn, request))

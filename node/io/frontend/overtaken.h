@@ -19,7 +19,7 @@ static inline bool port_orders_writes(const struct port *port)
 {
     const struct loop *loop = port->loop;
 
-    return loop->order.watchers || loop->order.linger_until_ms || hub_has_stalled(&loop->hub);
+    return loop->order.watchers || loop->order.logs->claimers || hub_has_stalled(&loop->hub);
 }
 
 // Whether the front end must leave out the keys that the client may not write. With several
@@ -33,20 +33,23 @@ static inline bool port_conn_checks_permission(const struct port_conn *conn)
 enum write_verdict port_conn_await_claims(struct port_conn *conn, struct port_write write);
 enum write_verdict port_conn_order_suspect(struct port_conn *conn, struct port_write write);
 
-static inline enum write_verdict port_conn_log(struct port_conn *conn, struct port_write write)
+static inline enum write_verdict port_conn_log(struct port_conn *conn, struct key_log *log,
+                                               struct port_write write)
 {
     const struct loop *loop = conn->port->loop;
 
-    for (size_t i = 0; i < write.count; i++)
-        key_log_add(&loop->order.own->writes, write.keys[i], conn->stream.wait.arrived_ms,
-                    loop->hub.running_ms);
+    for (size_t i = 0; i < write.count && !conn->is_logged; i++)
+        key_log_add(log, write.keys[i], conn->stream.wait.arrived_ms, loop->hub.running_ms);
+    conn->is_logged = true;
     return loop->order.logs->claimers ? port_conn_await_claims(conn, write) : WRITE_RUNS;
 }
 
 // After WRITE_WAITS, `is_following` is set, and the write must stay in the input for a later offer.
+// The front end clears `is_logged` before it passes the next write.
 static inline enum write_verdict port_conn_order(struct port_conn *conn, struct port_write write)
 {
-    return conn->is_suspect ? port_conn_order_suspect(conn, write) : port_conn_log(conn, write);
+    return conn->is_suspect ? port_conn_order_suspect(conn, write)
+                            : port_conn_log(conn, &conn->port->loop->order.own->writes, write);
 }
 
 // The same for a native or HTTP write, and for the Redis command that has just been parsed.
@@ -59,7 +62,7 @@ void port_conn_unclaim(struct port_conn *conn);
 // A front end calls this whenever a request has ended.
 static inline void port_conn_settle(struct port_conn *conn)
 {
-    if (conn->claimed_ms && !conn->port->protocol->is_busy(conn))
+    if (conn->claimed_ms && !conn->port->protocol->has_write(conn))
         port_conn_unclaim(conn);
 }
 

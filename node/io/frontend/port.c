@@ -179,6 +179,8 @@ bool port_conn_ask(struct port_conn *conn, struct event *event, uint32_t id, boo
     event->requester = &conn->requester;
     if (is_silent)
         tickets_find(port->tickets, event->ticket)->silent = true;
+    if (conn->claimed_ms && method_writes(event->request->method))
+        tickets_find(port->tickets, event->ticket)->has_claim = true;
     loop_ask(port->loop, port->protocol->name, &conn->stream, event);
     return true;
 }

@@ -54,6 +54,7 @@ struct port_conn {
     bool is_brief;     // a batch that ended too soon after connecting to have timed out
     bool is_suspect;   // see overtaken.c
     bool is_watcher;   // it counts in write_order.watchers
+    bool is_logged;    // the write at the front of its input is in a key log
     TAILQ_ENTRY(port_conn) entry;
     TAILQ_ENTRY(port_conn) cooling;
     TAILQ_ENTRY(port_conn) departure;
@@ -94,6 +95,8 @@ struct protocol {
     // Whether the connection is still writing a key of `write`, from port_conn_must_follow.
     // NULL: the protocol's clients state their timeouts.
     bool (*is_writing)(struct port_conn *departed, void *write);
+    // Whether a write is in flight. It is called only while the connection has claims.
+    bool (*has_write)(const struct port_conn *conn);
 };
 
 struct port {

@@ -95,11 +95,13 @@ enum write_verdict redis_order(struct session *session, const struct command *co
     struct port_conn *conn = session->client;
     struct logged_key key;
 
+    conn->is_logged &= session->was_ordered;
+    session->was_ordered = true;
     if (command->last != 1 || session->has_queued_select || port_conn_checks_permission(conn))
         return order_any(session, command);
     key.name = (uint32_t)hash_64(session->all->args.items[1]);
     key.bucket = 1u << session->scope.database;
     key.writer = conn->number;
     key.adds = command->flags & COMMAND_ADDS;
-    return port_conn_log(conn, (struct port_write){&key, 1});
+    return port_conn_order(conn, (struct port_write){&key, 1});
 }

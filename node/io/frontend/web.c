@@ -299,6 +299,7 @@ static size_t take(struct stream *stream, struct slice bytes)
             web_order_defers(conn, &request))
             break;
         begin(conn, &request);
+        conn->base.is_logged &= conn->base.is_following;
         if (conn->base.is_following)
             put_back(conn);
         else
@@ -400,6 +401,7 @@ static const struct protocol http = {.name = "http",
                                      .refuse = tell_full,
                                      .may_read = may_read,
                                      .is_busy = is_busy,
+                                     .has_write = is_busy,
                                      .logged_in = on_login,
                                      .cooled = on_cooled,
                                      .is_writing = web_is_writing};

@@ -176,7 +176,8 @@ struct audit_change *audit_change_new(const struct audit_source *source, struct 
 
 void audit_change_end(struct audit_change *change, const char *result)
 {
-    line_write(buffer_slice(&change->who), result, &change->what);
+    if (result)
+        line_write(buffer_slice(&change->who), result, &change->what);
     change_free(change);
 }
 

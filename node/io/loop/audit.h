@@ -40,6 +40,7 @@ void audit_reply(struct audit *audit, uint64_t ticket, const struct reply *reply
 void audit_done(struct audit *audit);
 
 // A change that a front end carries out by itself. audit_change_end logs and frees it.
+// A NULL result logs nothing.
 struct audit_change *audit_change_new(const struct audit_source *source, struct slice action,
                                       struct slice bucket);
 void audit_change_end(struct audit_change *change, const char *result);

@@ -3,7 +3,6 @@
 // the oldest part of the ring is still too old to matter.
 #include "node/io/loop/key_log.h"
 
-#include <stddef.h>
 #include <sys/mman.h>
 
 enum { REACH = KEY_LOG_ENTRIES - 1024 }; // entries that are not about to be overwritten
@@ -65,28 +64,50 @@ bool key_log_has(const struct key_log *log, struct logged_key key, uint64_t ms)
            log->entries[(log->count - REACH) % KEY_LOG_ENTRIES].bound_ms > ms;
 }
 
-void key_log_expire(struct key_log *log, uint32_t writer, uint32_t from)
+void key_log_expire(struct key_log *log, uint32_t writer, uint32_t from, uint64_t ms)
 {
     for (uint32_t at = from; at != log->count; at++) {
         struct key_log_entry *entry = &log->entries[at % KEY_LOG_ENTRIES];
 
-        if (entry->writer == writer)
-            entry->ms = 0;
+        if (entry->writer == writer && entry->ms > ms)
+            entry->ms = ms;
     }
+}
+
+void write_order_init(struct write_order *order, struct key_logs *logs, uint32_t process)
+{
+    struct process_keys *own = &logs->processes[process];
+
+    *order = (struct write_order){
+        .logs = logs, .own = own, .watchers = logs->count - 1, .oldest_claim = own->claims.count};
+    for (uint32_t i = 0; own->claims.count && i < KEY_LOG_ENTRIES; i++)
+        own->claims.entries[i].bound_ms = 0;
+}
+
+bool write_order_claim(struct write_order *order, const struct logged_key *keys, size_t count,
+                       uint64_t now_ms)
+{
+    if (order->own->claims.count - order->oldest_claim + count >= REACH)
+        return false; // every key would count as claimed
+    for (size_t i = 0; i < count; i++)
+        key_log_add(&order->own->claims, keys[i], UINT64_MAX, UINT64_MAX);
+    write_order_publish(order, now_ms);
+    return true;
 }
 
 void write_order_publish(struct write_order *order, uint64_t now_ms)
 {
     enum { LEASE_MS = 10000 };
     uint64_t bit = UINT64_C(1) << (order->own - order->logs->processes);
+    struct key_log *claims = &order->own->claims;
 
-    if (now_ms >= order->linger_until_ms)
-        order->linger_until_ms = 0;
-    if (order->claimants || order->linger_until_ms) {
+    while (order->oldest_claim != claims->count &&
+           claims->entries[order->oldest_claim % KEY_LOG_ENTRIES].ms <= now_ms)
+        claims->entries[order->oldest_claim++ % KEY_LOG_ENTRIES].bound_ms = 0; // searches end here
+    if (order->oldest_claim != claims->count) {
         order->own->lease_end_ms = now_ms + LEASE_MS;
         order->logs->claimers |= bit;
     } else if (order->logs->claimers & bit) {
-        order->own->ended_claim = order->own->last_claim;
         order->logs->claimers &= ~bit;
     }
 }

@@ -6,6 +6,7 @@
 
 #include <stdatomic.h>
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 enum {
@@ -36,10 +37,10 @@ struct key_logs {
     _Atomic uint64_t claimers; // a bit for each process that has claims
     uint32_t count;
     struct process_keys {
-        _Alignas(64) struct key_log writes;       // with the time of their arrival
-        struct key_log claims;                    // with a sequence number in place of a time
-        _Atomic uint64_t last_claim, ended_claim; // all claims up to the second number have ended
-        _Atomic uint64_t lease_end_ms;            // so that the claims of a stopped process expire
+        _Alignas(64) struct key_log writes; // with the time of their arrival
+        struct key_log suspects; // the same, kept apart so that a batch cannot evict the others
+        struct key_log claims;   // with the time at which they end
+        _Atomic uint64_t lease_end_ms; // so that the claims of a stopped process expire
     } processes[];
 };
 
@@ -73,20 +74,28 @@ static inline void key_log_add(struct key_log *log, struct logged_key key, uint6
 // ring no longer reaches back to that time.
 bool key_log_has(const struct key_log *log, struct logged_key key, uint64_t ms);
 
-// Hides a writer's entries from searches, from the position `from` on.
-void key_log_expire(struct key_log *log, uint32_t writer, uint32_t from);
+// Lowers the time of a writer's entries to `ms`, from the position `from` on.
+void key_log_expire(struct key_log *log, uint32_t writer, uint32_t from, uint64_t ms);
 
 // One process's use of the logs, which all its ports share.
 struct write_order {
     struct key_logs *logs;
     struct process_keys *own;
-    uint32_t watchers;        // connections and other processes that need writes to be logged
-    uint32_t claimants;       // connections that have claims
-    uint32_t last_number;     // of a connection
-    uint64_t linger_until_ms; // the claims of closed connections last until then; 0: there are none
+    uint32_t watchers;     // connections and other processes that need writes to be logged
+    uint32_t last_number;  // of a connection
+    uint32_t oldest_claim; // the position before which all claims have ended
+    uint32_t last_suspect; // the only writer in `suspects` after other_suspect_ms
+    uint64_t other_suspect_ms;
 };
 
-// Renews or ends the process's claims. Call it when `claimants` changes, and a few times a second.
+// Also ends the claims that a restarted process has left behind.
+void write_order_init(struct write_order *order, struct key_logs *logs, uint32_t process);
+
+// Claims keys until key_log_expire. False: the ring has no room, and nothing was claimed.
+bool write_order_claim(struct write_order *order, const struct logged_key *keys, size_t count,
+                       uint64_t now_ms);
+
+// Drops ended claims and renews the others. Call it after key_log_expire, and a few times a second.
 void write_order_publish(struct write_order *order, uint64_t now_ms);
 
 #endif

@@ -304,7 +304,7 @@ static void on_sweep(uv_timer_t *timer)
     loop->hub.now_ms = loop_now_us() / 1000;
     loop->memory.buffers.shortages += loop->turn.deferred.size > 0; // reads wait for memory
     hub_sweep(&loop->hub);
-    write_order_publish(&loop->order, loop->hub.now_ms);
+    write_order_publish(&loop->order, loop->hub.running_ms);
     memory_trim(&loop->memory, loop->hub.now_ms);
     if (loop->on_sweep)
         loop->on_sweep(loop->data);
@@ -314,10 +314,10 @@ static void on_sweep(uv_timer_t *timer)
 
 static void order_init(struct write_order *order, const struct processes *processes)
 {
-    order->logs = processes->board ? processes->board->key_logs : key_logs_new(1);
-    check(order->logs);
-    order->own = &order->logs->processes[processes->board ? processes->number - 1 : 0];
-    order->watchers = order->logs->count - 1;
+    struct key_logs *logs = processes->board ? processes->board->key_logs : key_logs_new(1);
+
+    check(logs);
+    write_order_init(order, logs, processes->board ? processes->number - 1 : 0);
 }
 
 void loop_init(struct loop *loop, const struct settings *settings)

@@ -518,6 +518,38 @@ class Logins(Waits):
                     and heard[3].endswith(b"newest"))
         return None if is_right and has_expired else heard
 
+    @repeated
+    def test_a_read_does_not_prolong_a_claim(self):
+        answered("http", http("DELETE /kv/last/done", user="payments"))
+        put = b"\x94\0\2\xa3put\x94\xa4last\xa4done\xa1v\x81\xa1w\1"  # with w=1
+        old = behind_login("client", native("get", "last", "slow", timeout_ms=30000) + put)
+        half_close([old])
+        old.recv(4096)
+        with paused(PEER, 0):
+            heard = old.recv(4096) + replies(
+                send("http", http("PUT /kv/last/done?w=1&timeout=200ms", b"v", "payments")))
+            is_reading = not select.select([old], [], [], 0)[0]
+        is_right = rest(old) and is_reading and b"acks" in heard and b" 204 " in heard
+        return None if is_right else heard
+
+    @repeated
+    def test_a_command_that_waits_is_logged_once(self):
+        old = behind_login("redis", b"SET unrelated v\r\n")
+        half_close([old])
+        # This MSET fills over half of the log. It lacks its last value, so it costs little.
+        mset = b"*70002\r\n$4\r\nMSET\r\n" + b"$1\r\nm\r\n" * 70001
+        with paused(PEER, 0.2):
+            link = send("redis", AUTH + b"SET m v\r\n" + mset)
+        replies(link)
+        return LATE in rest(old)
+
+    @repeated
+    def test_a_batch_does_not_overtake_itself(self):
+        unknown = b"EVALSHA 0 100%b\r\n" % (b" a" * 100)
+        old = behind_login("redis", unknown * 650 + b"SET own v\r\n")
+        half_close([old])
+        return not rest(old).endswith(b"+OK\r\n")
+
     def test_each_password_is_hashed_once(self):
         def ticks():
             return sum(map(int, Path(f"/proc/{NODE}/stat").read_text().split()[13:15]))

@@ -31,7 +31,7 @@ static void only_later_writes_of_the_key_by_others_count(void **state)
     assert_false(has(log, PLAIN, 7, 0));
     assert_false(key_log_has(log, (struct logged_key){1, 7, 1, true}, 9));
     assert_true(key_log_has(log, (struct logged_key){1, 7, 1, true}, 4));
-    key_log_expire(log, 2, 0);
+    key_log_expire(log, 2, 0, 0);
     assert_false(has(log, 1, 7, 9));
     assert_true(has(log, 1, 7, 4));
     key_logs_free(logs);
@@ -67,11 +67,40 @@ static void an_overwritten_entry_is_never_missed(void **state)
     key_logs_free(logs);
 }
 
+static void a_long_claim_holds_only_its_own_key(void **state)
+{
+    struct key_logs *logs = key_logs_new(1);
+    struct write_order order = {.logs = logs, .own = logs->processes};
+    struct key_log *log = &order.own->claims;
+    const struct logged_key slow = {PLAIN, 7, 2, false}, bulk = {PLAIN, 8, 3, false};
+
+    (void)state;
+    assert_true(write_order_claim(&order, &slow, 1, 10));
+    while (write_order_claim(&order, &bulk, 1, 10))
+        assert_false(has(log, PLAIN, 9, 10));
+    key_log_expire(log, bulk.writer, 0, 20); // its connection has closed
+    assert_true(has(log, PLAIN, 8, 19));
+    assert_false(has(log, PLAIN, 8, 20));
+    assert_true(has(log, PLAIN, 7, 20));
+    key_log_expire(log, slow.writer, 0, 0);
+    write_order_publish(&order, 19);
+    assert_true(write_order_claim(&order, &slow, 1, 19));
+    assert_false(has(log, PLAIN, 9, 19));
+    key_log_expire(log, slow.writer, 0, 0);
+    write_order_publish(&order, 20);
+    assert_false(logs->claimers);
+    assert_true(write_order_claim(&order, &slow, 1, 20));
+    write_order_init(&order, logs, 0); // a restart
+    assert_false(has(log, PLAIN, 7, 20));
+    key_logs_free(logs);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_later_writes_of_the_key_by_others_count),
         cmocka_unit_test(a_whole_bucket_conflicts_with_its_keys),
+        cmocka_unit_test(a_long_claim_holds_only_its_own_key),
         cmocka_unit_test(an_overwritten_entry_is_never_missed)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
