@@ -84,13 +84,25 @@ void write_order_init(struct write_order *order, struct key_logs *logs, uint32_t
         own->claims.entries[i].bound_ms = 0;
 }
 
+// Without this, a batch on one key would search a chain of all its earlier claims.
+static bool repeats_claim(const struct key_log *log, struct logged_key key)
+{
+    const struct key_log_entry *entry =
+        &log->entries[log->heads[key.name % KEY_LOG_CHAINS] % KEY_LOG_ENTRIES];
+
+    return entry->bound_ms && entry->ms == UINT64_MAX && entry->writer == key.writer &&
+           entry->bucket == key.bucket && entry->name == key.name && entry->adds <= key.adds;
+}
+
 bool write_order_claim(struct write_order *order, const struct logged_key *keys, size_t count,
                        uint64_t now_ms)
 {
     if (order->own->claims.count - order->oldest_claim + count >= REACH)
         return false; // every key would count as claimed
-    for (size_t i = 0; i < count; i++)
-        key_log_add(&order->own->claims, keys[i], UINT64_MAX, UINT64_MAX);
+    for (size_t i = 0; i < count; i++) {
+        if (!repeats_claim(&order->own->claims, keys[i]))
+            key_log_add(&order->own->claims, keys[i], UINT64_MAX, UINT64_MAX);
+    }
     write_order_publish(order, now_ms);
     return true;
 }

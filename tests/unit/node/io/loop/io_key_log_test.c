@@ -72,11 +72,11 @@ static void a_long_claim_holds_only_its_own_key(void **state)
     struct key_logs *logs = key_logs_new(1);
     struct write_order order = {.logs = logs, .own = logs->processes};
     struct key_log *log = &order.own->claims;
-    const struct logged_key slow = {PLAIN, 7, 2, false}, bulk = {PLAIN, 8, 3, false};
+    struct logged_key slow = {PLAIN, 7, 2, false}, bulk = {PLAIN, 8, 3, false};
 
     (void)state;
     assert_true(write_order_claim(&order, &slow, 1, 10));
-    while (write_order_claim(&order, &bulk, 1, 10))
+    for (; write_order_claim(&order, &bulk, 1, 10); bulk.name += 2)
         assert_false(has(log, PLAIN, 9, 10));
     key_log_expire(log, bulk.writer, 0, 20); // its connection has closed
     assert_true(has(log, PLAIN, 8, 19));
