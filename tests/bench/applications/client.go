@@ -69,6 +69,9 @@ func anyNode() *node { return nodeAt(seeds[rand.IntN(len(seeds))]) }
 // connection's share of them, so that the other connections have work too.
 func (n *node) serve() {
 	share := max(1, *users / *connections)
+	if *users == 1 { // Only the loaders have several requests in flight.
+		share = cap(n.queue)
+	}
 	for first := range n.queue {
 		batch := []*request{first}
 		for isEmpty := false; !isEmpty && len(batch) < share; {
