@@ -13,7 +13,7 @@ enum { FRAME_SIZE = 128 }; // at most, without names, value and token
 static bool is_quick(const struct request *request)
 {
     return request->method == METHOD_PUT && request->w >= LEVEL_DEFAULT &&
-           request->pw == LEVEL_DEFAULT && !request->strict && !request->write.condition &&
+           request->pw == LEVEL_DEFAULT && !request->strict &&
            request->write.ttl_ms <= UINT32_MAX && !request->set && !request->explain &&
            (!request->owners || request->owners == OWNERS_NEXT);
 }
@@ -28,6 +28,8 @@ static uint8_t *options_write(uint8_t *at, const struct request *request)
         at = flat_text(flat_text(at, "blind"), "overwrite");
     if (request->write.blind == BLIND_SIBLINGS)
         at = flat_text(flat_text(at, "blind"), "siblings");
+    if (request->write.condition)
+        at = flat_text(flat_text(at, "if"), condition_names[request->write.condition]);
     if (request->write.ttl_ms)
         at = flat_number(flat_text(at, "ttl_ms"), request->write.ttl_ms);
     if (request->timeout_ms)
@@ -46,7 +48,8 @@ bool quick_put_ask(uint32_t id, const struct request *request, struct buffer *ou
         return false;
     options = (request->w != LEVEL_DEFAULT) + request->write.has_token +
               (request->write.blind != BLIND_DEFAULT) + (request->write.ttl_ms != 0) +
-              (request->timeout_ms != 0) + (request->owners != OWNERS_ANY);
+              (request->timeout_ms != 0) + (request->owners != OWNERS_ANY) +
+              (request->write.condition != CONDITION_NONE);
     at = buffer_reserve(out, FRAME_SIZE + request->bucket.size + request->key.size +
                                  request->write.value.size + request->write.token.size);
     *at++ = 0x94;
@@ -68,6 +71,16 @@ static enum blind blind_read(struct reader *reader)
     return BLIND_SIBLINGS;
 }
 
+static enum condition condition_read(struct reader *reader)
+{
+    for (int i = CONDITION_ABSENT; condition_names[i]; i++) {
+        if (flat_pass_text(reader, condition_names[i]))
+            return (enum condition)i;
+    }
+    reader->failed = true;
+    return CONDITION_NONE;
+}
+
 static void options_read(struct reader *reader, struct quick_put *out)
 {
     int left = reader_u8(reader) - 0x80;
@@ -84,6 +97,10 @@ static void options_read(struct reader *reader, struct quick_put *out)
     }
     if (left > 0 && flat_pass_text(reader, "blind")) {
         out->blind = blind_read(reader);
+        left -= 1;
+    }
+    if (left > 0 && flat_pass_text(reader, "if")) {
+        out->condition = condition_read(reader);
         left -= 1;
     }
     if (left > 0 && flat_pass_text(reader, "ttl_ms")) {
@@ -142,6 +159,7 @@ void quick_put_request(const struct quick_put *put, struct request *out)
     out->write.has_token = put->has_token;
     out->write.token = put->token;
     out->write.blind = put->blind;
+    out->write.condition = put->condition;
     out->write.ttl_ms = put->ttl_ms;
     out->timeout_ms = put->timeout_ms;
     out->owners = put->owners;

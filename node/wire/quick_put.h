@@ -16,6 +16,7 @@ struct quick_put {
     uint32_t ttl_ms;     // 0: none
     enum owners_rule owners;
     enum blind blind;
+    enum condition condition;
     bool has_token;
     struct slice token;
     struct slice bucket;

@@ -64,7 +64,7 @@ static void look_at_put(struct slice bytes, size_t frame)
     check(request->method == METHOD_PUT && request->w == put.w &&
           request->write.blind == put.blind);
     check(request->timeout_ms == put.timeout_ms && request->write.has_token == put.has_token);
-    check(request->write.ttl_ms == put.ttl_ms);
+    check(request->write.ttl_ms == put.ttl_ms && request->write.condition == put.condition);
     check(slice_equal(request->bucket, put.bucket) && slice_equal(request->key, put.key));
     check(slice_equal(request->write.value, put.value) &&
           slice_equal(request->write.token, put.token));

@@ -37,7 +37,6 @@ static void some_put(struct saying *saying, struct request *out)
     out->pw = kept == 2 ? out->pw : LEVEL_DEFAULT;
     out->strict &= kept == 3;
     out->explain &= kept == 4;
-    out->write.condition = kept == 5 ? out->write.condition : 0;
     out->write.ttl_ms = kept == 6 ? out->write.ttl_ms : some_id(saying);
 }
 
@@ -117,6 +116,8 @@ static void others_are_left_alone(void **state)
     for (size_t size = 0; size < sizeof whole - 1; size++)
         assert_int_equal(read_text(whole, size), 0);
     assert_int_equal(READ(PUT("\x93", "\xc4\x01v")), 15);
+    assert_int_equal(READ(PUT("\x94", "\xc4\x01v\x81\xa2if\xa7present")), 27);
+    assert_int_equal(READ(PUT("\x94", "\xc4\x01v\x81\xa2if\xa5never")), 0);
     assert_int_equal(READ(PUT("\x92", "\xc4\x01v")), 0);
     assert_int_equal(READ(PUT("\x93", "\xc6\xff\xff\xff\xffv")), 0);
     assert_int_equal(READ(PUT("\x94", "\xc4\x01v\xc0")), 0);
