@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { ARENA_CHUNK_MIN = 16 << 10, ARENA_KEEP_MAX = 256 << 10 };
+enum { ARENA_CHUNK_SMALL = 1008, ARENA_CHUNK_MIN = 16 << 10, ARENA_KEEP_MAX = 256 << 10 };
 
 struct arena_chunk {
     struct arena_chunk *older;
@@ -25,7 +25,8 @@ static void chunk_begin(struct arena *arena, struct arena_chunk *chunk)
 void arena_grow(struct arena *arena, size_t size)
 {
     size_t rounded = arena_rounded(size);
-    size_t want = arena->chunk ? arena->chunk->size * 2 : ARENA_CHUNK_MIN;
+    size_t first = arena->starts_small ? ARENA_CHUNK_SMALL : ARENA_CHUNK_MIN;
+    size_t want = arena->chunk ? arena->chunk->size * 2 : first;
     struct arena_chunk *chunk;
 
     check(rounded >= size);

@@ -15,6 +15,7 @@ struct arena {
     uint8_t *next;             // what has not been handed out of `chunk`
     size_t left;               // bytes of that
     size_t total;              // bytes handed out since the last reset
+    bool starts_small;         // its first chunk has about 1 KiB instead of 16 KiB
 };
 
 // A zeroed arena is ready to use; no _init is needed.

@@ -345,8 +345,10 @@ void resp_error(struct resp_out out, struct slice text)
 {
     buffer_add_u8(out.to, '-');
     buffer_add_slice(out.to, text);
-    for (uint8_t *end = out.to->data + out.to->size, *at = end - text.size; at < end; at++) {
-        if (*at == '\r' || *at == '\n')
+    for (const char *line_end = "\r\n"; *line_end; line_end++) {
+        uint8_t *end = out.to->data + out.to->size, *at = end - text.size;
+
+        while ((at = memchr(at, *line_end, (size_t)(end - at))))
             *at = ' ';
     }
     add_end(out.to);

@@ -31,6 +31,7 @@ struct task *task_create(struct session *session)
         task->next = NULL;
     } else {
         task = memory_new(sizeof *task);
+        task->arena.starts_small = true; // thousands of tasks can hold only an error text
     }
     task->session = session;
     return task;
