@@ -117,9 +117,10 @@ void stream_note_read(struct stream *stream, size_t size, bool is_full)
     uint64_t now_ms = stream->hub->running_ms, ms = now_ms;
 
     wait->read_bytes += size;
+    wait->is_at_mark = wait->marks.size && wait->read_bytes >= mark->bytes;
     if (wait->marks.size) {
         ms = mark->ms;
-        if (wait->read_bytes >= mark->bytes)
+        if (wait->is_at_mark)
             buffer_drop(&wait->marks, sizeof *mark);
     } else if (wait->arrived_ms + LAG_MS <= now_ms &&
                (wait->may_lag || stream->hub->polled_ms + LAG_MS <= now_ms)) {

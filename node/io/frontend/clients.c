@@ -21,6 +21,7 @@ struct conn {
     struct rpc_scan scan;
     bool has_heard;    // that this node stops
     bool is_declining; // see struct event
+    bool has_refusal;  // a request has got OVERLOADED since `take` began
     uint32_t login_id; // of the request; nothing is read until it is answered
 };
 
@@ -403,6 +404,7 @@ static size_t take(struct stream *stream, struct slice bytes)
     if (!conn->base.is_admitted && !admit(conn, bytes))
         return bytes.size;
     conn->base.is_taking = true;
+    conn->has_refusal = false;
     while (err == 0 && rest.size > 0 && !stream->paused && !stream->closing) {
         err = take_some(conn, rest, &gets, &size);
         if (err || conn->base.is_following)
@@ -413,7 +415,7 @@ static size_t take(struct stream *stream, struct slice bytes)
             stream_pause(stream);
         ahead -= gets < ahead ? gets : ahead;
         // Gets are prefetched when they are taken. After a refusal, the rest is usually refused.
-        if (!gets && !conn->base.cool_until_ms)
+        if (!gets && !conn->has_refusal)
             ahead = ahead > 1 ? ahead - 1 : look_ahead(conn, rest);
     }
     conn->base.is_taking = false;
@@ -440,8 +442,10 @@ static void answer(void *holder, struct ticket *ticket, const struct reply *repl
     tickets_remove(conn->base.port->tickets, &conn->base.tickets, ticket);
     if (!silent && !conn->base.stream.closing)
         send_reply(conn, id, reply);
-    if (reply->err == ERR_OVERLOADED)
+    if (reply->err == ERR_OVERLOADED) {
+        conn->has_refusal = true;
         port_conn_overloaded(&conn->base);
+    }
     go_on(&conn->base);
 }
 

@@ -18,8 +18,8 @@ enum {
     BRIEF_MS = 100, // well below the shortest client timeout that is safe
     PROXY_MS = 60,  // that a proxy may take to pass a close on, with a tick of the kernel's clock
     COOL_MS = 50,
-    RESUMED_MAX = 32,    // connections whose pause ends in one turn of the loop
-    OVERDUE_MS_MAX = 175 // by which that limit may extend a pause
+    RESUMED_MAX = 8,     // connections whose pause ends in one turn of the loop
+    OVERDUE_MS_MAX = 250 // by which that limit may extend a pause
 };
 
 // ---- connections that others can overtake -------------------------------------------------------
@@ -284,9 +284,11 @@ void port_conn_cool(struct port_conn *conn)
         cooling_arm(port);
 }
 
+// A read that stops at a mark takes the input of only one sweep. If a pause followed each such
+// read, input could arrive faster than it is refused, until every request timed out in the socket.
 void port_conn_overloaded(struct port_conn *conn)
 {
-    if (conn->stream.closing || conn->stream.finishing)
+    if (conn->stream.closing || conn->stream.finishing || conn->stream.wait.is_at_mark)
         return;
     port_conn_cool(conn);
     if (!conn->is_taking)

@@ -174,7 +174,8 @@ void port_conn_get(struct port_conn *conn, struct quick_get *gets, uint32_t coun
 void port_conn_cool(struct port_conn *conn);
 
 // After an OVERLOADED reply: starts the pause and stops reading. Requests that have already arrived
-// are still taken, so a running `take` must call stream_pause itself when it ends.
+// are still taken, so a running `take` must call stream_pause itself when it ends. Within a backlog
+// that is read in several pieces, only a refusal in the last piece starts the pause.
 void port_conn_overloaded(struct port_conn *conn);
 
 // Cancels the requests in flight and the login, and frees the connection.

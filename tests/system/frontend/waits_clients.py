@@ -145,6 +145,20 @@ class Backpressure(Waits):
                     return
         self.fail("no write was refused")
 
+    def test_a_backlog_is_refused_in_one_piece(self):
+        for _ in range(5):  # a slow client can miss the second that a wrong password takes
+            link, piece = send("client", native("login", "nobody", "wrong")), b""
+            for _ in range(2):
+                link.sendall(native("put", "limited", "k", "v", timeout_ms=30000) * 20)
+                time.sleep(0.3)  # for a sweep, which marks how far the input has come
+            link.sendall(native("unknown"))
+            while b"OVERLOADED" not in piece:
+                piece = link.recv(MIB)
+                self.assertTrue(piece)
+            if b"no method" in piece:
+                return
+        self.fail("the node paused within the backlog")
+
     def test_for_memory(self):
         def upload(data):
             def run():
