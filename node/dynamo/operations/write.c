@@ -546,6 +546,8 @@ static void item_fetch(struct operation *op, struct write *write, operation_then
     reader.premise = write->premise;
     reader.is_repeat = write->verifications;
     arena_reset(&write->arena);
+    write->old = (struct attribute){.type = ATTRIBUTE_M};
+    write->new = write->given;
     write->stale = write->fresh = NULL;
     write->reads = true;
     marks_get(op, &reader, then, what);
