@@ -676,7 +676,7 @@ static void batch_look(struct node *node, struct op *op)
     if (batch->state < BATCH_ACCEPTS)
         read_ask(node, batch, UINT32_MAX);
     else if (batch->state == BATCH_ACCEPTS)
-        accept_ask(node, batch, batch_accepts_first(batch));
+        accept_ask(node, batch, round_due(node, &batch->poll) && batch_accepts_first(batch));
     else
         apply_ask(node, batch);
     batch_settle(node, op);

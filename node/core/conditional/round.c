@@ -68,23 +68,30 @@ static bool is_due(const struct node *node, const struct answer *answer, bool is
            (!answer->asked_us || node->now_us >= answer->asked_us + patience_us(node, answer));
 }
 
+uint32_t round_due(const struct node *node, const struct poll *poll)
+{
+    uint32_t due = 0;
+
+    for (uint32_t rank = 0; rank < poll->answer_count; rank++)
+        due |= (uint32_t)is_due(node, &poll->answers[rank], poll->relayed >> rank & 1) << rank;
+    return due;
+}
+
 void round_ask(struct node *node, struct poll *poll, const struct message *message, uint32_t count)
 {
     struct message asks = *message;
-    uint32_t due = 0;
+    uint32_t due = round_due(node, poll);
 
     asks.op = op_asking(&poll->op);
     if (message_has(&asks, BODY_REPLICA))
         asks.replica.generation = poll->generation;
-    for (uint32_t rank = 0; rank < poll->answer_count; rank++)
-        due |= (uint32_t)is_due(node, &poll->answers[rank], poll->relayed >> rank & 1) << rank;
     while (due && count > 0) {
         uint32_t rank = ranks_first(count < poll->answer_count ? nearest_in(node, poll, due) : due);
         struct answer *answer = &poll->answers[rank];
 
         due &= ~(1u << rank);
-        if (answer->state ==
-            ANSWER_UNASKED) // a failure or a relayed answer stands until it answers
+        // A failure or a relayed answer stands until the owner answers.
+        if (answer->state == ANSWER_UNASKED)
             answer->state = ANSWER_WAITING;
         if (message_has(&asks, BODY_REPLICA))
             asks.replica.guest = answer_is_guest(poll, rank);

@@ -15,6 +15,9 @@ void round_begin(struct node *node, struct poll *poll);
 // `op` and `generation` of the round. The next look is set.
 void round_ask(struct node *node, struct poll *poll, const struct message *message, uint32_t count);
 
+// The ranks that round_ask would ask now.
+uint32_t round_due(const struct node *node, const struct poll *poll);
+
 // The time at which a read that begins now asks the remaining owners too. `request` can be NULL.
 uint64_t round_hedge_us(const struct node *node, const struct op *request);
 
