@@ -168,15 +168,16 @@ enum op_kind {
     OP_SCAN,   // a page that waits for the log
     OP_LOCK,   // a claim on the lock of a key (lock.c)
     OP_INIT,
-    OP_REGISTER,         // the next record of the cluster is being decided
-    OP_ABOUT,            // another member is asked how it is
-    OP_ACCESS,           // a change of users or rights goes to all members
-    OP_CONFIRM,          // another owner compares its copy with ours, for several gets
-    OP_SIZES,            // the members are asked for the sizes of buckets
-    OP_CHANGES,          // a request for a page of the change feed
-    OP_FED,              // an owner's answer to one, which waits for the disk
-    OP_WATCH,            // waits for a request's reply (abandoned.c, region_lock.c)
-    OP_RELAY,            // a leader's question has been passed on (region_relay.c)
+    OP_REGISTER, // the next record of the cluster is being decided
+    OP_ABOUT,    // another member is asked how it is
+    OP_ACCESS,   // a change of users or rights goes to all members
+    OP_CONFIRM,  // another owner compares its copy with ours, for several gets
+    OP_SIZES,    // the members are asked for the sizes of buckets
+    OP_CHANGES,  // a request for a page of the change feed
+    OP_FED,      // an owner's answer to one, which waits for the disk
+    OP_WATCH,    // waits for a request's reply (abandoned.c, region_lock.c)
+    OP_RELAY,    // a leader's question has been passed on (region_relay.c)
+    OP_KINDS,
     OP_POLLS = OP_PARKED // those before are a struct poll
 };
 
@@ -366,9 +367,10 @@ struct node {
     bool (*on_region_reply)(struct node *node, const struct origin *origin,
                             const struct reply *reply);
 
-    struct table ops_by_origin; // the ids of operations (operation.c)
-    uint64_t indexed_op;        // the first id that it does not cover
-    struct wait_queue strays;   // the parked and forwarded requests with origin.is_stray
+    uint32_t op_counts[OP_KINDS]; // so that no upkeep searches `ops` for a kind that is absent
+    struct table ops_by_origin;   // the ids of operations (operation.c)
+    uint64_t indexed_op;          // the first id that it does not cover
+    struct wait_queue strays;     // the parked and forwarded requests with origin.is_stray
     // Set by route/aside.c for put_lingers.
     uint64_t rerouted_until_us; // a verdict may move this node's clients to other coordinators
     uint64_t recovered_peer;    // the last that has announced the end of its verdict, or 0

@@ -87,6 +87,7 @@ void op_begin(struct node *node, struct op *op, const struct origin *origin, enu
     origin_count(node, &op->origin, 1);
     op_account(node, op, OP_COST);
     table_set(&node->ops, op->id, op);
+    node->op_counts[op->form->kind] += 1;
     op_expire_at(node, op, node->now_us + (uint64_t)timeout_ms * 1000);
 }
 
@@ -222,6 +223,7 @@ void op_cancelled(struct node *node, uint64_t peer, uint64_t id)
 void op_remove(struct node *node, struct op *op)
 {
     check(table_remove(&node->ops, op->id) == op);
+    node->op_counts[op->form->kind] -= 1;
     heap_remove(&node->timers, &op->deadline.item);
     heap_remove(&node->timers, &op->look.item);
     op_origin_done(node, op);
@@ -272,12 +274,12 @@ void ids_sort(void *items, size_t count, size_t size)
 
 uint64_t *ops_of(struct node *node, enum op_kind kind, size_t *out_count)
 {
-    uint64_t *ids = arena_alloc(&node->arena, (node->ops.count + 1) * sizeof *ids);
+    uint64_t *ids = arena_alloc(&node->arena, (node->op_counts[kind] + 1) * sizeof *ids);
     size_t count = 0;
     size_t at = 0;
     struct op *op;
 
-    while ((op = table_next(&node->ops, &at))) {
+    while (count < node->op_counts[kind] && (op = table_next(&node->ops, &at))) {
         if (op->form->kind == kind)
             ids[count++] = op->id;
     }

@@ -40,7 +40,7 @@ static struct init *init_find(const struct node *node)
     struct op *op;
     size_t at = 0;
 
-    while ((op = table_next(&node->ops, &at))) {
+    while (node->op_counts[OP_INIT] && (op = table_next(&node->ops, &at))) {
         if (op->form->kind == OP_INIT)
             return (struct init *)op;
     }

@@ -215,7 +215,7 @@ static struct proposal *proposal_find(const struct node *node)
     struct op *op;
     size_t at = 0;
 
-    while ((op = table_next(&node->ops, &at))) {
+    while (node->op_counts[OP_REGISTER] && (op = table_next(&node->ops, &at))) {
         if (op->form == &proposal_form)
             return (struct proposal *)op;
     }
