@@ -363,6 +363,43 @@ static void test_capacity_of_indexes(void **state)
     RUN(*state, steps);
 }
 
+// The write loses a race, and its second read finds a lease that cannot be verified.
+static int fail_second_attempt(struct dynamo_memory *memory, const struct dynamo_question *question,
+                               void *what)
+{
+    static const int errors[] = {ERR_PRECONDITION, ERR_UNVERIFIED, ERR_UNAVAILABLE};
+    const bool matches[] = {question->token.size > 0, question->verb == DYNAMO_GET,
+                            slice_is(question->bucket, DYNAMO_TABLES_BUCKET), false};
+    int *step = what;
+
+    (void)memory;
+    return matches[*step] ? errors[(*step)++] : 0;
+}
+
+// The item of the first attempt has been freed, so its size must not be counted.
+static void test_capacity_of_a_failed_attempt(void **state)
+{
+    struct dynamo_client *client = *state;
+    struct buffer put = {0};
+    int step = 0;
+
+    buffer_add_format(&put,
+                      "{'TableName':'ranged','Item':{'pk':{'S':'p0'},'sk':{'N':'1'},"
+                      "'o':{'S':'x'},'large':{'S':'%0300000d'}}}%c",
+                      0, 0);
+    dynamo_client_assert(client, "PutItem", (const char *)put.data, "{}");
+    buffer_done(&put);
+    client->memory.before = fail_second_attempt;
+    client->memory.what = &step;
+    dynamo_client_assert(client, "BatchWriteItem",
+                         "{'ReturnConsumedCapacity':'TOTAL','RequestItems':{"
+                         "'plain':[{'PutRequest':{'Item':{'pk':{'S':'a'}}}}],'ranged':"
+                         "[{'DeleteRequest':{'Key':{'pk':{'S':'p0'},'sk':{'N':'1'}}}}]}}",
+                         "{'TableName':'ranged','CapacityUnits':1}");
+    assert_int_equal(step, 3);
+    client->memory.before = NULL;
+}
+
 static void test_table_id_is_a_uuid(void **state)
 {
     struct dynamo_client *client = *state;
@@ -452,6 +489,7 @@ int main(void)
         TEST(test_deletion_protection),
         TEST(test_settings_without_effect),
         TEST(test_capacity_of_indexes),
+        TEST(test_capacity_of_a_failed_attempt),
         TEST(test_table_id_is_a_uuid),
         TEST(test_arns),
         TEST(test_tags),
