@@ -157,8 +157,9 @@ bool disk_watch_message(struct node *node, uint64_t from, const struct message *
     struct peer *peer = peer_find(node, from);
     bool was_stalled = disk_is_stalled(node, from);
 
-    if (peer && (!was_stalled || message->op))
-        peer->stalled_us = node->now_us + (message->op ? UPKEEP_US : 0);
+    // A report of probation (`op`) must expire before silence alone could make the disk seem hung.
+    if (peer && (!was_stalled || message->op || peer->stalled_us > node->now_us))
+        peer->stalled_us = node->now_us + (message->op ? REPORT_US : 0);
     if (peer)
         peer->stalled_until_us = message->err ? node->now_us + REPORT_US : 0;
     return was_stalled != disk_is_stalled(node, from);
