@@ -51,7 +51,8 @@ void wait_free(struct node *node, struct wait *wait)
     check(node->memory >= wait->answer.bytes.size && node->wait_count > 0);
     node->memory -= wait->answer.bytes.size;
     node->wait_count -= 1;
-    if (node->free_wait_count >= FREE_WAITS_MAX) {
+    // Under overload, one sync ends many more waits. Later use frees the excess.
+    if (node->free_wait_count >= FREE_WAITS_MAX * (node->pace.caution ? 4U : 1U)) {
         buffer_done(&wait->answer.bytes);
         free(wait);
         return;
