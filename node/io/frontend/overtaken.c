@@ -104,8 +104,10 @@ __attribute__((noinline)) enum write_verdict port_conn_order_suspect(struct port
         return verdict;
     if ((can_drain && now_ms >= conn->claimed_ms + DRAIN_MS) ||
         !write_order_claim(order, write.keys, write.count, now_ms)) {
-        if (!can_drain)
+        if (port_conn_is_last_offer(conn) || write.count >= KEY_LOG_REACH)
             return refuse(conn);
+        if (!can_drain) // the claims of other connections fill the ring
+            port_conn_follow(conn);
         conn->is_following = true;
         port_conn_cool(conn);
         return WRITE_WAITS;

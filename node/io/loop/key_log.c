@@ -5,8 +5,6 @@
 
 #include <sys/mman.h>
 
-enum { REACH = KEY_LOG_ENTRIES - 1024 }; // entries that are not about to be overwritten
-
 static size_t logs_size(uint32_t processes)
 {
     return sizeof(struct key_logs) + processes * sizeof((struct key_logs *)NULL)->processes[0];
@@ -44,7 +42,7 @@ static bool search(const struct key_log *log, uint32_t at, struct logged_key key
 {
     uint32_t count = log->count;
 
-    for (uint32_t back = 1; back && count - at <= REACH; at -= back) {
+    for (uint32_t back = 1; back && count - at <= KEY_LOG_REACH; at -= back) {
         const struct key_log_entry *entry = &log->entries[at % KEY_LOG_ENTRIES];
 
         if (entry->bound_ms <= ms)
@@ -61,7 +59,7 @@ bool key_log_has(const struct key_log *log, struct logged_key key, uint64_t ms)
     uint32_t newest = key.name ? log->heads[key.name % KEY_LOG_CHAINS] : log->count - 1;
 
     return search(log, newest, key, ms) || (key.name && search(log, log->heads[0], key, ms)) ||
-           log->entries[(log->count - REACH) % KEY_LOG_ENTRIES].bound_ms > ms;
+           log->entries[(log->count - KEY_LOG_REACH) % KEY_LOG_ENTRIES].bound_ms > ms;
 }
 
 void key_log_expire(struct key_log *log, uint32_t writer, uint32_t from, uint64_t ms)
@@ -97,7 +95,7 @@ static bool repeats_claim(const struct key_log *log, struct logged_key key)
 bool write_order_claim(struct write_order *order, const struct logged_key *keys, size_t count,
                        uint64_t now_ms)
 {
-    if (order->own->claims.count - order->oldest_claim + count >= REACH)
+    if (order->own->claims.count - order->oldest_claim + count >= KEY_LOG_REACH)
         return false; // every key would count as claimed
     for (size_t i = 0; i < count; i++) {
         if (!repeats_claim(&order->own->claims, keys[i]))

@@ -14,6 +14,7 @@ enum {
     KEY_LOG_CHAINS = 1 << 12,
     KEY_LOG_DATABASES = 0xffff // all Redis databases
 };
+enum { KEY_LOG_REACH = KEY_LOG_ENTRIES - 1024 }; // entries that are not about to be overwritten
 
 struct logged_key {
     uint32_t bucket; // a bit for each Redis database, or a hash above KEY_LOG_DATABASES
