@@ -52,7 +52,7 @@ struct stream_calls {
 struct stream_wait {
     bool is_measured;    // set by the owner, whose hub has pause_ms
     bool may_lag;        // reading has stopped, or the last read may have left bytes in the socket
-    bool is_at_mark;     // the last read stopped at a mark, and so left any newer bytes unread
+    bool is_at_mark;     // the last read stopped at a mark, and newer bytes are still unread
     uint64_t ms;         // during `take`: how long the bytes have waited, at least
     uint64_t front_ms;   // how long the first frame had waited at since_ms
     uint64_t arrived_ms; // of the bytes last read

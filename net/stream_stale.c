@@ -117,11 +117,13 @@ void stream_note_read(struct stream *stream, size_t size, bool is_full)
     uint64_t now_ms = stream->hub->running_ms, ms = now_ms;
 
     wait->read_bytes += size;
-    wait->is_at_mark = wait->marks.size && wait->read_bytes >= mark->bytes;
+    wait->is_at_mark = false;
     if (wait->marks.size) {
         ms = mark->ms;
-        if (wait->is_at_mark)
+        if (wait->read_bytes >= mark->bytes) {
             buffer_drop(&wait->marks, sizeof *mark);
+            wait->is_at_mark = wait->marks.size || socket_unread(stream);
+        }
     } else if (wait->arrived_ms + LAG_MS <= now_ms &&
                (wait->may_lag || stream->hub->polled_ms + LAG_MS <= now_ms)) {
         ms = socket_arrival_ms(stream);
