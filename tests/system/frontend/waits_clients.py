@@ -147,7 +147,8 @@ class Backpressure(Waits):
 
     def test_a_backlog_is_refused_in_one_piece(self):
         for _ in range(5):  # a slow client can miss the second that a wrong password takes
-            link, piece = send("client", native("login", "nobody", "wrong")), b""
+            link = send("client", native("ping") + native("login", "nobody", "wrong"))
+            piece = link.recv(MIB)  # the node has now stopped reading
             for _ in range(2):
                 link.sendall(native("put", "limited", "k", "v", timeout_ms=30000) * 20)
                 time.sleep(0.3)  # for a sweep, which marks how far the input has come
