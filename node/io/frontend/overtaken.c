@@ -77,14 +77,11 @@ static bool is_overtaken(const struct port_conn *conn, struct port_write write)
     // After a stall, the kernel knows only when the last byte arrived. A client that kept sending
     // may have written again by then.
     uint64_t after_ms = arrived_ms < conn->left_ms ? arrived_ms : conn->left_ms;
-    bool is_only_suspect = order->other_suspect_ms <= after_ms;
 
     for (uint32_t i = 0; i < order->logs->count; i++) {
         const struct process_keys *process = &order->logs->processes[i];
-        bool is_own = process == order->own;
 
-        if (log_has(&process->writes, is_own, write, after_ms) ||
-            (!(is_own && is_only_suspect) && log_has(&process->suspects, is_own, write, after_ms)))
+        if (log_has(&process->writes, process == order->own, write, after_ms))
             return true;
     }
     return false;
@@ -94,7 +91,6 @@ __attribute__((noinline)) enum write_verdict port_conn_order_suspect(struct port
                                                                      struct port_write write)
 {
     struct write_order *order = &conn->port->loop->order;
-    struct key_log *log = &order->own->suspects;
     uint64_t now_ms = conn->stream.hub->running_ms;
     uint32_t first = order->own->claims.count;
     bool can_drain = conn->claimed_ms && !port_conn_is_last_offer(conn);
@@ -112,10 +108,15 @@ __attribute__((noinline)) enum write_verdict port_conn_order_suspect(struct port
         port_conn_cool(conn);
         return WRITE_WAITS;
     }
-    if (order->last_suspect != conn->number)
-        order->other_suspect_ms = log->entries[(log->count - 1) % KEY_LOG_ENTRIES].bound_ms;
-    order->last_suspect = conn->number;
-    verdict = is_overtaken(conn, write) ? refuse(conn) : port_conn_log(conn, log, write);
+    if (is_overtaken(conn, write)) {
+        verdict = refuse(conn);
+    } else {
+        for (size_t i = 0; i < write.count && !conn->is_logged; i++)
+            key_log_add_once(&order->own->writes, write.keys[i], conn->stream.wait.arrived_ms,
+                             now_ms);
+        conn->is_logged = true;
+        verdict = port_conn_await_claims(conn, write);
+    }
     // Only a running write keeps its claims, so two waiting ones cannot block each other.
     if (verdict != WRITE_RUNS) {
         key_log_expire(&order->own->claims, conn->number, first, 0);
@@ -138,8 +139,8 @@ __attribute__((noinline)) static struct logged_key redis_key(const struct port_c
     for (size_t i = strlen("$redis."); i < request->bucket.size; i++)
         database = database * 10 + request->bucket.data[i] - '0';
     return (struct logged_key){1u << database % 16,
-                               (uint32_t)hash_64(group_name(request->bucket, request->key)),
-                               conn->number, request->method == METHOD_ADD};
+                               hash_64(group_name(request->bucket, request->key)), conn->number,
+                               request->method == METHOD_ADD};
 }
 
 enum write_verdict port_conn_order_request(struct port_conn *conn, const struct request *request)
@@ -152,8 +153,8 @@ enum write_verdict port_conn_order_request(struct port_conn *conn, const struct 
     if (bucket_class_of(request->bucket)->has_kinds)
         key = redis_key(conn, request);
     else
-        key = (struct logged_key){(uint32_t)hash_64(request->bucket) | (KEY_LOG_DATABASES + 1),
-                                  (uint32_t)hash_64(request->key), conn->number,
-                                  request->method == METHOD_ADD};
+        key =
+            (struct logged_key){(uint32_t)hash_64(request->bucket) | (KEY_LOG_DATABASES + 1),
+                                hash_64(request->key), conn->number, request->method == METHOD_ADD};
     return port_conn_order(conn, (struct port_write){&key, 1});
 }

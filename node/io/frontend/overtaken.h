@@ -33,23 +33,19 @@ static inline bool port_conn_checks_permission(const struct port_conn *conn)
 enum write_verdict port_conn_await_claims(struct port_conn *conn, struct port_write write);
 enum write_verdict port_conn_order_suspect(struct port_conn *conn, struct port_write write);
 
-static inline enum write_verdict port_conn_log(struct port_conn *conn, struct key_log *log,
-                                               struct port_write write)
-{
-    const struct loop *loop = conn->port->loop;
-
-    for (size_t i = 0; i < write.count && !conn->is_logged; i++)
-        key_log_add(log, write.keys[i], conn->stream.wait.arrived_ms, loop->hub.running_ms);
-    conn->is_logged = true;
-    return loop->order.logs->claimers ? port_conn_await_claims(conn, write) : WRITE_RUNS;
-}
-
 // After WRITE_WAITS, `is_following` is set, and the write must stay in the input for a later offer.
 // The front end clears `is_logged` before it passes the next write.
 static inline enum write_verdict port_conn_order(struct port_conn *conn, struct port_write write)
 {
-    return conn->is_suspect ? port_conn_order_suspect(conn, write)
-                            : port_conn_log(conn, &conn->port->loop->order.own->writes, write);
+    const struct loop *loop = conn->port->loop;
+
+    if (conn->is_suspect)
+        return port_conn_order_suspect(conn, write);
+    for (size_t i = 0; i < write.count && !conn->is_logged; i++)
+        key_log_add(&loop->order.own->writes, write.keys[i], conn->stream.wait.arrived_ms,
+                    loop->hub.running_ms);
+    conn->is_logged = true;
+    return loop->order.logs->claimers ? port_conn_await_claims(conn, write) : WRITE_RUNS;
 }
 
 // The same for a native or HTTP write, and for the Redis command that has just been parsed.

@@ -49,7 +49,7 @@ static void keys_add(const struct session *session, const struct command *comman
         !is_denied(session, key.bucket, (struct slice){0}))
         buffer_add(out, &key, sizeof key);
     for (uint32_t i = keys.first; i < keys.end; i += keys.step) {
-        key.name = (uint32_t)hash_64(args->items[i]);
+        key.name = hash_64(args->items[i]);
         if (!port_conn_checks_permission(conn) || !is_denied(session, key.bucket, args->items[i]))
             buffer_add(out, &key, sizeof key);
     }
@@ -99,7 +99,7 @@ enum write_verdict redis_order(struct session *session, const struct command *co
     session->was_ordered = true;
     if (command->last != 1 || session->has_queued_select || port_conn_checks_permission(conn))
         return order_any(session, command);
-    key.name = (uint32_t)hash_64(session->all->args.items[1]);
+    key.name = hash_64(session->all->args.items[1]);
     key.bucket = 1u << session->scope.database;
     key.writer = conn->number;
     key.adds = command->flags & COMMAND_ADDS;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A ring of the keys that clients have written recently, for frontend/overtaken.c. One process
-// appends to it, and any process of the node can search it without a lock.
+// appends to it, and any process of the node can search it without a lock. Only the part that a
+// delayed write may still need uses memory.
 #ifndef NODE_IO_LOOP_KEY_LOG_H
 #define NODE_IO_LOOP_KEY_LOG_H
 
@@ -10,26 +11,31 @@
 #include <stdint.h>
 
 enum {
-    KEY_LOG_ENTRIES = 1 << 16,
-    KEY_LOG_CHAINS = 1 << 12,
+    KEY_LOG_ENTRIES = 1 << 22,
+    KEY_LOG_CHUNK = 1 << 15, // entries whose memory is released together
+    KEY_LOG_CHAINS = 1 << 15,
     KEY_LOG_DATABASES = 0xffff // all Redis databases
 };
-enum { KEY_LOG_REACH = KEY_LOG_ENTRIES - 1024 }; // entries that are not about to be overwritten
+enum { KEY_LOG_REACH = KEY_LOG_ENTRIES - KEY_LOG_CHUNK }; // not about to be overwritten
 
 struct logged_key {
     uint32_t bucket; // a bit for each Redis database, or a hash above KEY_LOG_DATABASES
-    uint32_t name;   // a hash; 0: all keys of the bucket
+    uint64_t name;   // a hash; 0: all keys of the bucket
     uint32_t writer; // the connection's number in its process
     bool adds;       // increments do not conflict with each other
 };
 
 struct key_log {
-    _Atomic uint32_t count;                 // of all entries so far; it wraps around
-    _Atomic uint32_t heads[KEY_LOG_CHAINS]; // the position of each chain's newest entry
+    _Atomic uint32_t count;       // of all entries so far; it wraps around
+    _Atomic uint32_t oldest;      // the position before which entries have been released
+    _Atomic uint64_t released_ms; // no released entry had a later time
+    // The position of each chain's newest entry. Increments have their own chains, so that one of a
+    // hot key need not search all the others.
+    _Atomic uint32_t heads[2][KEY_LOG_CHAINS + 1];
     struct key_log_entry {
-        _Atomic uint64_t ms, bound_ms;
-        _Atomic uint32_t bucket, name, writer;
-        _Atomic uint16_t back; // the distance to the previous entry of its chain; 0: none
+        _Atomic uint64_t ms, bound_ms, name;
+        _Atomic uint32_t bucket, writer;
+        _Atomic uint32_t back; // the distance to the previous entry of its chain; 0: none
         atomic_bool adds;
     } entries[KEY_LOG_ENTRIES];
 };
@@ -39,9 +45,9 @@ struct key_logs {
     uint32_t count;
     struct process_keys {
         _Alignas(64) struct key_log writes; // with the time of their arrival
-        struct key_log suspects; // the same, kept apart so that a batch cannot evict the others
-        struct key_log claims;   // with the time at which they end
-        _Atomic uint64_t lease_end_ms; // so that the claims of a stopped process expire
+        struct key_log claims;              // with the time at which they end
+        _Atomic uint64_t needed_ms;    // the process may still search for writes after this time
+        _Atomic uint64_t lease_end_ms; // when that need and the claims of a stopped process expire
     } processes[];
 };
 
@@ -49,11 +55,17 @@ struct key_logs {
 struct key_logs *key_logs_new(uint32_t processes);
 void key_logs_free(struct key_logs *logs);
 
+// Every search reads the chain of whole buckets, so no key shares it.
+static inline uint32_t key_log_chain(uint64_t name)
+{
+    return name ? (uint32_t)name % KEY_LOG_CHAINS : KEY_LOG_CHAINS;
+}
+
 // `bound_ms` is at least `ms`, and never decreases within a log. It lets a search end early.
 static inline void key_log_add(struct key_log *log, struct logged_key key, uint64_t ms,
                                uint64_t bound_ms)
 {
-    _Atomic uint32_t *head = &log->heads[key.name % KEY_LOG_CHAINS];
+    _Atomic uint32_t *head = &log->heads[key.adds][key_log_chain(key.name)];
     uint32_t at = atomic_load_explicit(&log->count, memory_order_relaxed);
     uint32_t back = at - atomic_load_explicit(head, memory_order_relaxed);
     struct key_log_entry *entry = &log->entries[at % KEY_LOG_ENTRIES];
@@ -63,13 +75,16 @@ static inline void key_log_add(struct key_log *log, struct logged_key key, uint6
     atomic_store_explicit(&entry->bucket, key.bucket, memory_order_relaxed);
     atomic_store_explicit(&entry->name, key.name, memory_order_relaxed);
     atomic_store_explicit(&entry->writer, key.writer, memory_order_relaxed);
-    // If the distance is truncated, the chain has no other entry left that a search could miss.
-    atomic_store_explicit(&entry->back, (uint16_t)back, memory_order_relaxed);
+    atomic_store_explicit(&entry->back, back, memory_order_relaxed);
     atomic_store_explicit(&entry->adds, key.adds, memory_order_relaxed);
     atomic_store_explicit(&log->count, at + 1, memory_order_release);
     // Sequentially consistent: if two processes each append and then search, one sees the other.
     atomic_store(head, at);
 }
+
+// The same, unless the entry would repeat its chain's newest. A batch on one key would otherwise
+// search a chain of all its earlier entries.
+void key_log_add_once(struct key_log *log, struct logged_key key, uint64_t ms, uint64_t bound_ms);
 
 // Whether another writer has a conflicting entry with a time after `ms`. It is also true if the
 // ring no longer reaches back to that time.
@@ -85,8 +100,6 @@ struct write_order {
     uint32_t watchers;     // connections and other processes that need writes to be logged
     uint32_t last_number;  // of a connection
     uint32_t oldest_claim; // the position before which all claims have ended
-    uint32_t last_suspect; // the only writer in `suspects` after other_suspect_ms
-    uint64_t other_suspect_ms;
 };
 
 // Also ends the claims that a restarted process has left behind.
@@ -96,7 +109,10 @@ void write_order_init(struct write_order *order, struct key_logs *logs, uint32_t
 bool write_order_claim(struct write_order *order, const struct logged_key *keys, size_t count,
                        uint64_t now_ms);
 
-// Drops ended claims and renews the others. Call it after key_log_expire, and a few times a second.
+// Drops ended claims and renews the others. Call it after key_log_expire.
 void write_order_publish(struct write_order *order, uint64_t now_ms);
+
+// Also releases the entries that no process needs. Call it a few times a second.
+void write_order_sweep(struct write_order *order, uint64_t needed_ms, uint64_t now_ms);
 
 #endif

@@ -290,6 +290,24 @@ static void tell_disk_full(struct loop *loop)
         log_info("the disk has free space again: puts are accepted");
 }
 
+// A time before the arrival of all input whose client has stopped sending. The margin covers a
+// login, and input that is still unread after a stall.
+static uint64_t oldest_delayed_ms(const struct hub *hub)
+{
+    enum { MARGIN_MS = TIMEOUT_MS_DEFAULT + 1000 };
+    uint64_t ms = hub->running_ms;
+    const struct stream *stream;
+
+    TAILQ_FOREACH(stream, &hub->all, entry) {
+        uint64_t arrived_ms = stream->wait.since_ms - stream->wait.front_ms;
+
+        if (stream->wait.is_measured && (stream->input.size || stream->wait.marks.size) &&
+            arrived_ms + MARGIN_MS / 2 < ms && stream_remote(stream) == REMOTE_ENDED)
+            ms = arrived_ms;
+    }
+    return ms > MARGIN_MS ? ms - MARGIN_MS : 0;
+}
+
 static void on_sweep(uv_timer_t *timer)
 {
     struct loop *loop = timer->data;
@@ -304,7 +322,7 @@ static void on_sweep(uv_timer_t *timer)
     loop->hub.now_ms = loop_now_us() / 1000;
     loop->memory.buffers.shortages += loop->turn.deferred.size > 0; // reads wait for memory
     hub_sweep(&loop->hub);
-    write_order_publish(&loop->order, loop->hub.running_ms);
+    write_order_sweep(&loop->order, oldest_delayed_ms(&loop->hub), loop->hub.running_ms);
     memory_trim(&loop->memory, loop->hub.now_ms);
     if (loop->on_sweep)
         loop->on_sweep(loop->data);

@@ -548,22 +548,17 @@ class Logins(Waits):
         return None if is_right else heard
 
     @repeated
-    def test_a_command_that_waits_is_logged_once(self):
-        old = behind_login("redis", b"SET unrelated v\r\n")
+    def test_unrelated_writes_do_not_overtake_a_slow_batch(self):
+        # This MSET lacks its last value, so it costs little.
+        mset = b"*200002\r\n$4\r\nMSET\r\n" + b"$1\r\nm\r\n" * 200001
+        answered("redis", AUTH + LARGE_SET)
+        old = behind_login("redis", b"GET k\r\n" * 100 + b"SET unrelated v\r\nSET shared old\r\n")
         half_close([old])
-        # This MSET fills over half of the log. It lacks its last value, so it costs little.
-        mset = b"*70002\r\n$4\r\nMSET\r\n" + b"$1\r\nm\r\n" * 70001
-        with paused(PEER, 0.2):
-            link = send("redis", AUTH + b"SET m v\r\n" + mset)
-        replies(link)
-        return LATE in rest(old)
-
-    @repeated
-    def test_a_batch_does_not_overtake_itself(self):
-        unknown = b"EVALSHA 0 100%b\r\n" % (b" a" * 100)
-        old = behind_login("redis", unknown * 650 + b"SET own v\r\n")
-        half_close([old])
-        return not rest(old).endswith(b"+OK\r\n")
+        answered("redis", AUTH + b"SET shared newer\r\n")
+        replies(send("redis", AUTH + mset))
+        time.sleep(3.5)  # the unread replies delay the batch for longer than any login could
+        heard = rest(old)[-500:]
+        return None if b"+OK" in heard and LATE in heard else heard
 
     def test_each_password_is_hashed_once(self):
         def ticks():

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/io/frontend/overtaken.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+enum { KEYS = 70000 };
+
+static struct loop loop = {.hub.running_ms = 1000};
+static struct port port = {.loop = &loop};
+
+// It is already cooling down, so that a wait needs no timer.
+static struct port_conn suspect(uint32_t number)
+{
+    return (struct port_conn){.stream = {.hub = &loop.hub, .wait.arrived_ms = 500},
+                              .port = &port,
+                              .number = number,
+                              .left_ms = 400,
+                              .cool_until_ms = 1,
+                              .is_suspect = true};
+}
+
+static enum write_verdict write_keys(struct port_conn *conn, size_t count)
+{
+    static struct logged_key keys[KEYS];
+
+    for (size_t i = 0; i < count; i++)
+        keys[i] = (struct logged_key){1, (uint64_t)conn->number * KEYS + i, conn->number, false};
+    return port_conn_order(conn, (struct port_write){keys, count});
+}
+
+static void a_large_write_runs_and_does_not_overtake_itself(void **state)
+{
+    struct port_conn conn = suspect(1);
+
+    (void)state;
+    write_order_init(&loop.order, key_logs_new(1), 0);
+    assert_int_equal(write_keys(&conn, KEYS), WRITE_RUNS);
+    assert_int_equal(write_keys(&conn, KEYS), WRITE_RUNS);
+    assert_int_equal(loop.order.own->writes.count, KEYS); // a retry is not logged again
+    key_logs_free(loop.order.logs);
+}
+
+static void a_write_waits_for_room_in_the_ring_of_claims(void **state)
+{
+    struct port_conn slow = suspect(1), next = suspect(2);
+
+    (void)state;
+    write_order_init(&loop.order, key_logs_new(1), 0);
+    assert_int_equal(write_keys(&slow, 1), WRITE_RUNS);
+    loop.order.own->claims.count = KEY_LOG_REACH - 1; // the later claims have ended
+    assert_int_equal(write_keys(&next, 1), WRITE_WAITS);
+    assert_true(next.is_following && next.followed_ms);
+    port_conn_unclaim(&slow);
+    assert_int_equal(write_keys(&next, 1), WRITE_RUNS);
+    key_logs_free(loop.order.logs);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_large_write_runs_and_does_not_overtake_itself),
+        cmocka_unit_test(a_write_waits_for_room_in_the_ring_of_claims)};
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
