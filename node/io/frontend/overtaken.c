@@ -131,16 +131,21 @@ __attribute__((noinline)) enum write_verdict port_conn_order_suspect(struct port
 // ---- native and HTTP requests -------------------------------------------------------------------
 
 // These APIs can also write the records of a Redis key.
-__attribute__((noinline)) static struct logged_key redis_key(const struct port_conn *conn,
-                                                             const struct request *request)
+__attribute__((noinline)) static enum write_verdict
+redis_record_order(struct port_conn *conn, const struct request *request)
 {
+    struct slice name = request->key, rest = {0};
+    bool adds = request->method == METHOD_ADD;
+    struct logged_key keys[2];
     uint32_t database = 0;
 
     for (size_t i = strlen("$redis."); i < request->bucket.size; i++)
         database = database * 10 + request->bucket.data[i] - '0';
-    return (struct logged_key){1u << database % 16,
-                               hash_64(group_name(request->bucket, request->key)), conn->number,
-                               request->method == METHOD_ADD};
+    (void)group_decode(request->key, &name, &rest);
+    keys[0] = keys[1] = (struct logged_key){1u << database % 16, hash_64(name), conn->number, adds};
+    if (rest.size) // it begins with the kind
+        keys[1].name = logged_member(keys[0].name, slice_of(rest.data + 1, rest.size - 1));
+    return port_conn_order(conn, (struct port_write){keys, rest.size ? 2 : 1});
 }
 
 enum write_verdict port_conn_order_request(struct port_conn *conn, const struct request *request)
@@ -151,10 +156,8 @@ enum write_verdict port_conn_order_request(struct port_conn *conn, const struct 
     if ((is_stranger || port_conn_checks_permission(conn)) && port_conn_is_denied(conn, request))
         return WRITE_RUNS;
     if (bucket_class_of(request->bucket)->has_kinds)
-        key = redis_key(conn, request);
-    else
-        key =
-            (struct logged_key){(uint32_t)hash_64(request->bucket) | (KEY_LOG_DATABASES + 1),
-                                hash_64(request->key), conn->number, request->method == METHOD_ADD};
+        return redis_record_order(conn, request);
+    key = (struct logged_key){(uint32_t)hash_64(request->bucket) | (KEY_LOG_DATABASES + 1),
+                              hash_64(request->key), conn->number, request->method == METHOD_ADD};
     return port_conn_order(conn, (struct port_write){&key, 1});
 }

@@ -4,6 +4,7 @@
 #ifndef NODE_IO_FRONTEND_OVERTAKEN_H
 #define NODE_IO_FRONTEND_OVERTAKEN_H
 
+#include "node/data/hash.h"
 #include "node/io/frontend/port.h"
 #include "node/resp/session.h"
 
@@ -12,6 +13,13 @@ struct port_write {
     const struct logged_key *keys;
     size_t count;
 };
+
+// A write of one field or member of a Redis key logs it under this name, and logs the key itself
+// like an increment. It thus conflicts only with writes of that member or of the whole key.
+static inline uint64_t logged_member(uint64_t key_name, struct slice member)
+{
+    return hash_128(member, key_name).low;
+}
 
 // A single process logs writes only while a connection waits, or may still be unread after a stall.
 // Several processes always do, because one that stalls cannot tell the others.

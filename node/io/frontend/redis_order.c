@@ -4,12 +4,16 @@
 
 #include "base/check.h"
 #include "node/data/hash.h"
+#include "node/resp/conditional.h"
 #include "node/resp/connection.h"
+#include "node/resp/fields.h"
 #include "node/resp/listing/scan.h"
 #include "node/resp/own.h"
 #include "node/resp/rename.h"
+#include "node/resp/sorted/api.h"
 
 #include <assert.h>
+#include <ctype.h>
 
 static_assert(KEY_LOG_DATABASES == (1 << SESSION_DATABASES) - 1, "each database has a bit");
 
@@ -28,6 +32,36 @@ static bool is_denied(const struct session *session, uint32_t databases, struct 
     }
     buffer_done(&key);
     return denied;
+}
+
+// The distance between the fields or members in a command that writes only those, or else 0.
+static uint32_t member_step(const struct command *command)
+{
+    void (*start)(struct task *) = command->start;
+
+    if (command->name[0] == 'h' || start == sorted_zadd || start == sorted_zincrby)
+        return start == hash_hdel ? 1 : 2;
+    return start == set_sadd || start == set_srem || start == sorted_zrem;
+}
+
+static void members_add(const struct command *command, const struct resp_args *args,
+                        struct logged_key key, struct buffer *out)
+{
+    uint32_t step = member_step(command), at = command->start == sorted_zincrby ? 3 : 2;
+    struct logged_key member = key;
+
+    if (command->start == sorted_zadd) // each member follows its score, and the last one ends it
+        at = 3 + args->count % 2;
+    member.adds = command->flags & COMMAND_ADDS || command->start == sorted_zincrby ||
+                  command->start == set_sadd;
+    for (; step && at < args->count; at += step) {
+        struct slice before = args->items[at - 1];
+        bool is_option = before.size == 2 && isalpha(before.data[0]); // as in GT CH
+
+        member.name = logged_member(key.name, args->items[at]);
+        if (command->start != sorted_zadd || !is_option)
+            buffer_add(out, &member, sizeof member);
+    }
 }
 
 static void keys_add(const struct session *session, const struct command *command,
@@ -50,8 +84,11 @@ static void keys_add(const struct session *session, const struct command *comman
         buffer_add(out, &key, sizeof key);
     for (uint32_t i = keys.first; i < keys.end; i += keys.step) {
         key.name = hash_64(args->items[i]);
-        if (!port_conn_checks_permission(conn) || !is_denied(session, key.bucket, args->items[i]))
-            buffer_add(out, &key, sizeof key);
+        key.adds |= member_step(command) > 0;
+        if (port_conn_checks_permission(conn) && is_denied(session, key.bucket, args->items[i]))
+            continue;
+        buffer_add(out, &key, sizeof key);
+        members_add(command, args, key, out);
     }
 }
 
@@ -97,7 +134,8 @@ enum write_verdict redis_order(struct session *session, const struct command *co
 
     conn->is_logged &= session->was_ordered;
     session->was_ordered = true;
-    if (command->last != 1 || session->has_queued_select || port_conn_checks_permission(conn))
+    if (command->last != 1 || member_step(command) || session->has_queued_select ||
+        port_conn_checks_permission(conn))
         return order_any(session, command);
     key.name = hash_64(session->all->args.items[1]);
     key.bucket = 1u << session->scope.database;

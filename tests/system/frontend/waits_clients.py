@@ -509,6 +509,22 @@ class Logins(Waits):
         return any(refusals[6:]) and refusals
 
     @repeated
+    def test_only_writes_of_the_same_member_overtake(self):
+        harmless = (("HSET {} a v b v", "HSET {} v v"), ("HINCRBY {} a 1", "HDEL {} b"),
+                    ("SADD {} a b", "SADD {} b"), ("ZADD {} GT CH 1 a", "ZADD {} GT CH 1 b"),
+                    ("ZINCRBY {} 1 a", "ZINCRBY {} 1 a"))
+        harmful = (("HSET {} a v b v", "HDEL {} c b"), ("SADD {} a b", "SREM {} b"),
+                   ("ZADD {} NX 1 a", "ZINCRBY {} 1 a"), ("ZADD {} inf a", "ZREM {} a"),
+                   ("HSET {} a v", "DEL {}"), ("DEL {}", "SADD {} a"))
+        old, new = zip(*([f"{write}\r\n".format(f"members{i}").encode() for write in pair]
+                         for i, pair in enumerate(harmless + harmful)))
+        links = [behind_login("redis", data) for data in (b"".join(old[:5]), *old[5:])]
+        half_close(links)
+        answered("redis", AUTH + b"".join(new))
+        refused = [LATE in rest(link) for link in links]
+        return refused != [False] + [True] * len(harmful) and refused
+
+    @repeated
     def test_other_apis_wait_while_a_delayed_write_runs(self):
         def ask(line):
             return replies(send("http", http(line, b"newer" * line.startswith("PUT"), "payments")))
