@@ -60,8 +60,6 @@ __attribute__((noinline)) enum write_verdict port_conn_await_claims(struct port_
         if (process->lease_end_ms <= now_ms ||
             !log_has(&process->claims, process == order->own, write, now_ms))
             continue;
-        if (port_conn_is_last_offer(conn)) // it cannot wait
-            return refuse(conn);
         port_conn_follow(conn);
         return WRITE_WAITS;
     }
@@ -100,7 +98,7 @@ __attribute__((noinline)) enum write_verdict port_conn_order_suspect(struct port
         return verdict;
     if ((can_drain && now_ms >= conn->claimed_ms + DRAIN_MS) ||
         !write_order_claim(order, write.keys, write.count, now_ms)) {
-        if (port_conn_is_last_offer(conn) || write.count >= KEY_LOG_REACH)
+        if (write.count >= KEY_LOG_REACH)
             return refuse(conn);
         if (!can_drain) // the claims of other connections fill the ring
             port_conn_follow(conn);

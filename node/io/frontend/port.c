@@ -56,6 +56,13 @@ static void suspect(struct port_conn *conn)
 
 void port_conn_follow(struct port_conn *conn)
 {
+    uv_os_fd_t fd;
+
+    // A TLS close would discard the waiting input. A half-close ends the stream only after it.
+    if (port_conn_is_last_offer(conn) && !uv_fileno((uv_handle_t *)&conn->stream.handle, &fd)) {
+        (void)shutdown(fd, SHUT_RD);
+        conn->stream.tls->is_over = false;
+    }
     conn->is_following = true;
     conn->served_ms = conn->stream.hub->running_ms; // the default timeout starts after the wait
     if (!conn->followed_ms)

@@ -7,6 +7,7 @@ import re
 import select
 import signal
 import socket
+import ssl
 import struct
 import subprocess
 import sys
@@ -548,6 +549,28 @@ class Logins(Waits):
         is_right = (LATE in heard[0] and b" 204 " in heard[1] and heard[2].count(b"acks") == 1
                     and heard[3].endswith(b"newest"))
         return None if is_right and has_expired else heard
+
+    @repeated
+    def test_a_write_that_arrives_with_its_tls_close_waits(self):
+        answered("http", http("DELETE /kv/last/tls", user="payments"))
+        context = ssl.create_default_context(cafile=Path(sys.argv[1]).with_name("node.pem"))
+        new = context.wrap_socket(send("http"), server_hostname="127.0.0.1")
+        old = behind_login("client", native("put", "last", "tls", "old", timeout_ms=30000))
+        half_close([old])
+        old.recv(4096)
+        with paused(PEER, 0.1):
+            time.sleep(0.15)
+            with paused(NODE, 0), contextlib.suppress(ssl.SSLWantReadError):
+                new.sendall(http("PUT /kv/last/tls", b"newer", "payments"))
+                new.setblocking(False)
+                new.unwrap()
+        rest(old)
+        new.settimeout(60)
+        if b" 204 " not in (heard := new.recv(4096)):
+            return [heard]
+        new.unwrap()  # the node ends the connection too
+        self.assertIn(b"newer", answered("http", http("GET /kv/last/tls", user="payments")))
+        return None
 
     @repeated
     def test_a_read_does_not_prolong_a_claim(self):

@@ -8,13 +8,17 @@ export QUORATE_NODE_STEP_ASIDE=no # a busy machine must not change routes or add
 cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=tests/lib/says.sh
 . tests/lib/says.sh
-need python3
+need python3 openssl
 # shellcheck source=tests/lib/nodes.sh
 . tests/lib/nodes.sh
 
+pem=$TMPDIR/node.pem
+openssl req -x509 -newkey ed25519 -nodes -subj /CN=node -addext subjectAltName=IP:127.0.0.1 \
+    -keyout "$pem" -out "$pem" 2>/dev/null
+tls=(--tls offered --tls-ca "$pem" --tls-cert "$pem")
 node_start 1 "$QUORATE_BIN/quorate-node" --http 127.0.0.1:0 --redis 127.0.0.1:0 \
-    --in-flight-max 2 --buffers-max 8M --stall-timeout 10m
-node_start 2 "$QUORATE_BIN/quorate-node" --redis 127.0.0.1:0
+    --in-flight-max 2 --buffers-max 8M --stall-timeout 10m "${tls[@]}"
+node_start 2 "$QUORATE_BIN/quorate-node" --redis 127.0.0.1:0 "${tls[@]}"
 node_ready 1 2 || exit 1
 export QUORATE_ENDPOINTS=127.0.0.1:${node_clients[1]}
 soon 0 cluster init --nodes 2 --replicas 2 --shards 4 --if-absent
