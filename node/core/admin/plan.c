@@ -237,6 +237,7 @@ static void plan_store(struct node *node, const struct origin *origin,
     struct derived_write derived = {.properties = &bucket_properties_default,
                                     .completed = plan_tell};
     struct request write = *request;
+    struct origin writer = *origin;
     struct buffer value = {0};
     struct key key;
 
@@ -252,7 +253,9 @@ static void plan_store(struct node *node, const struct origin *origin,
     write.w = LEVEL_QUORUM;
     write.pw = 0;
     write.strict = true; // where the strict reads will find it
-    put_start_derived(node, origin, &write, &key, &derived);
+    // A write that has to wait restarts the request, which must not build on the unwritten plan.
+    writer.has_read = false;
+    put_start_derived(node, &writer, &write, &key, &derived);
 }
 
 // Stages the steps of the request after the others. A show only previews that.

@@ -98,6 +98,27 @@ static void a_write_does_not_wait_for_ever(void **state)
     world_free(world);
 }
 
+static void a_plan_step_that_waits_is_staged_once(void **state)
+{
+    struct world *world = world_of(3, 3);
+    struct world_reply reply;
+    struct request plan;
+
+    (void)state;
+    world_run(world, SECOND);
+    world_crash(world, 0);
+    world_set_mute(world, MESSAGE_CLOCK, true);
+    world_restart(world, 0);
+    world_run(world, SECOND / 2);
+    request_init(&plan, METHOD_PLAN);
+    plan.plan.action = PLAN_ADD;
+    plan.plan.steps = slice_of_text("weight n2 50");
+    reply = world_wait(world, world_request(world, 0, &plan));
+    assert_int_equal(reply.err, 0);
+    assert_true(slice_is(reply.reply->cluster.steps, "weight n2 50\n"));
+    world_free(world);
+}
+
 // An answer that lay about for longer than a second tells a time that is over; one from a stranger,
 // or to a question of an earlier boot, tells nothing.
 static void late_answers_are_dropped(void **state)
@@ -161,6 +182,7 @@ int main(void)
         cmocka_unit_test(an_idle_cluster_says_little),
         cmocka_unit_test(a_write_waits_for_the_first_answers),
         cmocka_unit_test(a_write_does_not_wait_for_ever),
+        cmocka_unit_test(a_plan_step_that_waits_is_staged_once),
         cmocka_unit_test(late_answers_are_dropped),
         cmocka_unit_test(timestamps_do_not_lag_on_a_slow_network),
     };
