@@ -72,6 +72,13 @@ int premises_protect(struct node *node, const struct request **request, bool is_
 bool leader_suits(const struct node *node, const struct request *request, uint32_t shard,
                   const struct bucket_properties *properties);
 
+// ---- region_relay.c -----------------------------------------------------------------------------
+
+// A program waits for a silent owner's lock. Asks the leader to probe that owner meanwhile, so that
+// the program does not wait for it a second time there.
+void region_relay_warn(struct node *node, const struct request *program, uint64_t leader,
+                       uint64_t owner);
+
 // ---- task.c -------------------------------------------------------------------------------------
 
 // For a bucket whose class is_led. Returns the request, or a copy in the step's arena that the

@@ -14,6 +14,7 @@
 //      relayed     u64 owner, u8 enum report, the payload of the owner's answer
 #include "node/core/conditional/region_relay.h"
 
+#include "node/core/bucket/bucket.h"
 #include "node/core/conditional/api.h"
 #include "node/core/conditional/divided.h"
 #include "node/core/conditional/execute.h"
@@ -37,7 +38,8 @@ enum {
 enum report {
     REPORT_ANSWER,
     REPORT_AVOIDED, // the region's plain commands go to another owner for now
-    REPORT_DOWN
+    REPORT_DOWN,
+    REPORT_LATE // answers no question; see region_relay_warn
 };
 
 bool owner_is_lost(const struct node *node, const struct peer *owner, uint64_t for_us)
@@ -137,9 +139,12 @@ void region_relay_answered(struct node *node, uint64_t from, const struct messag
     struct op *op = op_asked(node, message->op);
     struct batch *batch = op && op->form->kind == OP_BATCH ? (struct batch *)op : NULL;
     struct reader reader = reader_of(message->payload);
-    int rank = batch ? poll_rank(&batch->poll, reader_u64(&reader)) : -1;
+    uint64_t owner = reader_u64(&reader);
+    int rank = batch ? poll_rank(&batch->poll, owner) : -1;
     uint8_t report = reader_u8(&reader);
 
+    if (report == REPORT_LATE)
+        coordinator_probe(node, owner);
     if (rank < 0 || reader.failed || !batch->runs_programs ||
         (batch->state != BATCH_READS && batch->state != BATCH_APPLIES) ||
         batch->poll.answers[rank].state == ANSWER_OK)
@@ -180,6 +185,15 @@ static void report_send(struct node *node, const struct path *path, enum report 
     if (answer && answer->kind == MESSAGE_DIFFED)
         buffer_add_slice(&out, answer->payload);
     payload_send(node, path->leader, message, &out);
+}
+
+// At a weak level, only that owner may have the client's writes, so it gets both waits.
+void region_relay_warn(struct node *node, const struct request *program, uint64_t leader,
+                       uint64_t owner)
+{
+    if (peer_has(node, leader, FEATURE_0_8) &&
+        !program_levels(node, program, bucket_last_known(node, program->bucket)).is_weak)
+        report_send(node, &(struct path){.leader = leader, .owner = owner}, REPORT_LATE, NULL);
 }
 
 // After STALE, the owner exchanges topologies with this node, but either may differ from the

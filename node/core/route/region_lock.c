@@ -15,6 +15,7 @@
 
 #include "node/core/bucket/bucket.h"
 #include "node/core/bucket/locality.h"
+#include "node/core/conditional/api.h"
 #include "node/core/lock/lock.h"
 #include "node/core/route/state.h"
 #include "node/core/runtime/operation.h"
@@ -64,11 +65,12 @@ static void notice_send(struct node *node, const struct region_lock *lock, bool 
 }
 
 // If the first owner is silent, others may be too. Probing them now makes the waits overlap.
-static void region_probe(struct node *node, uint32_t shard)
+static void region_probe(struct node *node, const struct region_lock *lock)
 {
     uint64_t owners[REPLICAS_MAX];
 
-    for (uint32_t rank = owners_list(node, shard, owners); rank-- > 0;) {
+    region_relay_warn(node, &lock->program, lock->leader, lock->first);
+    for (uint32_t rank = owners_list(node, lock->shard, owners); rank-- > 0;) {
         if (!member_is_remote(node, owners[rank]))
             coordinator_probe(node, owners[rank]);
     }
@@ -81,7 +83,7 @@ static void lock_look(struct node *node, struct op *op)
     if (lock->state == HELD)
         notice_send(node, lock, false);
     else if (peer_is_overdue(node, lock->first, COORDINATOR_LATE_US))
-        region_probe(node, lock->shard);
+        region_probe(node, lock);
     op_look_at(node, op, node->now_us + RENEW_US);
 }
 
