@@ -420,6 +420,8 @@ said_of_members() {
     cat "$cluster_dir"/n*.log | grep -c "gossip: .* $1\$"
 }
 
+slow_verdicts() { cat "$cluster_dir"/n*.log | grep -c 'this node is slow'; }
+
 errors_of() {
     awk '$1 ~ /^errors\./ { sub(/^errors\./, "", $1); printf "%s%s %d", sep, $1, $2; sep = ", " }
          END { if (!sep) printf "none" }' "$bench_dir/$1.flat"
@@ -448,7 +450,7 @@ normal_after() {
 }
 
 overload_row() {
-    local work=$1 peak modest normal dead suspected most=0 now
+    local work=$1 peak modest normal dead suspected slow most=0 now
     local light=(--connections 64 --depth 16) heavy=(--connections 1024 --depth 128)
     [[ $work =~ ${ONLY:-.} ]] || return 0
     shift
@@ -461,7 +463,7 @@ overload_row() {
     bench calm --workload "$@" --keys "$keys" "${light[@]}" --rate "$modest" \
         --duration "$((duration * 2 + 1))"
     normal=$(usual p99_us calm)
-    dead=$(said_of_members 'is dead') suspected=$(said_of_members 'does not answer')
+    dead=$(said_of_members 'is dead') suspected=$(said_of_members 'does not answer') slow=$(slow_verdicts)
     progress "$work: overload"
     bench_aside over --workload "$@" --keys "$keys" "${heavy[@]}" \
         --rate "$(calc "$peak * $overload_factor" %.0f)" --warm-up 2 --duration "$overload_seconds"
@@ -479,7 +481,7 @@ overload_row() {
         "$(calc "$normal / 1000")" "$(calc "$(got after seconds.0.p99_us) / 1000")" \
         "$(normal_after "$normal")" "$most" \
         "$(($(said_of_members 'is dead') - dead)), $((
-            $(said_of_members 'does not answer') - suspected))"
+            $(said_of_members 'does not answer') - suspected)), $(($(slow_verdicts) - slow))"
 }
 
 # Sending three times as many requests would otherwise take a quarter of the nodes' CPU time.
@@ -509,7 +511,7 @@ part_overload() {
     [ -z "$generator_core" ] || say 'The generator has one core, and the nodes share the others.'
     say
     head_row work 'peak /s' 'goodput /s' ratio refusals 'p99 ms before' 'in the 1st s after' \
-        'normal after s' 'MiB at most' 'taken for dead, suspected'
+        'normal after s' 'MiB at most' 'marked dead, suspect, slow'
     overload_row 'GET r=1' read --r 1
     overload_row 'GET r=2' read --r 2
     overload_row 'PUT w=2' write --w 2

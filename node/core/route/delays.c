@@ -32,6 +32,10 @@ enum {
     FACTOR = 3                // by which a delay must exceed that of every witness
 };
 
+// A late node is starved if it got less than one part in so many of a core. A few busy processes
+// that share a core fairly must stay well above that.
+enum { STARVED_SHARE = 5 };
+
 enum pulse_flags {
     PULSE_MEASURE = 1, // the sender suspects itself, and needs the receiver's delays
     PULSE_WRITE = 2,   // the receiver should write to its disk if that is idle
@@ -319,7 +323,7 @@ static void timer_measure(const struct node *node, struct delays *delays)
     delays->cpu_us += used_us;
     delays->slots[0].cpu_us += used_us;
     sample_add(delays, SERIES_LATE, late_us);
-    if (used_us < late_us / 3)
+    if (used_us < late_us / STARVED_SHARE)
         sample_add(delays, SERIES_STARVED, late_us);
 }
 

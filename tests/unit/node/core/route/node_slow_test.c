@@ -26,8 +26,8 @@ static struct play {
     const char *bucket;
     int level, read_level;
     bool wants_owners;
-    bool loses_applies; // those of the first leader
-    bool is_busy;       // nodes spend all their time on the CPU
+    bool loses_applies;   // those of the first leader
+    uint32_t cpu_percent; // of a core that each node uses, also while it is paused
 } play;
 
 // A pipeline puts the numbers of its requests, so its get must return at least its own less one.
@@ -58,7 +58,7 @@ static bool drops(void *data, uint32_t from, uint32_t to, const struct message *
 
 static uint64_t cpu_us(void)
 {
-    return play.is_busy ? sim_now_us(play.sim) : 0;
+    return play.cpu_percent ? sim_now_us(play.sim) * play.cpu_percent / 100 : 0;
 }
 
 static void configure(void *data, struct node_settings *settings)
@@ -214,10 +214,19 @@ static void a_paused_node_steps_aside_and_returns(void **state)
 static void long_work_is_not_slowness(void **state)
 {
     (void)state;
-    play.is_busy = true;
+    play.cpu_percent = 25; // a fair share of a busy core
     begin();
     pauses(1U << play.leader, 6, 300);
     expect(SLOW_NOT, true);
+}
+
+static void a_tenth_of_a_core_is_slowness(void **state)
+{
+    (void)state;
+    play.cpu_percent = 10;
+    begin();
+    pauses(1U << play.leader, 6, 300);
+    expect(SLOW_BY_CPU, false);
 }
 
 static void a_slow_disk_stays_named_until_the_setting_changes(void **state)
@@ -586,6 +595,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_paused_node_steps_aside_and_returns),
         TEST(long_work_is_not_slowness),
+        TEST(a_tenth_of_a_core_is_slowness),
         TEST(a_slow_disk_stays_named_until_the_setting_changes),
         TEST(distance_between_zones_is_not_slowness),
         TEST(processes_do_not_vouch_for_each_other),
