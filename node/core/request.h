@@ -8,10 +8,6 @@
 // By a client: refused at once when he may not.
 void request_asked(struct node *node, const struct origin *origin, const struct event *event);
 
-// 0, or why a request is not let in: bounds that hold for all that may last.
-int admission_refusal(struct node *node, const struct origin *origin, const struct request *request,
-                      const char **out_text);
-
 // By a client who may, or forwarded by a peer who has looked.
 void request_step(struct node *node, const struct origin *origin, const struct request *request);
 

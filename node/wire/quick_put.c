@@ -3,8 +3,11 @@
 // way.
 #include "node/wire/quick_put.h"
 
+#include "base/err.h"
+#include "base/pack.h"
 #include "node/data/key.h"
 #include "node/wire/flat.h"
+#include "node/wire/value.h"
 
 enum { FRAME_SIZE = 128 }; // at most, without names, value and token
 
@@ -210,4 +213,32 @@ size_t quick_stored_read(struct slice bytes, struct quick_stored *out)
         return 0;
     *out = stored;
     return (size_t)(reader.at - bytes.data);
+}
+
+uint32_t quick_puts_refuse(const struct rpc_scan *scan, struct slice *rest,
+                           const struct quick_put *like, const char *text, struct buffer *out)
+{
+    enum { REFUSALS_MAX = 256 }; // the caller then checks whether the client reads its replies
+    struct buffer error = {0};
+    struct quick_put put;
+    uint32_t count = 0;
+    size_t size;
+
+    while (count < REFUSALS_MAX && (size = quick_put_next(scan, *rest, &put)) &&
+           slice_equal(put.bucket, like->bucket) && put.timeout_ms == like->timeout_ms &&
+           put.value.size >= like->value.size) {
+        uint8_t *at = buffer_reserve(out, FRAME_SIZE);
+
+        if (count++ == 0) {
+            write_error(&error, ERR_OVERLOADED, slice_of_text(text));
+            pack_nil(&error);
+        }
+        *at++ = 0x94;
+        *at++ = RPC_RESPONSE;
+        out->size = (size_t)(flat_number(at, put.id) - out->data);
+        buffer_add_slice(out, buffer_slice(&error));
+        *rest = slice_of(rest->data + size, rest->size - size);
+    }
+    buffer_done(&error);
+    return count;
 }

@@ -36,6 +36,11 @@ size_t quick_put_next(const struct rpc_scan *scan, struct slice bytes, struct qu
 
 void quick_put_request(const struct quick_put *put, struct request *out);
 
+// Answers OVERLOADED to the puts at the front of `rest` that have the bucket and timeout of `like`
+// and no smaller value, and removes them. Returns their number, which is at most 256.
+uint32_t quick_puts_refuse(const struct rpc_scan *scan, struct slice *rest,
+                           const struct quick_put *like, const char *text, struct buffer *out);
+
 // The reply to a put that went well. Its dot is still the text that came.
 struct quick_stored {
     uint32_t id;

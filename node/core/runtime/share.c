@@ -203,6 +203,15 @@ void share_assign_forwarded(const struct request *request, struct origin *origin
     origin->flow = forwarded_slot(request->bucket);
 }
 
+void share_repeat(struct node *node, const struct request *request, uint32_t count)
+{
+    struct flow *flow = node->shares->recent;
+
+    flow->demand += count * cost_of(request);
+    if (flow->demand > node->shares->heaviest->demand)
+        heaviest_set(node->shares, flow);
+}
+
 void share_withdraw(struct node *node, const struct origin *origin)
 {
     node->shares->flows[origin->flow].demand -= origin->cost;

@@ -29,6 +29,9 @@ void share_assign(struct node *node, const struct event *event, const struct req
 // Likewise for a peer's request. Its `flow` identifies only its bucket, and has no window.
 void share_assign_forwarded(const struct request *request, struct origin *origin);
 
+// Adds the demand of `count` more requests like the last one that share_assign got.
+void share_repeat(struct node *node, const struct request *request, uint32_t count);
+
 // Takes back the demand that share_assign recorded, for a request that will be assigned again.
 void share_withdraw(struct node *node, const struct origin *origin);
 

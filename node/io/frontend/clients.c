@@ -3,6 +3,7 @@
 
 #include "base/err.h"
 #include "base/text.h"
+#include "node/core/overload.h"
 #include "node/io/config/settings.h"
 #include "node/io/frontend/overtaken.h"
 #include "node/wire/client.h"
@@ -19,10 +20,11 @@ enum {
 struct conn {
     struct port_conn base;
     struct rpc_scan scan;
-    bool has_heard;    // that this node stops
-    bool is_declining; // see struct event
-    bool has_refusal;  // a request has got OVERLOADED since `take` began
-    uint32_t login_id; // of the request; nothing is read until it is answered
+    bool has_heard;       // that this node stops
+    bool is_declining;    // see struct event
+    bool has_refusal;     // a request has got OVERLOADED since `take` began
+    const char *overload; // see overload_reason
+    uint32_t login_id;    // of the request; nothing is read until it is answered
 };
 
 static bool has_room(const struct port_conn *base)
@@ -365,7 +367,16 @@ static bool take_put(struct conn *conn, struct slice rest, size_t *out_size)
     wire.id = put.id;
     quick_put_request(&put, &wire.request);
     note_asked(conn);
+    conn->overload = NULL;
     start_request(conn, &wire);
+    if (conn->overload) {
+        struct slice next = slice_of(rest.data + *out_size, rest.size - *out_size);
+
+        overload_count(conn->base.port->loop->turn.node, &wire.request,
+                       quick_puts_refuse(&conn->scan, &next, &put, conn->overload,
+                                         stream_output(&conn->base.stream)));
+        *out_size = rest.size - next.size;
+    }
     return true;
 }
 
@@ -444,6 +455,7 @@ static void answer(void *holder, struct ticket *ticket, const struct reply *repl
         send_reply(conn, id, reply);
     if (reply->err == ERR_OVERLOADED) {
         conn->has_refusal = true;
+        conn->overload = overload_reason(reply);
         port_conn_overloaded(&conn->base);
     }
     go_on(&conn->base);

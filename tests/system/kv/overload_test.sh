@@ -8,6 +8,9 @@ set -u
 cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=tests/lib/cluster.sh
 . tests/lib/cluster.sh
+# shellcheck source=tests/lib/need.sh
+. tests/lib/need.sh
+need python3
 
 fail() {
     echo "$1"
@@ -28,6 +31,8 @@ of() { awk -v path="$1" '$1 == path { v = $2 } END { print v + 0 }' "$TMPDIR/run
 most=$((connections * depth * ($(of elapsed_us) / 50000 + 4)))
 [ "$(of errors.OVERLOADED)" -le "$most" ] ||
     fail "$(of errors.OVERLOADED) refusals, more than $most: connections are read from at once"
+PYTHONPATH=client/python python3 -B tests/system/kv/overload_burst.py "${clients[0]}" ||
+    fail 'a burst of puts is answered wrongly'
 # Afterwards it takes requests as before.
 "$QUORATE_BIN/quorate" -e "${clients[0]}" put k v >/dev/null || fail 'no put afterwards'
 cluster_end || fail 'a node did not end well'

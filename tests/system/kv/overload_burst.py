@@ -1,0 +1,38 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Each put of a burst gets its own true reply, and the node counts every refusal."""
+import socket
+import sys
+
+from quorate._msgpack import pack, unpack
+
+
+def ask(*calls):
+    """Sends the calls in one piece, and returns their errors and results."""
+    data, at, replies = bytearray(), 0, []
+    for number, call in enumerate(calls):
+        pack(data, [0, number, *call])
+    with socket.create_connection(tuple(sys.argv[1].split(":")), 60) as link:
+        link.sendall(data)
+        link.shutdown(socket.SHUT_WR)
+        data = link.makefile("rb").read()
+    while at < len(data):
+        reply, at = unpack(data, at)
+        replies.append(reply[1:])
+    assert sorted(reply[0] for reply in replies) == list(range(len(calls)))
+    return [reply[1:] for reply in sorted(replies)]
+
+
+def refusals():
+    return ask(["status", []])[0][1]["requests_refused"]
+
+
+before = refusals()
+puts = [["put", [b"burst", b"%d" % i, b"v", {"w": 3, "timeout_ms": 30000}]] for i in range(600)]
+*replies, ping = ask(*puts, ["ping", []])
+errors = [error for error, _ in replies if error]
+assert not ping[0] and len(errors) > 300, (ping, len(errors))
+assert all(error.startswith("OVERLOADED operations-max") for error in errors), set(errors)
+assert refusals() - before == len(errors)
+for i in range(0, len(puts), 50):
+    error, result = ask(["get", [b"burst", b"%d" % i, {"timeout_ms": 30000}]])[0]
+    assert not error and result["found"] == (not replies[i][0]), (i, error, result)
