@@ -10,7 +10,9 @@ def ask(*calls):
     """Sends the calls in one piece, and returns their errors and results."""
     data, at, replies = bytearray(), 0, []
     for number, call in enumerate(calls):
-        pack(data, [0, number, *call])
+        data += b"\x94\0\xcd" + number.to_bytes(2, "big")  # compact, as the C client sends it
+        for part in call:
+            pack(data, part)
     with socket.create_connection(tuple(sys.argv[1].split(":")), 60) as link:
         link.sendall(data)
         link.shutdown(socket.SHUT_WR)
@@ -27,12 +29,12 @@ def refusals():
 
 
 before = refusals()
-puts = [["put", [b"burst", b"%d" % i, b"v", {"w": 3, "timeout_ms": 30000}]] for i in range(600)]
+puts = [["put", ["burst", str(i), b"v", {"w": 3, "timeout_ms": 30000}]] for i in range(600)]
 *replies, ping = ask(*puts, ["ping", []])
 errors = [error for error, _ in replies if error]
 assert not ping[0] and len(errors) > 300, (ping, len(errors))
 assert all(error.startswith("OVERLOADED operations-max") for error in errors), set(errors)
 assert refusals() - before == len(errors)
 for i in range(0, len(puts), 50):
-    error, result = ask(["get", [b"burst", b"%d" % i, {"timeout_ms": 30000}]])[0]
+    error, result = ask(["get", ["burst", str(i), {"timeout_ms": 30000}]])[0]
     assert not error and result["found"] == (not replies[i][0]), (i, error, result)
