@@ -142,14 +142,17 @@ static void ask_all_soon(struct node *node)
         peer->clock_due_us = 0;
 }
 
+// A node that is not a member only repeats unanswered questions. After one lost answer, it would
+// otherwise count as cut off (shard/silence.c).
 static void ask_due(struct node *node)
 {
     const struct topology *topology = node->topology;
 
-    for (uint32_t i = 0; topology && node->self >= 0 && i < topology->member_count; i++) {
+    for (uint32_t i = 0; topology && i < topology->member_count; i++) {
         struct peer *peer = peer_find(node, topology->members[i].id);
 
-        if (peer && node->now_us >= peer->clock_due_us && node_reachable(node, peer->id))
+        if (peer && node->now_us >= peer->clock_due_us && node_reachable(node, peer->id) &&
+            (node->self >= 0 || peer->clock_heard_us < peer->clock_asked_us))
             ask(node, peer);
     }
 }

@@ -4,6 +4,7 @@
 #include "base/err.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/shard/first.h"
+#include "node/core/time/api.h"
 #include "sim/cluster/world/host.h"
 #include "sim/cluster/world/net.h"
 
@@ -588,6 +589,26 @@ static void a_node_that_hears_nothing_is_cut_off(void **state)
     expect(SLOW_NOT, true);
 }
 
+static void a_non_member_repeats_a_lost_probe(void **state)
+{
+    enum { SPARE = 3 };
+
+    (void)state;
+    play.settings.founders = SPARE;
+    play.settings.nodes = SPARE + 1;
+    begin();
+    assert_int_equal(host_start(play.sim, SPARE), 0);
+    pass(5000);
+    play.deaf = 1U << SPARE;
+    for (uint32_t i = 0; i < SPARE; i++)
+        clocks_ask(node_at(SPARE), host_member(play.sim, i)->id, 0);
+    pass(6000);
+    assert_int_equal(node_avoid(node_at(SPARE)), AVOID_CUT_OFF);
+    play.deaf = 0;
+    pass(4000);
+    expect(SLOW_NOT, true);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -615,6 +636,7 @@ int main(void)
         TEST(a_successor_waits_for_acknowledged_writes),
         TEST(writes_wait_for_an_overdue_leader),
         TEST(a_write_is_not_held_after_its_client_has_left),
+        TEST(a_non_member_repeats_a_lost_probe),
         TEST(a_node_that_hears_nothing_is_cut_off)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
