@@ -882,6 +882,13 @@ void leader_cede(struct node *node, uint32_t shard)
     node->conditional->terms_changed = true;
 }
 
+// The next leader waits for every program that a slow node runs, so queued ones are routed again.
+static bool predates_step_aside(const struct node *node, const struct batch *batch)
+{
+    return node->is_aside && batch->runs_programs && !batch->dot.counter &&
+           batch->poll.op.started_us < node->aside_changed_us;
+}
+
 // A recovered proposal may have taken the first place since the batch was scheduled.
 static void turn_take(struct node *node, struct batch *batch)
 {
@@ -891,7 +898,8 @@ static void turn_take(struct node *node, struct batch *batch)
         batch_follow(node, &batch->poll.op);
     else if (!line_is_first(batch) || batch->state != BATCH_QUEUED)
         return;
-    else if (is_handed_over(node, batch) || moved_back(node, batch->poll.key.shard))
+    else if (is_handed_over(node, batch) || moved_back(node, batch->poll.key.shard) ||
+             predates_step_aside(node, batch))
         batch_move(node, batch);
     else
         batch_start(node, batch);

@@ -48,6 +48,7 @@ enum {
     PATIENCE_US = 1000000, // with a rival that answers probes
     WRITES_US = 500000,    // after the last grant; writes that take longer have been lost
     REFUSE_US = 250000,    // after a grant, for how long forwarded requests are sent back
+    UNAWARE_US = 500000,   // after a node steps aside, for how long senders may lack its report
     SKEW_MS = 500          // by which a rival's transition may end early
 };
 
@@ -293,19 +294,27 @@ static bool must_ask(const struct node *node, const struct transition *transitio
             transition->agreed_ms < node->wall_ms + SKEW_MS);
 }
 
-// The sender has probably heard of the new leader by now. If it keeps asking, it cannot reach it.
 // Plain writes that were sent back could be reordered, and `local` commands can run nowhere else,
 // so in a strict transition this node borrows the lead for them.
+static bool borrows_lead(const struct node *node, const struct transition *transition,
+                         const struct request *request)
+{
+    return transition->is_strict && !request_is_led(request) &&
+           (!request->lock.mode || request_is_regional(node, request, transition->shard));
+}
+
+// The sender has probably heard of the new leader by now. If it keeps asking, it cannot reach it.
 static bool is_misdirected(const struct node *node, const struct transition *transition,
                            const struct origin *origin, const struct request *request)
 {
-    if (origin->kind != ORIGIN_PEER || !leader_is_another(node, transition->shard, RANKS_ALL))
-        return false;
-    if (transition->is_strict && !request_is_led(request) &&
-        (!request->lock.mode || request_is_regional(node, request, transition->shard)))
+    if (origin->kind != ORIGIN_PEER || !leader_is_another(node, transition->shard, RANKS_ALL) ||
+        borrows_lead(node, transition, request))
         return false;
     if (transition->is_strict && !origin->claim && program_is_in_parts(request))
         return true; // the leader's next term would interrupt it
+    if (node->is_aside && request_is_program(request) && !request->is_continued &&
+        origin->since_us < node->aside_changed_us + UNAWARE_US)
+        return true; // even with a borrowed lead, because the leader would wait for its rounds
     return transition->tenure == TENURE_NONE && transition->granted_us &&
            origin->since_us < transition->granted_us + REFUSE_US;
 }
@@ -350,6 +359,15 @@ static void parked_prolong(struct node *node, const struct transition *transitio
     }
 }
 
+// A slow node also finishes the writes that have waited for a lock, or it would have to borrow the
+// lead again for them.
+static bool runs_in_drain(const struct node *node, const struct transition *transition,
+                          const struct origin *origin, const struct request *request)
+{
+    return origin->has_read ||
+           (node->is_aside && origin->claim && borrows_lead(node, transition, request));
+}
+
 bool succession_admit(struct node *node, const struct origin *origin, const struct request *request,
                       uint32_t shard)
 {
@@ -373,7 +391,7 @@ bool succession_admit(struct node *node, const struct origin *origin, const stru
     if (must_ask(node, transition))
         asking_begin(node, transition);
     if (transition->tenure != TENURE_ASKS &&
-        (transition->tenure != TENURE_DRAINS || origin->has_read)) {
+        (transition->tenure != TENURE_DRAINS || runs_in_drain(node, transition, origin, request))) {
         transition->admitted_us = node->now_us;
         return true;
     }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Redis commands and conditional writes while a healthy leader steps aside and returns.
+#include "node/core/relay/transition.h"
 #include "node/core/runtime/owners.h"
 #include "sim/cluster/world/host.h"
 #include "sim/faults/redis/client.h"
@@ -28,6 +29,7 @@ static struct play {
     bool loses_applies;                 // from the leader to the third owner
     bool loses_decisions;               // on their way to the leader
     int64_t increments, sum;            // of the returned totals
+    uint32_t served, grants;            // by the leader: forwarded requests, and the lead
 } play;
 
 static void on_reply(void *data, uint32_t at, const struct redis_reply *reply)
@@ -45,6 +47,11 @@ static void on_reply(void *data, uint32_t at, const struct redis_reply *reply)
 static bool drops(void *data, uint32_t from, uint32_t to, const struct message *message)
 {
     (void)data;
+    if (from == play.clients[LEADER].node) {
+        play.served += message->kind == MESSAGE_FORWARDED && !message->reply->err;
+        play.grants += message->kind == MESSAGE_SUCCESSION &&
+                       message->payload.data[0] == (SUCCESSION_GRANT | SUCCESSION_STRICT);
+    }
     if (message->kind == MESSAGE_DECIDED)
         return play.loses_decisions && to == play.clients[LEADER].node;
     return play.loses_applies && message->kind == MESSAGE_APPLY &&
@@ -274,6 +281,46 @@ static void a_deposed_leader_meets_the_level_of_its_script(void **state)
     finish();
 }
 
+// The third owner sends a command before the leader steps aside, or before it has the report.
+static void step_aside_during_a_script(const char *command, bool is_late)
+{
+    begin();
+    command_send(SUBSTITUTE, SCRIPT);
+    command_send(THIRD, command);
+    pass(300);
+    play.served = 0;
+    play.loses_decisions = true;
+    command_send(SUBSTITUTE, SCRIPT);
+    pass(30);
+    if (!is_late)
+        command_send(THIRD, command);
+    node_force_slow(leader(), UINT64_C(60000) * MS);
+    while (!leader()->is_aside)
+        pass(STEP_MS);
+    if (is_late)
+        command_send(THIRD, command);
+    pass(30);
+    play.loses_decisions = false;
+    pass(600);
+    command_send(SUBSTITUTE, SCRIPT);
+    finish();
+    assert_int_equal(play.grants, 1);
+}
+
+static void a_queued_script_moves_to_the_substitute(void **state)
+{
+    (void)state;
+    step_aside_during_a_script(SCRIPT, false);
+    assert_int_equal(play.served, 1);
+}
+
+static void a_write_that_waits_for_a_lock_borrows_the_lead_once(void **state)
+{
+    (void)state;
+    step_aside_during_a_script("INCR k", true);
+    assert_int_equal(play.served, 2);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -282,6 +329,8 @@ int main(void)
         TEST(first_local_commands_exclude_the_scripts_of_the_substitute),
         TEST(the_leader_stays_for_an_idle_local_database),
         TEST(a_slow_handover_fails_no_request),
+        TEST(a_queued_script_moves_to_the_substitute),
+        TEST(a_write_that_waits_for_a_lock_borrows_the_lead_once),
         TEST(a_commit_in_parts_delays_a_return),
         TEST(a_commit_in_parts_waits_for_an_announced_return),
         TEST(a_deposed_leader_meets_the_level_of_its_script)};
