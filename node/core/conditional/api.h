@@ -76,8 +76,8 @@ bool leader_suits(const struct node *node, const struct request *request, uint32
 
 // A program waits for a silent owner's lock. Asks the leader to probe that owner meanwhile, so that
 // the program does not wait for it a second time there.
-void region_relay_warn(struct node *node, const struct request *program, uint64_t leader,
-                       uint64_t owner);
+void region_relay_warn(struct node *node, const struct request *program,
+                       const struct bucket_properties *properties, uint64_t leader, uint64_t owner);
 
 // ---- task.c -------------------------------------------------------------------------------------
 

@@ -14,7 +14,6 @@
 //      relayed     u64 owner, u8 enum report, the payload of the owner's answer
 #include "node/core/conditional/region_relay.h"
 
-#include "node/core/bucket/bucket.h"
 #include "node/core/conditional/api.h"
 #include "node/core/conditional/divided.h"
 #include "node/core/conditional/execute.h"
@@ -188,11 +187,10 @@ static void report_send(struct node *node, const struct path *path, enum report 
 }
 
 // At a weak level, only that owner may have the client's writes, so it gets both waits.
-void region_relay_warn(struct node *node, const struct request *program, uint64_t leader,
-                       uint64_t owner)
+void region_relay_warn(struct node *node, const struct request *program,
+                       const struct bucket_properties *properties, uint64_t leader, uint64_t owner)
 {
-    if (peer_has(node, leader, FEATURE_0_8) &&
-        !program_levels(node, program, bucket_last_known(node, program->bucket)).is_weak)
+    if (peer_has(node, leader, FEATURE_0_8) && !program_levels(node, program, properties).is_weak)
         report_send(node, &(struct path){.leader = leader, .owner = owner}, REPORT_LATE, NULL);
 }
 

@@ -69,7 +69,8 @@ static void region_probe(struct node *node, const struct region_lock *lock)
 {
     uint64_t owners[REPLICAS_MAX];
 
-    region_relay_warn(node, &lock->program, lock->leader, lock->first);
+    region_relay_warn(node, &lock->program, bucket_last_known(node, lock->program.bucket),
+                      lock->leader, lock->first);
     for (uint32_t rank = owners_list(node, lock->shard, owners); rank-- > 0;) {
         if (!member_is_remote(node, owners[rank]))
             coordinator_probe(node, owners[rank]);
