@@ -75,11 +75,14 @@ static bool is_overtaken(const struct port_conn *conn, struct port_write write)
     // After a stall, the kernel knows only when the last byte arrived. A client that kept sending
     // may have written again by then.
     uint64_t after_ms = arrived_ms < conn->left_ms ? arrived_ms : conn->left_ms;
+    bool is_only_suspect = order->other_suspect_ms <= after_ms;
 
     for (uint32_t i = 0; i < order->logs->count; i++) {
         const struct process_keys *process = &order->logs->processes[i];
+        bool is_own = process == order->own;
 
-        if (log_has(&process->writes, process == order->own, write, after_ms))
+        if (log_has(&process->writes, is_own, write, after_ms) ||
+            (!(is_own && is_only_suspect) && log_has(&process->suspects, is_own, write, after_ms)))
             return true;
     }
     return false;
@@ -90,6 +93,7 @@ __attribute__((noinline)) enum write_verdict port_conn_order_suspect(struct port
 {
     struct write_order *order = &conn->port->loop->order;
     uint64_t now_ms = conn->stream.hub->running_ms;
+    struct key_log *log = &order->own->suspects;
     uint32_t first = order->own->claims.count;
     bool can_drain = conn->claimed_ms && !port_conn_is_last_offer(conn);
     enum write_verdict verdict = port_conn_await_claims(conn, write);
@@ -98,7 +102,7 @@ __attribute__((noinline)) enum write_verdict port_conn_order_suspect(struct port
         return verdict;
     if ((can_drain && now_ms >= conn->claimed_ms + DRAIN_MS) ||
         !write_order_claim(order, write.keys, write.count, now_ms)) {
-        if (write.count >= KEY_LOG_REACH)
+        if (write.count >= order->own->claims.reach)
             return refuse(conn);
         if (!can_drain) // the claims of other connections fill the ring
             port_conn_follow(conn);
@@ -106,12 +110,14 @@ __attribute__((noinline)) enum write_verdict port_conn_order_suspect(struct port
         port_conn_cool(conn);
         return WRITE_WAITS;
     }
+    if (order->last_suspect != conn->number)
+        order->other_suspect_ms = log->entries[(log->count - 1) & log->mask].bound_ms;
+    order->last_suspect = conn->number;
     if (is_overtaken(conn, write)) {
         verdict = refuse(conn);
     } else {
         for (size_t i = 0; i < write.count && !conn->is_logged; i++)
-            key_log_add_once(&order->own->writes, write.keys[i], conn->stream.wait.arrived_ms,
-                             now_ms);
+            key_log_add_once(log, write.keys[i], conn->stream.wait.arrived_ms, now_ms);
         conn->is_logged = true;
         verdict = port_conn_await_claims(conn, write);
     }

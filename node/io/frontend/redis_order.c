@@ -54,7 +54,7 @@ static void members_add(const struct command *command, const struct resp_args *a
         at = 3 + args->count % 2;
     member.adds = command->flags & COMMAND_ADDS || command->start == sorted_zincrby ||
                   command->start == set_sadd;
-    for (; step && at < args->count; at += step) {
+    for (; at < args->count; at += step) {
         struct slice before = args->items[at - 1];
         bool is_option = before.size == 2 && isalpha(before.data[0]); // as in GT CH
 
@@ -71,6 +71,9 @@ static void keys_add(const struct session *session, const struct command *comman
     struct key_positions keys = command_key_positions(command, args);
     struct logged_key key = {1u << session->scope.database, 0, conn->number,
                              command->flags & COMMAND_ADDS};
+    // A large command or block logs whole keys, so that its members cannot fill a ring.
+    size_t members_max = conn->port->loop->order.own->claims.reach / 16;
+    bool logs_members = member_step(command) && out->size / sizeof key + args->count < members_max;
 
     if (!(command->flags & COMMAND_WRITES) ||
         (command->start == own_command && !word_is(args->items[1], "put") &&
@@ -84,11 +87,12 @@ static void keys_add(const struct session *session, const struct command *comman
         buffer_add(out, &key, sizeof key);
     for (uint32_t i = keys.first; i < keys.end; i += keys.step) {
         key.name = hash_64(args->items[i]);
-        key.adds |= member_step(command) > 0;
+        key.adds |= logs_members;
         if (port_conn_checks_permission(conn) && is_denied(session, key.bucket, args->items[i]))
             continue;
         buffer_add(out, &key, sizeof key);
-        members_add(command, args, key, out);
+        if (logs_members)
+            members_add(command, args, key, out);
     }
 }
 

@@ -33,8 +33,8 @@ struct board {
     struct board_slot slots[];  // by process number - 1
 };
 
-// Child processes inherit it. NULL: errno tells why.
-struct board *board_new(uint32_t count);
+// Child processes inherit it. For `memory`, see key_logs_new. NULL: errno tells why.
+struct board *board_new(uint32_t count, uint64_t memory);
 
 // Whether the process has started and its event loop has run within the last few seconds.
 bool board_is_serving(const struct board_slot *slot);

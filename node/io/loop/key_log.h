@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A ring of the keys that clients have written recently, for frontend/overtaken.c. One process
-// appends to it, and any process of the node can search it without a lock. Only the part that a
-// delayed write may still need uses memory.
+// appends to it, and any process of the node can search it without a lock.
 #ifndef NODE_IO_LOOP_KEY_LOG_H
 #define NODE_IO_LOOP_KEY_LOG_H
 
@@ -11,12 +10,11 @@
 #include <stdint.h>
 
 enum {
-    KEY_LOG_ENTRIES = 1 << 22,
-    KEY_LOG_CHUNK = 1 << 15, // entries whose memory is released together
+    KEY_LOG_ENTRIES_MIN = 1 << 16,
+    KEY_LOG_ENTRIES_MAX = 1 << 22,
     KEY_LOG_CHAINS = 1 << 15,
     KEY_LOG_DATABASES = 0xffff // all Redis databases
 };
-enum { KEY_LOG_REACH = KEY_LOG_ENTRIES - KEY_LOG_CHUNK }; // not about to be overwritten
 
 struct logged_key {
     uint32_t bucket; // a bit for each Redis database, or a hash above KEY_LOG_DATABASES
@@ -26,9 +24,9 @@ struct logged_key {
 };
 
 struct key_log {
-    _Atomic uint32_t count;       // of all entries so far; it wraps around
-    _Atomic uint32_t oldest;      // the position before which entries have been released
-    _Atomic uint64_t released_ms; // no released entry had a later time
+    _Atomic uint32_t count; // of all entries so far; it wraps around
+    uint32_t mask;          // the capacity, a power of two, minus 1
+    uint32_t reach;         // the number of entries that are not about to be overwritten
     // The position of each chain's newest entry. Increments have their own chains, so that one of a
     // hot key need not search all the others.
     _Atomic uint32_t heads[2][KEY_LOG_CHAINS + 1];
@@ -37,22 +35,24 @@ struct key_log {
         _Atomic uint32_t bucket, writer;
         _Atomic uint32_t back; // the distance to the previous entry of its chain; 0: none
         atomic_bool adds;
-    } entries[KEY_LOG_ENTRIES];
+    } * entries;
 };
 
 struct key_logs {
     _Atomic uint64_t claimers; // a bit for each process that has claims
     uint32_t count;
+    size_t size; // of the mapping, which ends with the entries
     struct process_keys {
         _Alignas(64) struct key_log writes; // with the time of their arrival
-        struct key_log claims;              // with the time at which they end
-        _Atomic uint64_t needed_ms;    // the process may still search for writes after this time
-        _Atomic uint64_t lease_end_ms; // when that need and the claims of a stopped process expire
+        struct key_log suspects; // the same, kept apart so that a batch cannot evict the others
+        struct key_log claims;   // with the time at which they end
+        _Atomic uint64_t lease_end_ms; // so that the claims of a stopped process expire
     } processes[];
 };
 
-// Child processes inherit the logs. Pages use memory only once they are needed. NULL: see errno.
-struct key_logs *key_logs_new(uint32_t processes);
+// Child processes inherit the logs. Those of one process take about 6% of `memory` bytes, unless
+// a ring would be below its minimum. Pages use memory only once they are needed. NULL: see errno.
+struct key_logs *key_logs_new(uint32_t processes, uint64_t memory);
 void key_logs_free(struct key_logs *logs);
 
 // Every search reads the chain of whole buckets, so no key shares it.
@@ -68,7 +68,7 @@ static inline void key_log_add(struct key_log *log, struct logged_key key, uint6
     _Atomic uint32_t *head = &log->heads[key.adds][key_log_chain(key.name)];
     uint32_t at = atomic_load_explicit(&log->count, memory_order_relaxed);
     uint32_t back = at - atomic_load_explicit(head, memory_order_relaxed);
-    struct key_log_entry *entry = &log->entries[at % KEY_LOG_ENTRIES];
+    struct key_log_entry *entry = &log->entries[at & log->mask];
 
     atomic_store_explicit(&entry->ms, ms, memory_order_relaxed);
     atomic_store_explicit(&entry->bound_ms, bound_ms, memory_order_relaxed);
@@ -100,6 +100,8 @@ struct write_order {
     uint32_t watchers;     // connections and other processes that need writes to be logged
     uint32_t last_number;  // of a connection
     uint32_t oldest_claim; // the position before which all claims have ended
+    uint32_t last_suspect; // the only writer in `suspects` after other_suspect_ms
+    uint64_t other_suspect_ms;
 };
 
 // Also ends the claims that a restarted process has left behind.
@@ -109,10 +111,7 @@ void write_order_init(struct write_order *order, struct key_logs *logs, uint32_t
 bool write_order_claim(struct write_order *order, const struct logged_key *keys, size_t count,
                        uint64_t now_ms);
 
-// Drops ended claims and renews the others. Call it after key_log_expire.
+// Drops ended claims and renews the others. Call it after key_log_expire, and a few times a second.
 void write_order_publish(struct write_order *order, uint64_t now_ms);
-
-// Also releases the entries that no process needs. Call it a few times a second.
-void write_order_sweep(struct write_order *order, uint64_t needed_ms, uint64_t now_ms);
 
 #endif

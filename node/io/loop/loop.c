@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "node/io/config/memory_shares.h"
 #include "node/io/config/settings.h"
 #include "node/io/loop/board.h"
 
@@ -290,24 +291,6 @@ static void tell_disk_full(struct loop *loop)
         log_info("the disk has free space again: puts are accepted");
 }
 
-// A time before the arrival of all input whose client has stopped sending. The margin covers a
-// login, and input that is still unread after a stall.
-static uint64_t oldest_delayed_ms(const struct hub *hub)
-{
-    enum { MARGIN_MS = TIMEOUT_MS_DEFAULT + 1000 };
-    uint64_t ms = hub->running_ms;
-    const struct stream *stream;
-
-    TAILQ_FOREACH(stream, &hub->all, entry) {
-        uint64_t arrived_ms = stream->wait.since_ms - stream->wait.front_ms;
-
-        if (stream->wait.is_measured && (stream->input.size || stream->wait.marks.size) &&
-            arrived_ms + MARGIN_MS / 2 < ms && stream_remote(stream) == REMOTE_ENDED)
-            ms = arrived_ms;
-    }
-    return ms > MARGIN_MS ? ms - MARGIN_MS : 0;
-}
-
 static void on_sweep(uv_timer_t *timer)
 {
     struct loop *loop = timer->data;
@@ -322,7 +305,7 @@ static void on_sweep(uv_timer_t *timer)
     loop->hub.now_ms = loop_now_us() / 1000;
     loop->memory.buffers.shortages += loop->turn.deferred.size > 0; // reads wait for memory
     hub_sweep(&loop->hub);
-    write_order_sweep(&loop->order, oldest_delayed_ms(&loop->hub), loop->hub.running_ms);
+    write_order_publish(&loop->order, loop->hub.running_ms);
     memory_trim(&loop->memory, loop->hub.now_ms);
     if (loop->on_sweep)
         loop->on_sweep(loop->data);
@@ -330,9 +313,11 @@ static void on_sweep(uv_timer_t *timer)
 
 // --- Beginning and end ---------------------------------------------------------------------------
 
-static void order_init(struct write_order *order, const struct processes *processes)
+static void order_init(struct write_order *order, const struct settings *settings)
 {
-    struct key_logs *logs = processes->board ? processes->board->key_logs : key_logs_new(1);
+    const struct processes *processes = &settings->processes;
+    struct key_logs *logs = processes->board ? processes->board->key_logs
+                                             : key_logs_new(1, memory_shares_backed(settings));
 
     check(logs);
     write_order_init(order, logs, processes->board ? processes->number - 1 : 0);
@@ -352,7 +337,7 @@ void loop_init(struct loop *loop, const struct settings *settings)
     err = uv_loop_init(&loop->uv);
     check(err == 0);
     hub_init(&loop->hub, &loop->uv, STREAM_READ_SIZE);
-    order_init(&loop->order, &settings->processes);
+    order_init(&loop->order, settings);
     memory_init(&loop->memory, &loop->hub, settings);
     loop->hub.pause_ms = TIMEOUT_MS_DEFAULT; // after which clients have given up
     loop->hub.shakes_max = HANDSHAKES_MAX;

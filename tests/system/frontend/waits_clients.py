@@ -588,14 +588,14 @@ class Logins(Waits):
 
     @repeated
     def test_unrelated_writes_do_not_overtake_a_slow_batch(self):
-        # This MSET lacks its last value, so it costs little.
+        # These commands lack their last value, so they cost little.
         mset = b"*200002\r\n$4\r\nMSET\r\n" + b"$1\r\nm\r\n" * 200001
+        hset = b"*80001\r\n$4\r\nHSET\r\n" + b"$1\r\nm\r\n" * 80000  # its fields would fill the log
         answered("redis", AUTH + LARGE_SET)
         old = behind_login("redis", b"GET k\r\n" * 100 + b"SET unrelated v\r\nSET shared old\r\n")
         half_close([old])
         answered("redis", AUTH + b"SET shared newer\r\n")
-        replies(send("redis", AUTH + mset))
-        time.sleep(3.5)  # the unread replies delay the batch for longer than any login could
+        replies(send("redis", AUTH + mset + hset))
         heard = rest(old)[-500:]
         return None if b"+OK" in heard and LATE in heard else heard
 

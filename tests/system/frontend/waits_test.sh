@@ -17,7 +17,7 @@ openssl req -x509 -newkey ed25519 -nodes -subj /CN=node -addext subjectAltName=I
     -keyout "$pem" -out "$pem" 2>/dev/null
 tls=(--tls offered --tls-ca "$pem" --tls-cert "$pem")
 node_start 1 "$QUORATE_BIN/quorate-node" --http 127.0.0.1:0 --redis 127.0.0.1:0 \
-    --in-flight-max 2 --buffers-max 8M --stall-timeout 10m "${tls[@]}"
+    --in-flight-max 2 --memory 128M --buffers-max 8M --stall-timeout 10m "${tls[@]}"
 node_start 2 "$QUORATE_BIN/quorate-node" --redis 127.0.0.1:0 "${tls[@]}"
 node_ready 1 2 || exit 1
 export QUORATE_ENDPOINTS=127.0.0.1:${node_clients[1]}

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-enum { KEYS = 70000 };
+enum { KEYS = 40000 };
 
 static struct loop loop = {.hub.running_ms = 1000};
 static struct port port = {.loop = &loop};
@@ -26,21 +26,24 @@ static struct port_conn suspect(uint32_t number)
 static enum write_verdict write_keys(struct port_conn *conn, size_t count)
 {
     static struct logged_key keys[KEYS];
+    static uint64_t name;
 
     for (size_t i = 0; i < count; i++)
-        keys[i] = (struct logged_key){1, (uint64_t)conn->number * KEYS + i, conn->number, false};
+        keys[i] = (struct logged_key){1, ++name, conn->number, false};
     return port_conn_order(conn, (struct port_write){keys, count});
 }
 
-static void a_large_write_runs_and_does_not_overtake_itself(void **state)
+static void a_batch_can_be_larger_than_the_rings(void **state)
 {
     struct port_conn conn = suspect(1);
 
     (void)state;
-    write_order_init(&loop.order, key_logs_new(1), 0);
-    assert_int_equal(write_keys(&conn, KEYS), WRITE_RUNS);
-    assert_int_equal(write_keys(&conn, KEYS), WRITE_RUNS);
-    assert_int_equal(loop.order.own->writes.count, KEYS); // a retry is not logged again
+    write_order_init(&loop.order, key_logs_new(1, 0), 0);
+    for (int i = 0; i < 3; i++) {
+        conn.is_logged = false;
+        assert_int_equal(write_keys(&conn, KEYS), WRITE_RUNS);
+        port_conn_unclaim(&conn);
+    }
     key_logs_free(loop.order.logs);
 }
 
@@ -49,9 +52,9 @@ static void a_write_waits_for_room_in_the_ring_of_claims(void **state)
     struct port_conn slow = suspect(1), next = suspect(2);
 
     (void)state;
-    write_order_init(&loop.order, key_logs_new(1), 0);
+    write_order_init(&loop.order, key_logs_new(1, 0), 0);
     assert_int_equal(write_keys(&slow, 1), WRITE_RUNS);
-    loop.order.own->claims.count = KEY_LOG_REACH - 1; // the later claims have ended
+    loop.order.own->claims.count = loop.order.own->claims.reach - 1; // the later claims have ended
     assert_int_equal(write_keys(&next, 1), WRITE_WAITS);
     assert_true(next.is_following && next.followed_ms);
     port_conn_unclaim(&slow);
@@ -62,7 +65,7 @@ static void a_write_waits_for_room_in_the_ring_of_claims(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_large_write_runs_and_does_not_overtake_itself),
+        cmocka_unit_test(a_batch_can_be_larger_than_the_rings),
         cmocka_unit_test(a_write_waits_for_room_in_the_ring_of_claims)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);

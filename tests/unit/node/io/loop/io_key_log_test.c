@@ -16,7 +16,7 @@ static bool has(const struct key_log *log, uint32_t bucket, uint64_t name, uint6
 
 static void only_later_writes_of_the_key_by_others_count(void **state)
 {
-    struct key_logs *logs = key_logs_new(1);
+    struct key_logs *logs = key_logs_new(1, 0);
     struct key_log *log = &logs->processes[0].writes;
 
     (void)state;
@@ -40,7 +40,7 @@ static void only_later_writes_of_the_key_by_others_count(void **state)
 
 static void a_whole_bucket_conflicts_with_its_keys(void **state)
 {
-    struct key_logs *logs = key_logs_new(1);
+    struct key_logs *logs = key_logs_new(1, 0);
     struct key_log *log = &logs->processes[0].writes;
 
     (void)state;
@@ -53,49 +53,45 @@ static void a_whole_bucket_conflicts_with_its_keys(void **state)
     key_logs_free(logs);
 }
 
-static void entries_stay_while_needed_and_are_never_missed(void **state)
+static void an_overwritten_entry_is_never_missed(void **state)
 {
-    enum { LAST = KEY_LOG_ENTRIES + 1000, NEEDED = LAST - 5 * KEY_LOG_CHUNK };
-    struct key_logs *logs = key_logs_new(2);
+    struct key_logs *logs = key_logs_new(1, 128 << 20);
     struct key_log *log = &logs->processes[0].writes;
-    struct write_order busy, waiting;
 
     (void)state;
-    write_order_init(&busy, logs, 0);
-    write_order_init(&waiting, logs, 1);
-    log->count = log->oldest = 0U - KEY_LOG_CHUNK;
-    for (uint32_t i = 1; i <= LAST; i++) {
+    log->count = UINT32_MAX - 1000;
+    for (uint32_t i = 1; i < 300000; i++) {
         key_log_add(log, (struct logged_key){PLAIN, i, 2, false}, i, i);
-        if (i % 4099 && i != LAST)
-            continue;
-        write_order_sweep(&waiting, 0, i);
-        write_order_sweep(&busy, i, i);
         assert_true(has(log, PLAIN, 1, 0));
-        assert_false(has(log, PLAIN, i + 1, i > 4000000 ? i - 4000000 : 0));
+        assert_false(has(log, PLAIN, i + 1, i > 130000 ? i - 130000 : 0));
     }
-    write_order_sweep(&waiting, NEEDED, LAST);
-    write_order_sweep(&busy, LAST, LAST);
-    assert_int_equal(log->entries[1000000].name, 0); // its page has been freed
-    assert_false(has(log, PLAIN, NEEDED, NEEDED));
-    for (uint32_t i = LAST; i > 997; i -= 997)
-        assert_true(has(log, PLAIN, i, i - 1));
-    write_order_sweep(&busy, LAST, LAST + 10000); // the other process has stopped
-    assert_true(has(log, PLAIN, NEEDED, NEEDED));
     key_logs_free(logs);
+}
+
+static void the_size_follows_the_memory(void **state)
+{
+    (void)state;
+    for (uint64_t mib = 1; mib <= 4096; mib *= 4) {
+        struct key_logs *logs = key_logs_new(2, mib << 20);
+        const struct key_log *last = &logs->processes[1].claims;
+
+        assert_in_range(logs->size / 2 >> 20, 8, mib < 128 ? 8 : mib / 16);
+        assert_ptr_equal(last->entries + last->mask + 1, (char *)logs + logs->size);
+        key_logs_free(logs);
+    }
 }
 
 static void a_long_claim_holds_only_its_own_key(void **state)
 {
-    struct key_logs *logs = key_logs_new(1);
+    struct key_logs *logs = key_logs_new(1, 0);
     struct write_order order = {.logs = logs, .own = logs->processes};
     struct key_log *log = &order.own->claims;
     struct logged_key slow = {PLAIN, 7, 2, false}, bulk = {PLAIN, 8, 3, false};
 
     (void)state;
     assert_true(write_order_claim(&order, &slow, 1, 10));
-    for (; log->count < 4 * KEY_LOG_CHUNK; bulk.name += 2)
-        assert_true(write_order_claim(&order, &bulk, 1, 10));
-    write_order_sweep(&order, 10, 10);
+    while (write_order_claim(&order, &bulk, 1, 10))
+        bulk.name += 2;
     assert_false(has(log, PLAIN, 9, 10));
     key_log_expire(log, bulk.writer, 0, 20); // its connection has closed
     assert_true(has(log, PLAIN, 8, 19));
@@ -106,7 +102,7 @@ static void a_long_claim_holds_only_its_own_key(void **state)
     assert_true(write_order_claim(&order, &slow, 1, 19));
     assert_false(has(log, PLAIN, 9, 19));
     key_log_expire(log, slow.writer, 0, 0);
-    write_order_sweep(&order, 20, 20);
+    write_order_publish(&order, 20);
     assert_false(logs->claimers);
     assert_true(write_order_claim(&order, &slow, 1, 20));
     write_order_init(&order, logs, 0); // a restart
@@ -120,7 +116,8 @@ int main(void)
         cmocka_unit_test(only_later_writes_of_the_key_by_others_count),
         cmocka_unit_test(a_whole_bucket_conflicts_with_its_keys),
         cmocka_unit_test(a_long_claim_holds_only_its_own_key),
-        cmocka_unit_test(entries_stay_while_needed_and_are_never_missed)};
+        cmocka_unit_test(an_overwritten_entry_is_never_missed),
+        cmocka_unit_test(the_size_follows_the_memory)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
