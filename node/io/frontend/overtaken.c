@@ -154,10 +154,9 @@ redis_record_order(struct port_conn *conn, const struct request *request)
 
 enum write_verdict port_conn_order_request(struct port_conn *conn, const struct request *request)
 {
-    bool is_stranger = !logins_trust(conn->port->logins, &conn->user);
     struct logged_key key;
 
-    if ((is_stranger || port_conn_checks_permission(conn)) && port_conn_is_denied(conn, request))
+    if (port_conn_is_denied(conn, request))
         return WRITE_RUNS;
     if (bucket_class_of(request->bucket)->has_kinds)
         return redis_record_order(conn, request);

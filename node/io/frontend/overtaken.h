@@ -30,13 +30,6 @@ static inline bool port_orders_writes(const struct port *port)
     return loop->order.watchers || loop->order.logs->claimers || hub_has_stalled(&loop->hub);
 }
 
-// Whether the front end must leave out the keys that the client may not write. With several
-// processes, a second check of every write would cost too much, so a user's denied write is logged.
-static inline bool port_conn_checks_permission(const struct port_conn *conn)
-{
-    return conn->is_suspect || conn->port->loop->order.logs->count == 1;
-}
-
 // The rare parts of port_conn_order.
 enum write_verdict port_conn_await_claims(struct port_conn *conn, struct port_write write);
 enum write_verdict port_conn_order_suspect(struct port_conn *conn, struct port_write write);

@@ -19,16 +19,19 @@ static_assert(KEY_LOG_DATABASES == (1 << SESSION_DATABASES) - 1, "each database 
 
 static bool is_denied(const struct session *session, uint32_t databases, struct slice name)
 {
+    const struct port_conn *conn = session->client;
     struct buffer key = {0};
     struct request request;
     bool denied = true;
 
+    if (!node_asks_who(conn->port->loop->turn.node))
+        return false;
     group_encode(name, (struct slice){0}, &key);
     request_init(&request, METHOD_PUT);
     request.key = buffer_slice(&key);
     for (; databases && denied; databases &= databases - 1) {
         request.bucket = database_bucket((uint8_t)__builtin_ctz(databases));
-        denied = port_conn_is_denied(session->client, &request);
+        denied = port_conn_is_denied(conn, &request);
     }
     buffer_done(&key);
     return denied;
@@ -88,7 +91,7 @@ static void keys_add(const struct session *session, const struct command *comman
     for (uint32_t i = keys.first; i < keys.end; i += keys.step) {
         key.name = hash_64(args->items[i]);
         key.adds |= logs_members;
-        if (port_conn_checks_permission(conn) && is_denied(session, key.bucket, args->items[i]))
+        if (is_denied(session, key.bucket, args->items[i]))
             continue;
         buffer_add(out, &key, sizeof key);
         if (logs_members)
@@ -139,11 +142,13 @@ enum write_verdict redis_order(struct session *session, const struct command *co
     conn->is_logged &= session->was_ordered;
     session->was_ordered = true;
     if (command->last != 1 || member_step(command) || session->has_queued_select ||
-        port_conn_checks_permission(conn))
+        conn->is_suspect)
         return order_any(session, command);
     key.name = hash_64(session->all->args.items[1]);
     key.bucket = 1u << session->scope.database;
     key.writer = conn->number;
     key.adds = command->flags & COMMAND_ADDS;
+    if (is_denied(session, key.bucket, session->all->args.items[1]))
+        return WRITE_RUNS;
     return port_conn_order(conn, (struct port_write){&key, 1});
 }

@@ -636,4 +636,29 @@ class Logins(Waits):
             link.close()
 
 
+class Denied(Waits):
+    @classmethod
+    def setUpClass(cls):
+        for user, permission in ("payments", "admin"), ("batch", "admin"), ("reader", "read"):
+            cli("user", "add", user)
+            cli("user", "grant", user, permission, "--all")
+        os.environ.update(QUORATE_USER="payments", QUORATE_PASSWORD="open-sesame")
+        cli("access", "on")
+
+    @repeated
+    def test_a_denied_write_does_not_overtake(self):
+        put = native("put", "last", "denied", "v", timeout_ms=30000)
+        redis = send("redis", b"AUTH reader open-sesame\r\n")
+        rpc = send("client", native("login", "reader", "open-sesame"))
+        for link in redis, rpc:
+            link.recv(4096)
+        links = [behind_login("redis", b"SET denied v\r\n"), behind_login("client", put)]
+        half_close(links)
+        redis.sendall(b"SET denied v\r\nDEL denied\r\n")
+        rpc.sendall(put)
+        for link in redis, rpc:
+            self.assertIn(b"lacks write permission", replies(link))
+        return [heard for heard in map(rest, links) if LATE in heard]
+
+
 unittest.main(argv=sys.argv[:1] + sys.argv[4:], warnings="ignore")
