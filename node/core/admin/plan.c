@@ -76,6 +76,7 @@ static void plan_fetched(struct node *node, const struct poll *poll, int err,
         int latest = object_latest(merged);
 
         plan_take(node, latest < 0 ? (struct slice){0} : merged->versions[latest].value);
+        staged->is_draft = false;
         staged->versions = merged->count;
         staged->token.size = 0;
         token_encode(slice_of_text(PLAN_BUCKET), slice_of_text(PLAN_KEY), &merged->rest,
@@ -237,7 +238,6 @@ static void plan_store(struct node *node, const struct origin *origin,
     struct derived_write derived = {.properties = &bucket_properties_default,
                                     .completed = plan_tell};
     struct request write = *request;
-    struct origin writer = *origin;
     struct buffer value = {0};
     struct key key;
 
@@ -247,15 +247,14 @@ static void plan_store(struct node *node, const struct origin *origin,
     write.key = slice_of_text(PLAN_KEY);
     derived.params.value = arena_copy(&node->arena, buffer_slice(&value));
     buffer_done(&value);
+    node->admin->staged.is_draft = true;
     plan_take(node, derived.params.value); // for the reply
     derived.params.has_token = true; // of the read just made: nothing staged meanwhile is lost
     derived.params.token = arena_copy(&node->arena, buffer_slice(&node->admin->staged.token));
     write.w = LEVEL_QUORUM;
     write.pw = 0;
     write.strict = true; // where the strict reads will find it
-    // A write that has to wait restarts the request, which must not build on the unwritten plan.
-    writer.has_read = false;
-    put_start_derived(node, &writer, &write, &key, &derived);
+    put_start_derived(node, origin, &write, &key, &derived);
 }
 
 // Stages the steps of the request after the others. A show only previews that.
@@ -429,7 +428,7 @@ void plan_request(struct node *node, const struct origin *origin, const struct r
     } else if (request->plan.action == PLAN_COMMIT && request->plan.steps.size &&
                !names_plan(request, &reviewed)) {
         plan_commit(node, origin, request, request->plan.steps, rng_u64(&node->rng) | 1);
-    } else if (origin->has_read) {
+    } else if (origin->has_read && !node->admin->staged.is_draft) {
         plan_step(node, origin, request);
     } else {
         again.has_read = true;

@@ -11,6 +11,7 @@ struct staged {
     struct buffer text; // steps
     struct buffer token;
     uint32_t versions; // more than one: two people have staged at once
+    bool is_draft;     // changed for a write, which may wait or fail; requests must read again
     uint64_t fetching; // operation that reads it; 0: none
 };
 

@@ -102,7 +102,8 @@ static void a_plan_step_that_waits_is_staged_once(void **state)
 {
     struct world *world = world_of(3, 3);
     struct world_reply reply;
-    struct request plan;
+    struct request plan, commit;
+    uint64_t ticket;
 
     (void)state;
     world_run(world, SECOND);
@@ -113,7 +114,12 @@ static void a_plan_step_that_waits_is_staged_once(void **state)
     request_init(&plan, METHOD_PLAN);
     plan.plan.action = PLAN_ADD;
     plan.plan.steps = slice_of_text("weight n2 50");
-    reply = world_wait(world, world_request(world, 0, &plan));
+    ticket = world_request(world, 0, &plan);
+    // A commit that shares the read of the plan must not take the unwritten step.
+    request_init(&commit, METHOD_PLAN);
+    commit.plan.action = PLAN_COMMIT;
+    assert_int_equal(world_wait(world, world_request(world, 0, &commit)).err, ERR_PRECONDITION);
+    reply = world_wait(world, ticket);
     assert_int_equal(reply.err, 0);
     assert_true(slice_is(reply.reply->cluster.steps, "weight n2 50\n"));
     world_free(world);
