@@ -28,6 +28,7 @@ static struct play {
     bool writes_conditionally;          // so does a native client, with a key of its own
     bool loses_applies;                 // from the leader to the third owner
     bool loses_decisions;               // on their way to the leader
+    bool delays_return;                 // the substitute gets no decisions, the third no reports
     int64_t increments, sum;            // of the returned totals
     uint32_t served, grants;            // by the leader: forwarded requests, and the lead
 } play;
@@ -52,6 +53,10 @@ static bool drops(void *data, uint32_t from, uint32_t to, const struct message *
         play.grants += message->kind == MESSAGE_SUCCESSION &&
                        message->payload.data[0] == (SUCCESSION_GRANT | SUCCESSION_STRICT);
     }
+    if (play.delays_return && message->kind == MESSAGE_SUCCESSION)
+        return to == play.clients[THIRD].node && message->payload.data[0] == SUCCESSION_SLOW;
+    if (play.delays_return && message->kind == MESSAGE_DECIDED)
+        return to == play.clients[SUBSTITUTE].node;
     if (message->kind == MESSAGE_DECIDED)
         return play.loses_decisions && to == play.clients[LEADER].node;
     return play.loses_applies && message->kind == MESSAGE_APPLY &&
@@ -321,6 +326,37 @@ static void a_write_that_waits_for_a_lock_borrows_the_lead_once(void **state)
     assert_int_equal(play.served, 2);
 }
 
+// The first put waits for a script's lock at the substitute, and the second arrives in its drain.
+static void a_write_that_waits_for_a_lock_is_not_overtaken(void **state)
+{
+    struct request put = put_of("$redis.0");
+
+    (void)state;
+    begin();
+    node_force_slow(leader(), UINT64_C(60000) * MS);
+    pass(4000);
+    command_send(SUBSTITUTE, SCRIPT);
+    pass(300);
+    play.delays_return = true;
+    command_send(SUBSTITUTE, "EVAL redis.call('get',KEYS[1]);"
+                             "return(redis.call('set',KEYS[1],0)) 1 x");
+    pass(30);
+    redis_cluster_ask(&play.cluster, play.clients[THIRD].node, &put);
+    node_force_slow(leader(), 0);
+    while (leader()->is_aside)
+        pass(STEP_MS);
+    pass(30);
+    assert_true(play.cluster.is_asking);
+    play.cluster.is_asking = false;
+    put.write.value = slice_of("\0001", 2);
+    redis_cluster_ask(&play.cluster, play.clients[THIRD].node, &put);
+    pass(30);
+    play.delays_return = false;
+    pass(1000);
+    command_send(THIRD, "INCR x"); // fails on the first value
+    finish();
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -331,6 +367,7 @@ int main(void)
         TEST(a_slow_handover_fails_no_request),
         TEST(a_queued_script_moves_to_the_substitute),
         TEST(a_write_that_waits_for_a_lock_borrows_the_lead_once),
+        TEST(a_write_that_waits_for_a_lock_is_not_overtaken),
         TEST(a_commit_in_parts_delays_a_return),
         TEST(a_commit_in_parts_waits_for_an_announced_return),
         TEST(a_deposed_leader_meets_the_level_of_its_script)};
