@@ -343,6 +343,7 @@ void resp_simple(struct resp_out out, const char *text)
 
 void resp_error(struct resp_out out, struct slice text)
 {
+    buffer_reserve(out.to, text.size + 3);
     buffer_add_u8(out.to, '-');
     buffer_add_slice(out.to, text);
     for (const char *line_end = "\r\n"; *line_end; line_end++) {

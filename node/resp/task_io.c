@@ -105,6 +105,20 @@ void say_log_in(struct task *task)
     say_error(task, "NOAUTH Authentication required.");
 }
 
+// An overloaded node sends more of these than of other replies, so it avoids printf.
+static void say_overloaded(struct task *task, struct slice why)
+{
+    static const char code[] = "TRYAGAIN ";
+    struct buffer text = {0};
+
+    buffer_reserve(&text, sizeof code + why.size);
+    buffer_add(&text, code, sizeof code - 1);
+    buffer_add_slice(&text, why);
+    resp_error(task_out(task), buffer_slice(&text));
+    buffer_done(&text);
+    task_done(task);
+}
+
 static void say_denied(struct task *task, struct slice why)
 {
     const struct session *session = task->session;
@@ -151,7 +165,7 @@ void say_failure(struct task *task, int err, struct slice why)
         say_denied(task, why);
         break;
     case ERR_OVERLOADED:
-        say_error(task, "TRYAGAIN %.*s", size, text);
+        say_overloaded(task, slice_of(text, (size_t)size));
         break;
     case ERR_DISK_FULL:
         say_error(task, "OOM %.*s", size, text);
