@@ -137,6 +137,7 @@ static void transition_split(struct node *node, struct transition *whole, uint32
         (void)transition_rival(node, half, whole->rivals[i].id);
     half->is_strict = whole->is_strict;
     whole->tenure = TENURE_NONE;
+    queue_sort_by_age(node, &whole->parked);
     queue_wake(node, &whole->parked, 0, NULL);
 }
 

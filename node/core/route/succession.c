@@ -69,6 +69,8 @@ static void tenure_set(struct node *node, struct transition *transition, enum te
 {
     transition->tenure = tenure;
     transition->parked_keys = 0;
+    if (transition->is_strict) // a write that has waited for a lock was parked behind later ones
+        queue_sort_by_age(node, &transition->parked);
     queue_wake(node, &transition->parked, 0, NULL);
 }
 
@@ -368,15 +370,6 @@ static bool runs_in_drain(const struct node *node, const struct transition *tran
            (node->is_aside && origin->claim && borrows_lead(node, transition, request));
 }
 
-// A request that has waited elsewhere, such as for a lock, is parked after later ones of its key.
-static void parked_sort_last(struct transition *transition)
-{
-    struct parked *last = (struct parked *)queue_last(&transition->parked);
-
-    queue_remove(&last->turn);
-    queue_insert_by_age(&transition->parked, &last->turn, &last->op);
-}
-
 bool succession_admit(struct node *node, const struct origin *origin, const struct request *request,
                       uint32_t shard)
 {
@@ -406,10 +399,8 @@ bool succession_admit(struct node *node, const struct origin *origin, const stru
     }
     waiting.has_read = false; // another leader may write meanwhile
     park_in(node, &waiting, request, &transition->parked);
-    if (transition->is_strict) {
+    if (transition->is_strict)
         transition->parked_keys |= key_bit(request);
-        parked_sort_last(transition);
-    }
     return false;
 }
 

@@ -3,6 +3,8 @@
 // afford one.
 #include "node/core/runtime/queue.h"
 
+#include <stdlib.h>
+
 // Inserts before `next`, or at the end if that is NULL.
 static void insert(struct wait_queue *queue, struct waiter *waiter, struct op *op,
                    struct waiter *next)
@@ -64,6 +66,37 @@ void queue_remove(struct waiter *waiter)
     else
         waiter->previous->next = waiter->next;
     *waiter = (struct waiter){0};
+}
+
+static int age_compare(const void *left, const void *right)
+{
+    const struct op *a = (*(struct waiter *const *)left)->op;
+    const struct op *b = (*(struct waiter *const *)right)->op;
+
+    if (a->started_us != b->started_us)
+        return a->started_us < b->started_us ? -1 : 1;
+    return (a->id > b->id) - (a->id < b->id);
+}
+
+void queue_sort_by_age(struct node *node, struct wait_queue *queue)
+{
+    struct waiter **all;
+    size_t count = 0;
+
+    for (struct waiter *at = queue->first; at; at = at->next)
+        count += 1;
+    if (count < 2)
+        return;
+    all = arena_alloc(&node->arena, count * sizeof(struct waiter *));
+    for (size_t i = 0; i < count; i++)
+        all[i] = i ? all[i - 1]->next : queue->first;
+    qsort(all, count, sizeof(struct waiter *), age_compare);
+    for (size_t i = 0; i < count; i++) {
+        struct op *op = all[i]->op;
+
+        queue_remove(all[i]);
+        queue_append(queue, all[i], op);
+    }
 }
 
 void op_wake(struct node *node, const struct op *op, int err, const char *text)

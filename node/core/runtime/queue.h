@@ -43,6 +43,9 @@ static inline struct op *queue_next(const struct waiter *waiter)
 // `text` if `err` is not 0. The text must last as long as the step.
 void op_wake(struct node *node, const struct op *op, int err, const char *text);
 
+// Puts the oldest operation first. Those of equal age are in the order of their creation.
+void queue_sort_by_age(struct node *node, struct wait_queue *queue);
+
 // Empties a queue of parked requests, and wakes them in order.
 void queue_wake(struct node *node, struct wait_queue *queue, int err, const char *text);
 
