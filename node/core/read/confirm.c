@@ -609,11 +609,15 @@ static void confirm_peer_gone(struct node *node, struct op *op, uint64_t peer)
         confirm_timed_out(node, op);
 }
 
-// Others are asked as well.
+// Others are asked as well. The owner's answer is then dropped, so its delay is noted here.
 static void confirm_look(struct node *node, struct op *op)
 {
-    ((struct confirming *)op)->is_late = true;
-    if (gets_finish(node, (struct confirming *)op, (struct slice){0}))
+    struct confirming *confirming = (struct confirming *)op;
+
+    if (op_age_us(node, op) >= SLOW_DELAY_US && !peer_is_slow(node, confirming->owner))
+        node->late_peer = confirming->owner;
+    confirming->is_late = true;
+    if (gets_finish(node, confirming, (struct slice){0}))
         op_end(node, op);
     else
         op_look_at(node, op, node->now_us + node->get_hedge.delay_us);

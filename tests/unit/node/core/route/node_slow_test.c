@@ -375,6 +375,19 @@ static void get(void *data, uint64_t node)
     ask((uint32_t)node, METHOD_GET, 0);
 }
 
+// The slow node coordinates nothing, and its answers arrive after the reads have ended.
+static void hedged_reads_reveal_a_slow_node(void **state)
+{
+    (void)state;
+    play.bucket = "plain";
+    begin();
+    node_at(play.other)->get_hedge.delay_us_min = UINT64_C(50) * MS;
+    repeat(get, play.other, 10, 500);
+    distance_set(play.leader, 200);
+    repeat(get, play.other, 10, 5000);
+    expect(SLOW_BY_NETWORK, false);
+}
+
 // One client overwrites a key and reads it at R=1, while the leader steps aside and returns. Writes
 // are late on the link between the leader and its substitute. A library chooses the owner itself.
 static void client_sees_its_writes(const char *bucket, int level, bool is_library)
@@ -625,6 +638,7 @@ int main(void)
         TEST(a_false_verdict_keeps_a_pipeline_in_order),
         TEST(a_pipeline_does_not_overtake_writes_to_the_old_leader),
         TEST(a_plain_pipeline_stays_in_order_although_the_leader_stays),
+        TEST(hedged_reads_reveal_a_slow_node),
         TEST(a_new_coordinator_has_the_forwarded_writes),
         TEST(a_library_that_moves_finds_its_writes),
         TEST(a_new_leader_shows_the_last_write_of_a_table),
