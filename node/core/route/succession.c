@@ -92,6 +92,8 @@ static bool is_awaited(const struct node *node, const struct rival *rival)
 {
     if (rival->consent == CONSENT_GIVEN || member_is_dead(node, rival->id))
         return false;
+    if (node_asks_who(node) && !member_is(node, rival->id))
+        return false; // it answers probes, but users_accept would drop its grant
     if (!node_reachable(node, rival->id))
         return node->is_restarting && node->now_us - node->started_us < PATIENCE_US;
     return peer_is_linked(node, rival->id) && !peer_is_stuck(node, rival->id) &&

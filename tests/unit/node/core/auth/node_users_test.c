@@ -4,6 +4,7 @@
 #include "node/data/status.h"
 #include "tests/lib/people.h"
 #include "tests/lib/query.h"
+#include "tests/lib/typed.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -184,6 +185,30 @@ static void a_non_member_gets_neither_secrets_nor_permissions(void **state)
     assert_int_not_equal(people_ask(world, 3, &put, itself).err, 0);
     get = query_get("other");
     assert_false(people_ask(world, 0, &get, people_user("root")).reply->kv.found);
+    world_free(world);
+}
+
+// The former owner still answers probes, but its grant of the lead would be dropped.
+static void a_new_leader_does_not_wait_for_a_node_that_has_left(void **state)
+{
+    struct world *world =
+        world_new(&(struct world_settings){.nodes = 4, .seed = 15, .delay_us_max = 500});
+    struct request add = typed_request(METHOD_ADD, "k", "");
+    uint32_t owners[REPLICAS_MAX], heir;
+    char step[] = "leave n1";
+
+    (void)state;
+    assert_int_equal(world_init(world, 1, 3), 0);
+    people_add(world);
+    query_owners(world, "k", owners);
+    heir = query_stranger(world, "k");
+    step[sizeof step - 2] = (char)('1' + owners[0]);
+    plan_run(world, step);
+    for (int i = 0; i < 600 && is_member(world, owners[0]); i++)
+        world_run(world, 100000);
+    assert_false(is_member(world, owners[0]));
+    add.timeout_ms = 500;
+    assert_int_equal(people_ask(world, heir, &add, people_user("root")).err, 0);
     world_free(world);
 }
 
@@ -456,6 +481,7 @@ int main(void)
         cmocka_unit_test(who_joins_never_serves_everybody),
         cmocka_unit_test(a_digest_switches_nothing_off),
         cmocka_unit_test(a_non_member_gets_neither_secrets_nor_permissions),
+        cmocka_unit_test(a_new_leader_does_not_wait_for_a_node_that_has_left),
         cmocka_unit_test(a_node_that_has_only_the_switch_denies_no_user),
         cmocka_unit_test(a_new_member_gets_the_users_with_the_topology),
         cmocka_unit_test(a_revoke_that_matches_nothing_lists_the_grants),
