@@ -737,13 +737,25 @@ void abandoned_named(struct node *node, uint64_t from, const struct message *mes
     }
 }
 
+// An owner whose disk is stalled is reachable, but anti-entropy cannot fetch its writes.
+static bool owners_can_sync(const struct node *node, uint32_t shard)
+{
+    uint64_t owners[REPLICAS_MAX];
+    uint32_t count = owners_list(node, shard, owners);
+
+    for (uint32_t rank = 0; rank < count; rank++) {
+        if (!node_reachable(node, owners[rank]) || disk_is_stalled(node, owners[rank]))
+            return false;
+    }
+    return true;
+}
+
 // Once the cluster has long been healthy, the put is on all owners or nowhere.
 static bool has_settled(struct node *node, struct abandoned *put)
 {
     if (!put->known_us)
         return false;
-    if (put->is_waiting ||
-        owners_reachable(node, key_shard(&put->key, node->topology->shards)) < replicas_count(node))
+    if (put->is_waiting || !owners_can_sync(node, key_shard(&put->key, node->topology->shards)))
         put->known_us = node->now_us;
     if (node->now_us - put->known_us < node->settings.repair_cool_down_us)
         return false;
