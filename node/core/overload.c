@@ -50,15 +50,13 @@ int admission_refusal(struct node *node, const struct origin *origin, const stru
         node->memory >= node->settings.memory_max) {
         if (reserve_admits(node, origin, request))
             return 0;
-        if (node->client_ops >= operations_max) {
-            pace_refused(&node->pace);
+        if (node->client_ops >= operations_max)
             *out_text = too_many;
-        } else {
+        else
             *out_text = arena_text(&node->arena,
                                    "%" PRIu32 " requests and %zu bytes are in flight on this node: "
                                    "nothing was done; retry with backoff",
                                    node->client_ops, node->memory);
-        }
         return ERR_OVERLOADED;
     }
     if (!pace_allows(&node->pace, node->now_us, busy_count(node, origin), request->timeout_ms) &&

@@ -272,21 +272,6 @@ static void an_exempt_request_does_not_tighten_admission(void **state)
     world_free(world);
 }
 
-static void a_refusal_at_the_fixed_limit_tightens_admission(void **state)
-{
-    struct world *world = world_of(3, 41);
-    struct node *node = world_node(world, 0)->turn.node;
-    struct request put = query_put("k", "value");
-
-    (void)state;
-    query_put_ok(world, 0, "k", "value");
-    node->settings.operations_max = 1;
-    (void)world_request(world, 0, &put);
-    assert_int_equal(query(world, 0, &put).err, ERR_OVERLOADED);
-    assert_int_not_equal(node->pace.caution, 0);
-    world_free(world);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -300,7 +285,6 @@ int main(void)
         cmocka_unit_test(a_scan_shows_all_and_waits_for_the_log),
         cmocka_unit_test(what_cannot_be_answered_in_time_is_refused),
         cmocka_unit_test(an_exempt_request_does_not_tighten_admission),
-        cmocka_unit_test(a_refusal_at_the_fixed_limit_tightens_admission),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
