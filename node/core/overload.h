@@ -12,8 +12,8 @@ struct origin;
 int admission_refusal(struct node *node, const struct origin *origin, const struct request *request,
                       const char **out_text);
 
-// The constant text of a reply that refuses a request because of the node's load, or NULL. Until its
-// next step, the node would also refuse every request of that client with the same bucket and
+// The constant text of a reply that refuses a request because of the node's load, or NULL. Until
+// its next step, the node would also refuse every request of that client with the same bucket and
 // timeout, unless it is smaller. The driver may refuse those itself, which costs much less.
 const char *overload_reason(const struct reply *reply);
 
