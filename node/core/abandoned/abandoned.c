@@ -26,6 +26,7 @@
 #include "node/core/abandoned/list.h"
 #include "node/core/abandoned/state.h"
 #include "node/core/conditional/api.h"
+#include "node/core/quorum/answer.h"
 #include "node/core/read/internal.h"
 #include "node/core/relay/lease.h"
 #include "node/core/runtime/disk_watch.h"
@@ -42,6 +43,7 @@
 enum {
     STEPS_MAX = 128,     // questions and reads in one upkeep
     WAIT_MS_MAX = 60000, // between two of them for a put that waits for its deadline
+    CENSUSES_MAX = 4,    // in one upkeep; each fetches a value from every owner
     SKEW_MS = 1000       // by which the coordinator's clock may be behind
 };
 
@@ -206,7 +208,7 @@ bool abandoned_is_read_by(const struct node *node, uint64_t op)
     const struct abandoned_list *list = node->abandoned->list;
 
     for (uint32_t i = 0; list && i < list->count; i++) {
-        if (list->puts[i]->read == op_id_of(op))
+        if (list->puts[i]->read == op_id_of(op) || list->puts[i]->census == op_id_of(op))
             return true;
     }
     return false;
@@ -234,31 +236,87 @@ void abandoned_named(struct node *node, uint64_t from, const struct message *mes
     }
 }
 
-// An owner whose disk is stalled is reachable, but anti-entropy cannot fetch its writes.
-static bool owners_can_sync(const struct node *node, uint32_t shard)
+// ---- forgetting a put ---------------------------------------------------------------------------
+
+// A census would miss a put that waits for a stalled disk, or that only a pending replica has.
+static bool owners_are_steady(const struct node *node, uint32_t shard)
 {
-    uint64_t owners[REPLICAS_MAX];
+    uint64_t owners[REPLICAS_MAX], heirs[REPLICAS_MAX];
     uint32_t count = owners_list(node, shard, owners);
 
     for (uint32_t rank = 0; rank < count; rank++) {
         if (!node_reachable(node, owners[rank]) || disk_is_stalled(node, owners[rank]))
             return false;
     }
-    return true;
+    return !heirs_list(node, shard, heirs);
 }
 
-// Once the cluster has long been healthy, the put is on all owners or nowhere.
-static bool has_settled(struct node *node, struct abandoned *put)
+// Once the cluster has long been healthy, only owners can have the put. Anti-entropy may still be
+// behind, so only a census shows which of them do.
+static bool has_cooled_down(struct node *node, struct abandoned *put)
 {
     if (!put->known_us)
         return false;
-    if (put->is_waiting || !owners_can_sync(node, key_shard(&put->key, node->topology->shards)))
+    if (put->is_waiting || !owners_are_steady(node, key_shard(&put->key, node->topology->shards)))
         put->known_us = node->now_us;
     if (node->now_us - put->known_us < node->settings.repair_cool_down_us)
         return false;
     repair_ask_all(node);
     return repair_all_well(node);
 }
+
+static bool all_have_seen(struct node *node, const struct poll *poll, struct dot dot)
+{
+    for (uint32_t rank = 0; rank < poll->owner_count; rank++) {
+        struct object object;
+
+        check(poll->answers[rank].state == ANSWER_OK);
+        answer_decode(node, &poll->answers[rank], &object);
+        if (!clock_contains(&object.rest, dot))
+            return false;
+    }
+    return true;
+}
+
+static void census_fetched(struct node *node, const struct poll *poll, int err,
+                           const struct object *merged)
+{
+    struct abandoned_list *list = node->abandoned->list;
+    const struct version *own;
+    struct abandoned *put;
+    uint32_t at = 0;
+
+    while (at < list->count && list->puts[at]->census != poll->op.id)
+        at += 1;
+    if (at == list->count || err || !repair_all_well(node))
+        return;
+    put = list->puts[at];
+    own = version_find(put, merged);
+    if (!own)
+        list_drop(list, at);
+    else if (!put->spread_us && all_have_seen(node, poll, own->dot))
+        put->spread_us = put->known_us = node->now_us;
+}
+
+// Restarts the cool-down, which therefore spaces the attempts. It may drop the put from the list.
+static void census_start(struct node *node, struct abandoned *put)
+{
+    struct key key = put->key;
+
+    key.shard = key_shard(&key, node->topology->shards);
+    put->known_us = node->now_us;
+    get_start_census(node, &key, census_fetched, &put->census);
+}
+
+// Commands that were in flight during the census may have missed the put, so it stays for another
+// cool-down. Later ones see it and need no help, which frees a key whose expiry keeps changing.
+static bool has_settled(const struct node *node, const struct abandoned *put)
+{
+    return put->spread_us && (!put->fate.stamp ||
+                              put->fate_us >= put->spread_us + node->settings.repair_cool_down_us);
+}
+
+// ---- upkeep -------------------------------------------------------------------------------------
 
 // Returns whether it has sent anything.
 static bool put_step(struct node *node, struct abandoned *put)
@@ -284,18 +342,22 @@ static bool put_step(struct node *node, struct abandoned *put)
 void abandoned_upkeep(struct node *node)
 {
     struct abandoned_list *list = node->abandoned->list;
-    uint32_t steps = 0;
+    uint32_t steps = 0, censuses = 0;
 
     if (!list || !node->topology)
         return;
     for (uint32_t left = list->count; left && list->count && steps < STEPS_MAX; left--) {
         uint32_t at = list->turn++ % list->count;
+        struct abandoned *put = list->puts[at];
+        bool is_cool = has_cooled_down(node, put);
 
-        if (has_settled(node, list->puts[at]))
+        if (is_cool && has_settled(node, put))
             list_drop(list, at);
+        else if (is_cool && censuses++ < CENSUSES_MAX)
+            census_start(node, put);
         else
-            steps += put_step(node, list->puts[at]);
-        if (steps && !has_spare_operations(node)) // even a busy node makes progress
+            steps += put_step(node, put);
+        if ((steps || censuses) && !has_spare_operations(node)) // even a busy node makes progress
             break;
     }
     list_save(node);

@@ -139,6 +139,7 @@ static bool fates_note(struct abandoned_list *list, const struct watch *watch,
             !(put->key.high == target->high ? target->effect.to_record : target->effect.to_others))
             continue;
         put->fate = (struct fate){watch->stamp, target->effect.deadline_ms};
+        put->fate_us = watch->op.started_us;
         put->position = UINT64_MAX;
         put->read = put->due_us = 0;
         put->is_waiting = false;

@@ -24,12 +24,15 @@ struct abandoned {
     // The rest is not stored, except for the names in the key.
     struct key key;
     uint64_t number;   // the order of the reports
-    uint64_t known_us; // when the coordinator answered; 0: it has yet to
+    uint64_t known_us; // when its cool-down began; 0: the coordinator has yet to answer
     uint64_t position; // of the log, at which its fate is durable; UINT64_MAX: not yet saved
     uint64_t due_us;
-    uint64_t read;    // the latest read since the fate was set
-    bool has_arrived; // in this region; until then, the reads do not cross the WAN
-    bool is_waiting;  // to be deleted at its fate's deadline
+    uint64_t read;      // the latest read since the fate was set
+    uint64_t census;    // the latest read from all owners
+    uint64_t spread_us; // when a census first found it on all of them; 0: none has
+    uint64_t fate_us;   // when the write that set its fate began
+    bool has_arrived;   // in this region; until then, the reads do not cross the WAN
+    bool is_waiting;    // to be deleted at its fate's deadline
     uint8_t names[];
 };
 

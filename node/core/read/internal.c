@@ -222,13 +222,14 @@ static void internal_fail(struct node *node, struct get *get, int err)
     get->internal.fetched(node, &get->poll, err, NULL);
 }
 
-// The answers have contexts without their versions, so a read repair would delete the key.
-static void clocks_reply(struct node *node, struct get *get)
+// Clock-only answers have contexts without their versions, so a read repair would delete the key.
+static void deliver_unrepaired(struct node *node, struct get *get)
 {
     struct object merged;
 
     (void)answers_merge(node, &get->poll, &merged);
-    merged.count = 0;
+    if (get->internal.is_clock_only)
+        merged.count = 0;
     get->internal.fetched(node, &get->poll, 0, &merged);
     poll_end(node, &get->poll);
 }
@@ -238,8 +239,10 @@ static const struct get_kind record_kind = {.deliver = internal_deliver,
                                             .ignores_expiry = true,
                                             .ask = internal_ask,
                                             .hedge = internal_hedge};
-static const struct get_kind clocks_kind = {
-    .complete = clocks_reply, .fail = internal_fail, .ask = internal_ask, .hedge = internal_hedge};
+static const struct get_kind clocks_kind = {.complete = deliver_unrepaired,
+                                            .fail = internal_fail,
+                                            .ask = internal_ask,
+                                            .hedge = internal_hedge};
 
 // Whether the region's majority depends on an owner that may be unable to reply, because it has
 // restarted or its disk is stalled.
@@ -274,6 +277,18 @@ void get_start_internal(struct node *node, const struct key *key, struct interna
     get->poll.levels[0] = read.is_local ? LEVEL_LOCAL : LEVEL_QUORUM;
     *out_id = get->poll.op.id;
     get_gather(node, get, quorum, 0);
+}
+
+void get_start_census(struct node *node, const struct key *key, get_fetched *fetched,
+                      uint64_t *out_id)
+{
+    static const struct get_kind kind = {.complete = deliver_unrepaired, .fail = internal_fail};
+    struct get *get = get_new(node, &kind, NULL, key, TIMEOUT_MS_DEFAULT);
+
+    get->internal = (struct internal_read){.fetched = fetched};
+    get->poll.levels[0] = LEVEL_ALL;
+    *out_id = get->poll.op.id;
+    get_gather(node, get, replicas_count(node), 0);
 }
 
 // ---- the read before a write --------------------------------------------------------------------

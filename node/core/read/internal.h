@@ -9,6 +9,10 @@
 void get_start_internal(struct node *node, const struct key *key, struct internal_read read,
                         uint64_t *out_id);
 
+// The same, but it fails unless every owner answers, and it repairs no replica.
+void get_start_census(struct node *node, const struct key *key, get_fetched *fetched,
+                      uint64_t *out_id);
+
 // A read on which a write of the same request rests: of owners only, whatever the request says. Of
 // the request's bytes it keeps bucket and key; there are no others.
 // `follow` gets what was read and the request, with the time that it has left and good for this
