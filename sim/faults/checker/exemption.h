@@ -69,6 +69,8 @@
       "a write is refused while its coordinator's queue for a checkpoint is full")                 \
     X(AWAITS_HANDOFF, "awaits-handoff", DESIGN,                                                    \
       "a request fails while a new owner of its shard awaits its data, or an absent node")         \
+    X(REDIS_DELETE_IN_DOUBT, "redis-delete-in-doubt", LEVEL,                                       \
+      "a strict delete is refused while one owner is down and another needs a shard transfer")     \
     X(ABANDONED_UNSAVED, "abandoned-unsaved", DESIGN,                                              \
       "an abandoned put stays after a crash, because a slow or full disk had not stored its fate")
 

@@ -35,10 +35,13 @@ enum incident {
     // A quorum can miss a write: a disk was restored, a hidden record reappeared, or
     // the lost disks were a whole quorum.
     INCIDENT_QUORUM_BROKEN = 1 << 18,
-    INCIDENT_TIME_UNSURE = 1 << 19 // host_time_is_unsure held during a request for the key
+    INCIDENT_TIME_UNSURE = 1 << 19, // host_time_is_unsure held during a request for the key
+    // During a Redis request for the key or a listing of the shard, one owner was down or stalled,
+    // and another lacked writes that only a full shard transfer could supply.
+    INCIDENT_WRITES_UNNAMED = 1 << 20
 };
 
-enum { INCIDENT_KINDS = 20, INCIDENT_SLOTS = 64, INCIDENT_NODES_MAX = 64 };
+enum { INCIDENT_KINDS = 21, INCIDENT_SLOTS = 64, INCIDENT_NODES_MAX = 64 };
 
 #define ALL_SLOTS UINT64_MAX
 

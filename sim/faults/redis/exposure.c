@@ -66,6 +66,32 @@ static unsigned incidents_seen(const struct sim *sim, const struct exposed_reque
     return kinds;
 }
 
+// A write that has left the dot log may be a delete of any key, which the absent owner still shows.
+static bool has_unnamed_writes(const struct sim *sim, const struct exposed_request *request)
+{
+    const struct node *client = host_node(sim, request->node);
+    const struct store *up[REPLICAS_MAX];
+    uint32_t shard, count = 0;
+
+    if (!client || !client->topology)
+        return false;
+    shard = (uint32_t)(request->hash % client->topology->shards);
+    for (uint32_t i = 0; i < sim_nodes(sim); i++) {
+        const struct node *node = host_node(sim, i);
+
+        if (node && !node_disk_is_stalled(node) && shard < store_shards(node->store) &&
+            owner_rank(client, shard, host_member(sim, i)->id) >= 0)
+            up[count++] = node->store;
+    }
+    for (uint32_t i = 0; i < count && count < replicas_count(client); i++) {
+        for (uint32_t k = 0; k < count; k++) {
+            if (!clock_covers(store_clock(up[i], shard), store_floor(up[k], shard)))
+                return true;
+        }
+    }
+    return false;
+}
+
 // Whether the client's node has lost the owner at some time during the request.
 static bool was_lost(const struct node *client, uint64_t owner, uint64_t since_us)
 {
@@ -131,10 +157,14 @@ static void exposure_note(const struct frontend *frontend, const struct exposed_
         program_note(sim, incidents, request, kinds);
     if (!incidents_any(incidents, INCIDENT_CLOCK_WRONG, ALL_SLOTS))
         kinds &= ~(unsigned)INCIDENT_TIME_UNSURE;
-    if (!request->slots)
+    if (request->slots)
+        kinds = kinds & INCIDENT_DISTURBED ? INCIDENT_LISTING_DISTURBED : 0;
+    if (has_unnamed_writes(sim, request))
+        kinds |= INCIDENT_WRITES_UNNAMED;
+    if (request->slots)
+        incidents_add(incidents, kinds, request->slots, sim_now_us(sim));
+    else
         incidents_add_key(incidents, kinds, request->hash, sim_now_us(sim));
-    else if (kinds & INCIDENT_DISTURBED)
-        incidents_add(incidents, INCIDENT_LISTING_DISTURBED, request->slots, sim_now_us(sim));
 }
 
 struct exposed_request redis_exposure_begin(const struct frontend *frontend, uint32_t node,

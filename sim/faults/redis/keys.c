@@ -181,7 +181,7 @@ static void judge_size(struct redis_run *run, const struct redis_op *read)
                     read->command, read->text, read->result.number, least, most);
 }
 
-static void hashes_find(struct redis_key *key, const struct incidents *incidents)
+void redis_keys_hash(struct redis_key *key, const struct incidents *incidents)
 {
     char name[16];
 
@@ -216,7 +216,7 @@ void redis_keys_judge(struct redis_run *run)
     for (uint32_t i = 0; i < run->target_count; i++) {
         struct redis_key *key = &run->targets[i].key;
 
-        hashes_find(key, verdict->incidents);
+        redis_keys_hash(key, verdict->incidents);
         key->is_led &= !table_find(&run->ports.leaderless, key->hash) && !has_plain_write(key);
         redis_check_truth(key, &run->rules, verdict);
         redis_check_order(key, verdict);

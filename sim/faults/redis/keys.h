@@ -17,6 +17,9 @@ const struct redis_row *redis_keys_choose_whole(struct redis_run *run, bool only
 // The n-th read that reveals a key's final state; NULL: there are no more.
 const struct redis_row *redis_keys_final_read(const struct redis_target *target, uint32_t n);
 
+// Sets the hashes under which the incidents of the key and its elements are recorded.
+void redis_keys_hash(struct redis_key *key, const struct incidents *incidents);
+
 // Checks the histories of all keys.
 void redis_keys_judge(struct redis_run *run);
 

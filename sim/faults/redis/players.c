@@ -92,6 +92,26 @@ static bool must_succeed(const struct redis_player *player)
                           : redis_is_steady(run, player->began);
 }
 
+// A flush has no key, and reads every shard.
+static bool is_delete_in_doubt(const struct redis_player *player,
+                               const struct redis_command *command, const struct redis_reply *reply)
+{
+    struct verdict *verdict = player->run->frontend->setup.verdict;
+
+    if (!redis_text_begins(reply->text, "CLUSTERDOWN an earlier delete"))
+        return false;
+    for (uint32_t i = 0; i < (command->pair ? command->count : INCIDENT_SLOTS); i++) {
+        struct redis_key *key = command->pair ? &command->pair[i].key : NULL;
+
+        if (key)
+            redis_keys_hash(key, verdict->incidents);
+        if (incidents_on_key(verdict->incidents, INCIDENT_WRITES_UNNAMED, key ? key->hash : i,
+                             player->began, redis_now_us(player->run)))
+            return verdict_exempts(verdict, EXEMPT_REDIS_DELETE_IN_DOUBT);
+    }
+    return false;
+}
+
 static uint32_t region_of(const struct sim *sim, uint32_t node)
 {
     uint32_t first = 0;
@@ -110,7 +130,8 @@ static enum redis_outcome conclude(struct redis_player *player, struct redis_com
     enum redis_outcome outcome = redis_reply_outcome(reply, &error);
     bool is_denied = command->row->form == FORM_DENIED && redis_text_begins(reply->text, "NOPERM");
 
-    if (outcome != OUTCOME_ANSWERED && !is_denied && must_succeed(player))
+    if (outcome != OUTCOME_ANSWERED && !is_denied && must_succeed(player) &&
+        !is_delete_in_doubt(player, command, reply))
         complain(player, command->ops[0].command, command->row->text, reply);
     player->has_failed |= outcome != OUTCOME_ANSWERED;
     for (struct redis_op *op = command->ops; op < command->ops + command->count; op++) {
