@@ -42,7 +42,7 @@ run() {
     exec qemu-aarch64 -L "$root" "$root/src/build/release/bin/$2" "${@:3}"
 }
 
-for seed in 1 2 3; do
+for seed in {1..10}; do
     replay=(quorate-sim check --replay "$seed" --no-trace --set seconds=2)
     expected=$(run native "${replay[@]}" | grep -Eow '[0-9a-f]{16}')
     run arm64 "${replay[@]}" | grep "$expected"

@@ -139,8 +139,9 @@ static void verdict_force(void *data, uint64_t draw)
     node = host_node(run->sim, (uint32_t)rng_below(&rng, sim_nodes(run->sim)));
     if (node)
         node_force_slow(node, rng_below(&rng, LENGTH_US_MAX));
+    draw = rng_u64(&rng); // compilers evaluate arguments in different orders
     sim_call(run->sim, sim_now_us(run->sim) + 1 + rng_below(&rng, GAP_US_MAX), verdict_force, run,
-             rng_u64(&rng));
+             draw);
 }
 
 static void phase_faults(struct running *run)

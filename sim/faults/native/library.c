@@ -143,12 +143,14 @@ static void tick(void *data, uint64_t client)
 {
     struct library *all = data;
     uint64_t nodes = all->sockets.frontend->nodes, some = nodes & rng_u64(&all->sockets.rng);
+    uint32_t key;
 
     if (!all->sockets.is_faulty || all->call_count >= FAULTY_CALLS_MAX)
         return;
     if (!all->clients[client].sockets || !draw(all, 60))
         sockets_reopen(&all->sockets, &all->clients[client], some ? some : nodes);
-    (void)call_start(all, client, draw(all, 2) ? METHOD_PUT : METHOD_GET, draw(all, KEYS));
+    key = draw(all, KEYS); // compilers evaluate arguments in different orders
+    (void)call_start(all, client, draw(all, 2) ? METHOD_PUT : METHOD_GET, key);
     sim_call(all->sim, sim_now_us(all->sim) + 1 + draw(all, 2 * PAUSE_US), tick, all, client);
 }
 
