@@ -218,7 +218,7 @@ event_link() {
 outage_begin() {
     local slot
     [ "$system" = quorate ] || bench_fail 'the event outage needs SYSTEMS=quorate'
-    slot=$(net_in c redis-cli -h 10.77.0.1 -p 7001 cluster keyslot outage:board)
+    slot=$(net_in c redis-cli -h 10.77.0.1 -p 7001 cluster keyslot "$prefix:board")
     absent=$(net_in c redis-cli -h 10.77.0.1 -p 7001 cluster nodes | awk -v slot="$slot" '{
         for (i = 9; i <= NF; i++)
             if ((ends = split($i, range, "-")) && range[1] <= slot && slot <= range[ends]) print substr($2, 9, 1)
@@ -240,13 +240,16 @@ event_plant() {
     )
 }
 
+declare -A repeats
 measure() {
     local log=$bench_dir/$system-$event.log options=() client seeds=10.77.0.1:7001,10.77.0.2:7001,10.77.0.3:7001
+    local prefix=$event${repeats[$system $event]:-} # the checkers need keys that no earlier event has written
+    repeats[$system $event]+=+
     step "$system: $event"
     [ "$system" != valkey ] || options=(-waitaof)
     [ "$event" != outage ] || outage_begin
     # shellcheck disable=SC2086
-    ip netns exec "${net_prefix}c" "$generator" "${options[@]}" -prefix "$event" -keys "$keys" -players "$players" \
+    ip netns exec "${net_prefix}c" "$generator" "${options[@]}" -prefix "$prefix" -keys "$keys" -players "$players" \
         -users $((rate * deadline)) -connections $((4 * rate * deadline)) -interval "${deadline}s" \
         -timeout "${deadline}s" "$seeds" $apps >"$bench_dir/lines" 2>"$log" &
     client=$! bench_pids+=("$!")
