@@ -136,8 +136,22 @@ static bool hedge_is_paid(struct node *node, const struct poll *poll)
     return credit_pays(node, &poll->op);
 }
 
+// The read may end before a late answer arrives, so its delay is noted now (route/delays.c).
+static void late_peer_note(struct node *node, const struct poll *poll)
+{
+    for (uint32_t rank = 0; rank < poll->answer_count; rank++) {
+        const struct answer *answer = &poll->answers[rank];
+
+        if (answer->state == ANSWER_WAITING && !answer->busy &&
+            answer->node != node->settings.self.id && !peer_is_slow(node, answer->node) &&
+            node->now_us - answer->asked_us >= SLOW_DELAY_US)
+            node->late_peer = answer->node;
+    }
+}
+
 void hedge_ask(struct node *node, struct get *get, uint32_t rank)
 {
+    late_peer_note(node, &get->poll);
     node->counts.hedges += 1;
     get->poll.answers[rank].hedge = true;
     trace(&get->poll, "hedge: no quorum after %" PRIu64 " us", op_age_us(node, &get->poll.op));

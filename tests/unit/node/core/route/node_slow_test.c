@@ -375,6 +375,12 @@ static void get(void *data, uint64_t node)
     ask((uint32_t)node, METHOD_GET, 0);
 }
 
+static void hash_read(void *data, uint64_t node)
+{
+    (void)data;
+    ask((uint32_t)node, METHOD_GROUP, 0);
+}
+
 // The slow node coordinates nothing, and its answers arrive after the reads have ended.
 static void hedged_reads_reveal_a_slow_node(void **state)
 {
@@ -386,6 +392,20 @@ static void hedged_reads_reveal_a_slow_node(void **state)
     distance_set(play.leader, 200);
     repeat(get, play.other, 10, 5000);
     expect(SLOW_BY_NETWORK, false);
+}
+
+static void hedged_reads_of_a_hash_reveal_it_too(void **state)
+{
+    uint32_t slow;
+
+    (void)state;
+    begin();
+    slow = (play.leader + 2) % 3;
+    node_at(play.other)->get_hedge.delay_us_min = UINT64_C(50) * MS;
+    repeat(hash_read, play.other, 10, 500);
+    distance_set(slow, 200);
+    repeat(hash_read, play.other, 10, 5000);
+    assert_int_equal(node_slow_reason(node_at(slow)), SLOW_BY_NETWORK);
 }
 
 // One client overwrites a key and reads it at R=1, while the leader steps aside and returns. Writes
@@ -639,6 +659,7 @@ int main(void)
         TEST(a_pipeline_does_not_overtake_writes_to_the_old_leader),
         TEST(a_plain_pipeline_stays_in_order_although_the_leader_stays),
         TEST(hedged_reads_reveal_a_slow_node),
+        TEST(hedged_reads_of_a_hash_reveal_it_too),
         TEST(a_new_coordinator_has_the_forwarded_writes),
         TEST(a_library_that_moves_finds_its_writes),
         TEST(a_new_leader_shows_the_last_write_of_a_table),
