@@ -551,16 +551,9 @@ static int begin(struct session *session, struct slice bytes, struct slice *rest
             return ERR_AGAIN;
     }
     if (session->all->orders_writes && rest && !session->is_stale &&
-        (command->flags & COMMAND_WRITES || command->start == connection_exec)) {
-        enum write_verdict verdict = session->all->calls->order(session, command);
-
-        if (verdict == WRITE_WAITS)
-            return ERR_AGAIN;
-        if (verdict == WRITE_REFUSED) {
-            session->is_stale = true;
-            command = unless_stale(session, command);
-        }
-    }
+        (command->flags & COMMAND_WRITES || command->start == connection_exec) &&
+        session->all->calls->order(session, command) == WRITE_WAITS)
+        return ERR_AGAIN;
     command = instead(session, command, bytes);
     filter = filter_of(command, args);
     // Only another block may be read while a block waits or runs.

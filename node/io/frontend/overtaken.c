@@ -4,7 +4,7 @@
 // One rule is right in both cases: a suspect write runs unless a later write of its key has been
 // admitted, and later writes wait while it runs.
 //
-//      a suspect write:   claim the key, then look for a later write   found: it is refused
+//      a suspect write:   claim the key, then look for a later write   found: see confirm.c
 //      any write:         log the key, then look for a claim           found: it waits
 //
 // Both sides publish before they look, so two processes never both proceed.
@@ -27,10 +27,11 @@ static bool log_has(const struct key_log *log, bool is_own, struct port_write wr
     return false;
 }
 
-static enum write_verdict refuse(struct port_conn *conn)
+static enum write_verdict confirm_first(struct port_conn *conn)
 {
-    port_conn_refuse_writes(conn);
-    return WRITE_REFUSED;
+    conn->end = END_CONFIRMING;
+    port_conn_follow(conn);
+    return WRITE_WAITS;
 }
 
 // ---- claims -------------------------------------------------------------------------------------
@@ -103,7 +104,7 @@ __attribute__((noinline)) enum write_verdict port_conn_order_suspect(struct port
     if ((can_drain && now_ms >= conn->claimed_ms + DRAIN_MS) ||
         !write_order_claim(order, write.keys, write.count, now_ms)) {
         if (write.count >= order->own->claims.reach)
-            return refuse(conn);
+            return confirm_first(conn);
         if (!can_drain) // the claims of other connections fill the ring
             port_conn_follow(conn);
         conn->is_following = true;
@@ -114,7 +115,7 @@ __attribute__((noinline)) enum write_verdict port_conn_order_suspect(struct port
         order->other_suspect_ms = log->entries[(log->count - 1) & log->mask].bound_ms;
     order->last_suspect = conn->number;
     if (is_overtaken(conn, write)) {
-        verdict = refuse(conn);
+        verdict = confirm_first(conn);
     } else {
         for (size_t i = 0; i < write.count && !conn->is_logged; i++)
             key_log_add_once(log, write.keys[i], conn->stream.wait.arrived_ms, now_ms);

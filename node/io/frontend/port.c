@@ -17,6 +17,7 @@ enum {
     PIECE_BYTES = 512,
     BRIEF_MS = 100, // well below the shortest client timeout that is safe
     PROXY_MS = 60,  // that a proxy may take to pass a close on, with a tick of the kernel's clock
+    ORPHANED_MS = TIMEOUT_MS_DEFAULT / 2, // after which a waiting write has its client confirmed
     COOL_MS = 50,
     RESUMED_MAX = 8,     // connections whose pause ends in one turn of the loop
     OVERDUE_MS_MAX = 250 // by which that limit may extend a pause
@@ -42,15 +43,16 @@ void port_conn_time_end(struct port_conn *conn)
     end = stream_end_time(&conn->stream);
     conn->left_ms = end.earliest_ms > conn->connected_ms + PROXY_MS ? end.earliest_ms - PROXY_MS
                                                                     : conn->connected_ms;
-    conn->is_brief = !conn->stream.tls && end.latest_ms < conn->connected_ms + BRIEF_MS &&
+    conn->ended_ms = end.latest_ms;
+    conn->is_batch = !conn->stream.tls && end.latest_ms < conn->connected_ms + BRIEF_MS &&
                      stream_end_delay_ms(&conn->stream) < PORT_BATCH_END_MS;
 }
 
-// The client of a brief batch has not timed out, so other writes of its keys are merely concurrent.
+// The client of a batch has not timed out, so other writes of its keys are merely concurrent.
 static void suspect(struct port_conn *conn)
 {
     port_conn_time_end(conn);
-    conn->is_suspect = !conn->is_brief;
+    conn->is_suspect = !conn->is_batch;
     watcher_update(conn);
 }
 
@@ -358,6 +360,24 @@ static bool reply_is_under_way(const struct port_conn *conn)
            (conn->port->listener.is_shared && conn->port->protocol->is_busy(conn));
 }
 
+// Returns whether the input must still wait. A confirmed client gets its whole default timeout.
+static bool awaits_confirmation(struct port_conn *conn)
+{
+    if (conn->end < END_CONFIRMING && port_conn_orphaned_ms(conn) >= ORPHANED_MS &&
+        port_conn_can_confirm(conn))
+        conn->end = END_CONFIRMING;
+    if (conn->end != END_CONFIRMING)
+        return false;
+    conn->end = port_conn_confirm(conn);
+    if (conn->end == END_HALF_CLOSED) {
+        conn->is_batch = true;
+        conn->is_suspect = false;
+        conn->served_ms = conn->stream.hub->running_ms;
+        watcher_update(conn);
+    }
+    return conn->end == END_CONFIRMING;
+}
+
 // Decides about input that has waited. A client that has closed its connection may have written
 // again through another, so its input waits further only for a reply that will tell a close from a
 // half-close. Returns whether the protocol may take the input now.
@@ -377,6 +397,11 @@ static bool delayed_input_admit(struct port_conn *conn)
             suspect(conn);
     }
     conn->was_held = conn->is_following = false;
+    if (!is_last && awaits_confirmation(conn)) {
+        port_conn_cool(conn);
+        stream_pause(stream);
+        return false;
+    }
     stream->is_stale |= conn->end == END_OVERTAKEN;
     if (is_last || (conn->end != END_SEEN && conn->end != END_PROBING))
         return true;
@@ -410,6 +435,8 @@ static size_t on_input(struct stream *stream, struct slice bytes)
         !(hub_has_stalled(stream->hub) && conn->port->listener.is_shared))
         return input_take(conn, bytes);
     taken = delayed_input_admit(conn) ? input_take(conn, bytes) : 0;
+    if (stream->finishing)
+        port_conn_release(conn);
     if (taken && conn->followed_ms) {
         conn->followed_ms = conn->is_following ? stream->hub->running_ms : 0;
         watcher_update(conn);
@@ -432,6 +459,9 @@ static void on_ended(struct stream *stream)
 {
     struct port_conn *conn = (struct port_conn *)stream;
 
+    if (conn->probes.withheld)
+        (void)stream_output(stream); // schedules a flush
+    port_conn_release(conn);
     if (!conn->port->protocol->is_busy(conn))
         stream_finish(stream);
 }
@@ -575,6 +605,7 @@ int port_open(struct port *port, const struct protocol *protocol, const struct s
     }
     port->protocol = protocol;
     port->calls = (struct stream_calls){.take = on_input,
+                                        .sending = confirm_on_sending,
                                         .sent = on_sent,
                                         .ended = on_ended,
                                         .closed = protocol->closed ? protocol->closed : on_closed};
@@ -594,8 +625,10 @@ bool port_is_idle(const struct port *port)
     const struct port_conn *conn;
 
     TAILQ_FOREACH(conn, &port->all, entry) {
-        if (port->protocol->is_busy(conn) ||
-            (!conn->stream.closing && stream_unsent(&conn->stream) > 0))
+        bool has_output =
+            stream_unsent(&conn->stream) || conn->probes.withheld || conn->end == END_CONFIRMING;
+
+        if (port->protocol->is_busy(conn) || (!conn->stream.closing && has_output))
             return false;
     }
     return true;

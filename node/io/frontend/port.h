@@ -22,7 +22,18 @@ enum port_end {
     END_SEEN,        // it has closed or half-closed its connection
     END_PROBING,     // its input waits until a reply has shown which
     END_HALF_CLOSED, // it has acknowledged that reply, so its pipeline finishes
-    END_OVERTAKEN    // it may have written again since, so its writes are refused
+    END_CONFIRMING,  // it may have written again since, so its input waits for confirm.c
+    END_OVERTAKEN    // the same, but it cannot be probed, so its writes are refused
+};
+
+enum { PORT_PROBES = 4 };
+
+// See confirm.c.
+struct port_probes {
+    uint64_t sent_ms;           // of the latest one; 0: none has been sent
+    uint8_t bytes[PORT_PROBES]; // the end of the latest reply
+    uint8_t withheld;           // the number of those bytes
+    uint8_t sent_early;         // bytes of the next reply that the client already has
 };
 
 struct port_conn {
@@ -38,12 +49,14 @@ struct port_conn {
     uint64_t served_ms;            // when a request last ended without a timeout or outage
     uint64_t departed_ms;          // when its client gave up; 0: it is not in port->departed
     uint64_t connected_ms;
-    uint64_t left_ms; // after which its client may have given up; 0: no end has been seen
+    uint64_t left_ms;  // after which its client may have given up; 0: no end has been seen
+    uint64_t ended_ms; // by which its client had stopped sending
     uint64_t
         followed_ms;     // since when its next write waits for another connection's; 0: it does not
     uint64_t claimed_ms; // since when it has claims (overtaken.c); 0: it has none
     uint32_t first_claim; // their position in the log
     uint32_t number;      // in this process; never 0
+    struct port_probes probes;
     enum port_end end;
     bool has_turn;
     bool was_held;     // since the last offer, for a login
@@ -51,7 +64,7 @@ struct port_conn {
     bool is_taking;    // the protocol's `take` is running
     bool is_admitted;  // see port_conn_admit
     bool is_refused;   // accepted beyond connections_max
-    bool is_brief;     // a batch that ended too soon after connecting to have timed out
+    bool is_batch;     // its client has stopped sending, and is known not to have given up
     bool is_suspect;   // see overtaken.c
     bool is_watcher;   // it counts in write_order.watchers
     bool is_logged;    // the write at the front of its input is in a key log
@@ -68,6 +81,11 @@ struct protocol {
     const char *clients; // "Redis clients"
     size_t size;         // of the protocol's connection struct
     size_t keep;         // see struct stream
+
+    // The first PORT_PROBES bytes of every reply. NULL: they vary.
+    const char *reply_start;
+    // For how long a client that has given up may leave its connection half-closed.
+    uint32_t linger_ms;
 
     // See struct stream_calls.
     size_t (*take)(struct stream *stream, struct slice bytes);
@@ -218,13 +236,6 @@ static inline uint64_t port_conn_orphaned_ms(const struct port_conn *conn)
     return conn->stream.hub->running_ms - since_ms;
 }
 
-// During `take`: refuses all further writes, so that a batch has no gap.
-static inline void port_conn_refuse_writes(struct port_conn *conn)
-{
-    conn->end = END_OVERTAKEN;
-    conn->stream.is_stale = true;
-}
-
 // Notes when the client stopped sending, before the acknowledgement of a reply hides that time.
 void port_conn_time_end(struct port_conn *conn);
 
@@ -238,6 +249,20 @@ static inline bool port_conn_lacks_memory(const struct port_conn *conn, size_t s
 
 // Allocates and charges the output buffer for a reply of about `size` bytes. False: no memory.
 bool port_conn_reserve(struct port_conn *conn, size_t size);
+
+// ---- clients that may still listen (confirm.c) --------------------------------------------------
+
+// Puts withheld bytes back into the output, without scheduling a flush.
+void port_conn_release(struct port_conn *conn);
+
+// Whether there are enough bytes to probe the client with.
+bool port_conn_can_confirm(const struct port_conn *conn);
+
+// Advances END_CONFIRMING on a connection that has not been reset, and returns the next state.
+enum port_end port_conn_confirm(struct port_conn *conn);
+
+// The `sending` of a client's stream.
+void confirm_on_sending(struct stream *stream);
 
 // ---- clients that have given up (departed.c) ----------------------------------------------------
 

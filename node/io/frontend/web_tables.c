@@ -352,14 +352,12 @@ static bool admits(void *asker, const struct buffer *items)
 
     if (web_order_admits_items(conn, items))
         return true;
-    if (conn->base.is_following && conn->call->change) { // its last attempt is audited
+    if (conn->call->change) { // its last attempt is audited
         audit_change_end(conn->call->change, NULL);
         conn->call->change = NULL;
     }
     conn->call->conn = NULL; // which discards its response
     conn->call = NULL;
-    if (!conn->base.is_following)
-        refuse(conn, THROTTLED, "UNAVAILABLE " STALE_REQUEST_TEXT);
     return false;
 }
 

@@ -224,6 +224,24 @@ def rest(link):
     return link.makefile("rb").read()
 
 
+def give_up(links):
+    """Closes half-closed links a little later, like ioredis. Returns which were still waiting."""
+    waiting = set(links)
+    for link in links:
+        link.recv(1)
+    while waiting and (ready := select.select(waiting, [], [], 0.7)[0]):
+        waiting -= {link for link in ready if not link.recv(MIB)}
+    for link in links:
+        link.close()
+    return [link in waiting for link in links]
+
+
+def was_probed(link):
+    """Reads a login's reply and one more. Each probe is a further segment (tcpi_data_segs_in)."""
+    rest(link)
+    return struct.unpack("152xI", link.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, 156))[0] > 5
+
+
 def repeated(test):
     """For a test that returns what was refused. A busy machine can make a write wait for so long
     that it is rightly refused, so one attempt without refusals suffices. Assertions always hold."""
@@ -310,7 +328,7 @@ def link_to(pid, port):
 
 class TwoProcesses(Closed):
     @repeated
-    def test_a_stall_refuses_only_overtaken_writes(self):
+    def test_a_stall_drops_only_overtaken_writes(self):
         cases = [(f"stalled{i}", *case, *(link_to(pid, case[0]) for pid in (NODE, NODE, PEER)))
                  for i, case in enumerate(self.CASES)]
         for key, port, write, *_ in cases:
@@ -323,17 +341,32 @@ class TwoProcesses(Closed):
                 old.sendall(write(key, "old"))
                 alone.sendall(write(key + "alone", "v"))
             half_close(link for case in cases for link in case[4:6])
-            for key, _, write, *_, new in cases:
+            for key, _, write, _, old, _, new in cases:
+                old.close()
                 new.sendall(write(key, "newer"))
         refused = []
-        for key, port, _, read, old, alone, new in cases:
-            rest(old)
+        time.sleep(0.6)  # for the probes
+        for key, port, _, read, _, alone, new in cases:
             if has_failed(heard := new.recv(4096) + replies(new)):
                 refused.append(heard)
             else:
                 self.assertIn(b"newer", answered(port, read(key)), key)
             refused += filter(has_failed, [rest(alone)])
         return refused
+
+    @repeated
+    def test_an_overtaken_write_runs_if_its_client_listens(self):
+        cases = [(f"listens{i}", *case, link_to(NODE, case[0]), link_to(PEER, case[0]))
+                 for i, case in enumerate(self.CASES[4:])]
+        with paused(NODE, 0.2):
+            for key, _, write, _, old, _ in cases:
+                old.sendall(write(key, "slow"))
+            half_close(case[4] for case in cases)
+            for key, _, write, *_, new in cases:
+                new.sendall(write(key, "other"))
+        return [heard for key, port, _, read, old, _ in cases
+                if not (heard := rest(old)).startswith(b"HTTP/1.1 20")
+                or b"slow" not in answered(port, read(key))]
 
     @repeated
     def test_a_client_that_sends_until_it_gives_up(self):
@@ -464,35 +497,37 @@ class Logins(Waits):
         with paused(NODE, 0):
             link = send("redis", b"AUTH proxied open-sesame\r\nSET proxied v\r\n")
             time.sleep(0.1)
+            began = time.monotonic()
             link.shutdown(socket.SHUT_WR)  # a proxy passes a close on like this
             again = send("redis", b"AUTH proxied open-sesame\r\nSET proxied newer\r\n")
         with again.makefile("rb") as lines:
             is_written = not has_failed(lines.readline() + lines.readline())
         replies(again)
-        link.makefile("rb").read()
-        if is_written:
+        give_up([link])
+        if is_written and time.monotonic() - began < 2.5:  # or it has listened for too long
             self.assertIn(b"newer",
                           answered("redis", b"AUTH proxied open-sesame\r\nGET proxied\r\n"))
 
     @repeated
-    def test_a_login_refuses_only_overtaken_writes(self):
+    def test_a_login_holds_only_overtaken_writes(self):
         answered("redis", AUTH + b"MSET free first gap first\r\n")
         split = send("redis", AUTH + b"MULTI\r\nSET split newer\r\n")
         split.recv(4096)
         running = [behind_login("redis", data) for data in (
             b"SET free a\r\nSET free b\r\n", b"INCR sum\r\n", b"SELECT 1\r\nSET plain v\r\n",
             b"MULTI\r\nGET plain\r\nSET unshared v\r\nEXEC\r\n")]
-        running.append(behind_login("client", native("put", "last", "free", "v")))
+        free, api = (behind_login("client", native("put", "last", key, "slow"))
+                     for key in ("free", "api"))
+        listening = behind_login("redis", b"APPEND heard 2\r\nGET heard\r\nQUIT\r\n")
         old = [behind_login("redis", data) for data in (
             b"SET plain old\r\nSET gap old\r\n", b"SET record old\r\n",
             b"SELECT 2\r\nMULTI\r\nSELECT 0\r\nMSET other old block old\r\nEXEC\r\n")]
-        old.append(behind_login("client", native("put", "last", "api", "old")))
         old.append(behind_login("redis", b"SET split old\r\n"))
         sending = behind_login("redis", b"SET sending old\r\n")
-        half_close(running + old)
+        half_close([*running, *old, free, api, listening])
         sending.send(b"PING\r\n", socket.MSG_MORE)
         sending.shutdown(socket.SHUT_WR)
-        answered("redis", AUTH + b"MSET plain newer block newer sending newer\r\nINCR sum\r\n")
+        answered("redis", AUTH + b"MSET plain 1 block 1 sending 1 heard 1\r\nINCR sum\r\n")
         split.sendall(b"EXEC\r\n")
         replies(split)
         answered("http", http("PUT /kv/last/api", b"newer", "payments"))
@@ -500,14 +535,15 @@ class Logins(Waits):
                      + native("delete", "$redis.0", "\x06record")))
         self.assertIn(b" 401 ", replies(send("http", http("PUT /kv/last/free", b"denied"))))
         is_timely = not select.select(running, [], [], 0)[0]  # no login has ended yet
-        refusals = [len(re.findall(LATE + b"|EXECABORT", rest(link)))
-                    for link in (*old, sending, *running)]
-        if not is_timely:
-            return "the later writes came after the logins"
-        self.assertEqual(refusals[:6], [2, 1, 1, 1, 1, 1])
+        held = give_up([*old, sending, *running]) + [was_probed(free), was_probed(api)]
+        heard = rest(listening)
+        if not is_timely or held != [True] * 5 + [False] * 5 + [True]:
+            return held
+        self.assertTrue(heard.endswith(b".\r\n:2\r\n$2\r\n12\r\n+OK\r\n"), heard)
+        self.assertIn(b"slow", answered("http", http("GET /kv/last/api", user="payments")))
         self.assertNotIn(b"old", answered(
-            "redis", AUTH + b"MGET plain gap record block sending\r\n"))
-        return any(refusals[6:]) and refusals
+            "redis", AUTH + b"MGET plain gap record block sending split\r\n"))
+        return None
 
     @repeated
     def test_only_writes_of_the_same_member_overtake(self):
@@ -522,8 +558,8 @@ class Logins(Waits):
         links = [behind_login("redis", data) for data in (b"".join(old[:5]), *old[5:])]
         half_close(links)
         answered("redis", AUTH + b"".join(new))
-        refused = [LATE in rest(link) for link in links]
-        return refused != [False] + [True] * len(harmful) and refused
+        held = give_up(links)
+        return held != [False] + [True] * len(harmful) and held
 
     @repeated
     def test_other_apis_wait_while_a_delayed_write_runs(self):
@@ -540,15 +576,20 @@ class Logins(Waits):
             time.sleep(0.15)
             heard = [ask(f"PUT /kv/last/{key}?w=1&timeout=200ms") for key in ("claimed", "other")]
             orphan = send("client", login + native("put", "last", "claimed", "orphan"))
-            half_close([orphan])
+            listening = send("http", http("PUT /kv/last/claimed", b"heard", "payments"))
+            half_close([orphan, listening])
             has_expired = LATE in rest(orphan)
+            time.sleep(0.2)
+            still_waits = listening.recv(4096) == b"HTTP"
+            listening.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+            listening.close()
             new = send("client", login + native("put", "last", "claimed", "newest"))
             first = new.recv(4096)
         rest(old)
         heard += [first + replies(new), ask("GET /kv/last/claimed")]
         is_right = (LATE in heard[0] and b" 204 " in heard[1] and heard[2].count(b"acks") == 1
                     and heard[3].endswith(b"newest"))
-        return None if is_right and has_expired else heard
+        return None if is_right and has_expired and still_waits else heard
 
     @repeated
     def test_a_write_that_arrives_with_its_tls_close_waits(self):
@@ -596,8 +637,9 @@ class Logins(Waits):
         half_close([old])
         answered("redis", AUTH + b"SET shared newer\r\n")
         replies(send("redis", AUTH + mset + hset))
-        heard = rest(old)[-500:]
-        return None if b"+OK" in heard and LATE in heard else heard
+        held = give_up([old])
+        heard = answered("redis", AUTH + b"MGET unrelated shared\r\n")
+        return None if held == [True] and heard.endswith(b"v\r\n$5\r\nnewer\r\n") else heard
 
     def test_each_password_is_hashed_once(self):
         def ticks():
@@ -658,7 +700,7 @@ class Denied(Waits):
         rpc.sendall(put)
         for link in redis, rpc:
             self.assertIn(b"lacks write permission", replies(link))
-        return [heard for heard in map(rest, links) if LATE in heard]
+        return list(filter(was_probed, links))
 
 
 unittest.main(argv=sys.argv[:1] + sys.argv[4:], warnings="ignore")
