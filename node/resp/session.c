@@ -162,6 +162,30 @@ bool session_is_writing(const struct session *session, const struct command *com
     return false;
 }
 
+void write_summary_add(struct write_summary *summary, const struct session *session)
+{
+    if (session->multi == MULTI_RUNS)
+        filter_join(&summary->several, &session->queued_writes);
+    for (uint32_t i = 0; i < session->count; i++) {
+        const struct task *task = task_nth(session, i);
+        uint64_t only = task->filter.only;
+
+        if (task->is_done || !(task->command->flags & COMMAND_WRITES))
+            continue;
+        filter_join(only ? &summary->all : &summary->several, &task->filter);
+        summary->only[only / 64 % WRITE_SUMMARY_WORDS] |= (uint64_t)1 << only % 64;
+    }
+    filter_join(&summary->all, &summary->several);
+}
+
+bool write_summary_meets(const struct write_summary *summary, const struct filter *filter)
+{
+    if (!filter->only)
+        return filters_meet(&summary->all, filter);
+    return filters_meet(&summary->several, filter) ||
+           summary->only[filter->only / 64 % WRITE_SUMMARY_WORDS] >> filter->only % 64 & 1;
+}
+
 bool session_has_write(const struct session *session)
 {
     for (uint32_t i = 0; i < session->count; i++) {
