@@ -9,10 +9,13 @@
 // then the writes in that offer.
 #include "node/core/prune/horizon.h"
 
+#include "node/core/repair/api.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/shard/copies.h"
 #include "node/core/time/api.h"
+#include "node/data/counter.h"
+#include "node/data/expiry/lifetime.h"
 #include "node/data/region.h"
 
 enum { ROUND_US = 1000000 }; // between the starts of rounds, at least
@@ -101,4 +104,49 @@ void horizons_advance(struct node *node)
             horizon_continue(node, own);
         store_limit_sweep(node->store, shard, EXPIRY_RENEWABLE, own->horizon->reached_ms);
     }
+}
+
+// A restart or a change of owners resets the horizon, so the item's own versions count as well.
+static bool may_have_swept(const struct node *node, const struct key *key,
+                           const struct object *item, const struct version *sum)
+{
+    const struct own_copy *own = own_copy_find(node, key->shard);
+
+    for (const struct version *at = item->versions; at < item->versions + item->count; at++) {
+        if (clock_contains(store_clock(node->store, key->shard), at->dot) &&
+            version_over(node, key, item, at))
+            return true;
+    }
+    return own && own->horizon &&
+           (sum->stamp >> STAMP_LOGICAL_BITS) + STORE_LOCKABLE_DELAY_MS < own->horizon->reached_ms;
+}
+
+// A late renewal keeps the value alive at other replicas, so the sweep must not spread to them.
+static bool is_renewed(const struct node *node, const struct key *key, const struct object *item)
+{
+    for (const struct version *at = item->versions; at < item->versions + item->count; at++) {
+        if (version_is_renewal(at) && !version_is_reset(at) && !version_over(node, key, item, at))
+            return true;
+    }
+    return false;
+}
+
+bool horizon_item_is_late(struct node *node, const struct key *key, const struct object *item)
+{
+    struct store_view own;
+
+    if (!bucket_is_typed(key->bucket) || record_is_member(key->bucket, key->key))
+        return false;
+    for (uint32_t i = 0; i < item->count; i++) {
+        const struct version *sum = &item->versions[i];
+
+        if (version_is_series(sum) && deadline_outlasts(sum->expires_ms, node->expiry_ms) &&
+            !clock_contains(store_clock(node->store, key->shard), sum->dot) &&
+            may_have_swept(node, key, item, sum))
+            return owner_is_self(node, key->shard) && store_is_born(node->store, key->shard) &&
+                   !is_renewed(node, key, item) &&
+                   !store_read(node->store, key, &node->arena, &own) &&
+                   !object_has_value(&own.object);
+    }
+    return false;
 }

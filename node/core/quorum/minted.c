@@ -139,20 +139,22 @@ int minted_delete(struct node *node, const struct key *key, const struct clock *
     return err;
 }
 
-int minted_state(struct node *node, const struct key *key)
+int minted_replicate(struct node *node, const struct key *key)
 {
     struct store_view own;
     struct object seen, copy;
-    int err;
+    int err = store_read(node->store, key, &node->arena, &own);
 
-    if (!mints(node, key->shard))
-        return 0;
-    err = store_read(node->store, key, &node->arena, &own);
     if (err)
         return err;
     seen = object_seen(node, key->shard, &own.object);
     object_copy(&node->arena, &seen, &copy);
     return state_write(node, key, &copy, &own.object.rest);
+}
+
+int minted_state(struct node *node, const struct key *key)
+{
+    return mints(node, key->shard) ? minted_replicate(node, key) : 0;
 }
 
 // Answers that have seen exactly what this replica has seen restore the record as it was. If they

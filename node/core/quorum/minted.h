@@ -14,6 +14,9 @@ int minted_repair(struct node *node, const struct key *key, const struct delta *
 // Errors are those of store_read and store_apply.
 int minted_state(struct node *node, const struct key *key);
 
+// The same, even without a change feed. This node must be an owner with a complete replica.
+int minted_replicate(struct node *node, const struct key *key);
+
 // store_rebuild, followed by minted_state if the object may differ from the corrupt record.
 int minted_rebuild(struct node *node, const struct key *key, const struct object *object);
 

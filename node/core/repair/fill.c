@@ -16,6 +16,7 @@
 // fill from each other, and a copy whose sources are lost is not locked out.
 #include "node/core/repair/fill.h"
 
+#include "node/core/quorum/minted.h"
 #include "node/core/repair/api.h"
 #include "node/core/repair/gaps.h"
 #include "node/core/repair/stall.h"
@@ -259,6 +260,7 @@ static int item_take(struct taking *taking, struct page_item *item)
                                   .item = &stored,
                                   .dots = &item->dots};
     struct key key;
+    bool is_late;
     int err = page_item_key(node, taking->page->shard, item, &key);
 
     if (err)
@@ -266,9 +268,12 @@ static int item_take(struct taking *taking, struct page_item *item)
     memcpy(stored.tree_key, item->tree_key, TREE_KEY_SIZE);
     for (uint32_t i = 0; i < stored.object.count; i++)
         node_see_stamp(node, stored.object.versions[i].stamp);
+    is_late = node->repair->hooks.item_is_late(node, &key, &item->object);
     do {
         err = store_fill_item(node->store, &filled, &taking->position);
     } while (step_again(taking, err));
+    if (!err && is_late)
+        (void)minted_replicate(node, &key);
     return err == ERR_COLLISION ? 0 : err;
 }
 
