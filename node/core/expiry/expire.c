@@ -203,11 +203,40 @@ static bool lifetime_write(struct node *node, const struct origin *origin,
     return true;
 }
 
+static bool has_deadline(const struct object *object)
+{
+    for (uint32_t i = 0; i < object->count; i++) {
+        const struct version *version = &object->versions[i];
+
+        if (!version_is_renewal(version) && version_deadline(object, version))
+            return true;
+    }
+    return false;
+}
+
+// A majority of owners that misses a renewal sweeps the string (prune/horizon.c). At majority
+// levels, PW therefore defaults to a quorum, which the preceding read has needed as well.
+static int renewal_pw(const struct node *node, const struct request *request,
+                      const struct bucket_properties *properties)
+{
+    uint32_t replicas = replicas_count(node);
+    int quorum = level_resolve(LEVEL_QUORUM, replicas);
+    int w = level_pick(request->w, properties->w, LEVEL_QUORUM);
+    int r = level_pick(request->r, request->write.follows_read ? properties->r : LEVEL_DEFAULT,
+                       LEVEL_QUORUM);
+
+    if (level_resolve(r, replicas) < quorum || level_resolve(w, replicas) < quorum ||
+        (r == LEVEL_LOCAL && w != LEVEL_LOCAL) || level_resolve(properties->pw, replicas) >= quorum)
+        return properties->pw;
+    return LEVEL_QUORUM;
+}
+
 // Returns false if the key has no value.
 static bool renewal_write(struct node *node, const struct origin *origin,
                           const struct request *request, const struct key *key,
                           struct derived_write write)
 {
+    struct bucket_properties properties = *write.properties;
     struct lifetime lifetime;
     struct typed_view view;
     struct object left;
@@ -219,6 +248,9 @@ static bool renewal_write(struct node *node, const struct origin *origin,
     typed_view(left.versions, left.count, &view);
     if (view.kind == TYPED_NOTHING)
         return false;
+    if (!record_is_member(key->bucket, key->key) && has_deadline(&left))
+        properties.pw = renewal_pw(node, request, &properties);
+    write.properties = &properties;
     write.prolonged = NULL;
     write.renewed = &left;
     write.params = renewal_params(node, request, key, &left.rest);
