@@ -37,7 +37,7 @@ void convergence_new(struct node *node)
     repair_new(node, (struct repair_hooks){.promised_term = acceptor_promised,
                                            .has_open_write = leftover_needs_reset,
                                            .offering = adopt_look,
-                                           .item_is_late = horizon_item_is_late,
+                                           .admit = horizon_admit,
                                            .found_corrupt = rebuild_start,
                                            .passed_corrupt = rebuilds_claim_more,
                                            .takes_page = broken_answered});

@@ -632,12 +632,12 @@ uint32_t store_sweep(struct store *store, uint64_t wall_ms, uint32_t items_max);
 // would otherwise take some members for deleted, and still find the others.
 enum { STORE_LOCKABLE_DELAY_MS = 2000 };
 
-// In a shard with a horizon, the sweep only reports expired members of sets and hashes, and expiry
-// registers without members. The list is valid until the next store_sweep.
+// In a shard with a horizon, the sweep only reports expired members of sets and hashes, unused
+// expiry registers, and counters whose removal needs a dot. Valid until the next store_sweep.
 struct store_lapsed {
     struct key key;       // the first such record of its group
     uint32_t records;     // of the group from there on; 0: it has unneeded resets (counter.h)
-    uint64_t deadline_ms; // of that record
+    uint64_t deadline_ms; // of that record; for a counter, the time up to which to sweep it
     size_t bytes;         // of their values
     struct store_lapsed *next;
 };

@@ -149,6 +149,11 @@ uint32_t reap_start(struct node *node)
         struct range range = {.items_max = at->records + 1, .lists_gone = true};
         struct key before = {.low = at->key.low, .high = at->key.high - 1};
 
+        if (at->records && group_kind_of(at->key.key) == GROUP_TEXT) { // see prune/horizon.c
+            records += node_serves(node, at->key.shard) &&
+                       minted_sweep(node, &at->key, at->deadline_ms) == 0;
+            continue;
+        }
         if (!may_reap(node, at))
             continue;
         if (!at->records) {

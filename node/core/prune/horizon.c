@@ -7,12 +7,23 @@
 // Rounds run only while records wait for the sweep. A round notes the time, and then awaits from
 // each reachable replica a reply to a ping, which flushes older messages, then a new offer, and
 // then the writes in that offer.
+//
+// The horizon does not wait for a minority of owners or for unreachable fallback nodes, so their
+// writes can arrive after the sweep. The versions of a record affect each other's deadlines, and a
+// replica that gets such a write before its sweep can reach another result. Two rules give that
+// difference a dot, so that ordinary replication settles it:
+//
+// - A replica that may have swept before the write replicates its result (horizon_admit).
+// - A replica that expires a sum by the deadline of a concurrent version replicates that removal
+//   (store/write/sweep.c).
 #include "node/core/prune/horizon.h"
 
+#include "node/core/quorum/minted.h"
 #include "node/core/repair/api.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/shard/copies.h"
+#include "node/core/shard/table.h"
 #include "node/core/time/api.h"
 #include "node/data/counter.h"
 #include "node/data/expiry/lifetime.h"
@@ -24,7 +35,20 @@ struct horizon {
     uint64_t reached_ms; // this replica has the writes that were acknowledged before
     uint64_t next_ms;    // the time that the current round is to prove; 0: no round
     uint64_t begun_us;   // of the last round
+    uint64_t swept_ms;   // no sweep of this data has used a later horizon, even before a restart
 };
+
+// After a change of owners or a full transfer, the data may have been swept up to the present.
+static struct horizon *horizon_of(struct node *node, struct own_copy *own)
+{
+    if (!own->horizon) {
+        own->horizon = memory_new(sizeof *own->horizon);
+        own->horizon->swept_ms = node->replicas->entered ? 0 : clocks_mark_at_start(node);
+    }
+    if (!own->horizon->swept_ms || !store_is_born(node->store, own->shard))
+        own->horizon->swept_ms = node->wall_ms;
+    return own->horizon;
+}
 
 static void peer_advance(struct node *node, const struct own_copy *own, struct peer_copy *other)
 {
@@ -80,6 +104,9 @@ static void horizon_continue(struct node *node, struct own_copy *own)
     if (!unheard_have_quorum(node, own))
         own->horizon->reached_ms = own->horizon->next_ms;
     own->horizon->next_ms = 0;
+    if (own->horizon->swept_ms < own->horizon->reached_ms)
+        own->horizon->swept_ms = own->horizon->reached_ms;
+    clocks_mark(node, own->horizon->reached_ms);
 }
 
 void horizons_advance(struct node *node)
@@ -88,65 +115,116 @@ void horizons_advance(struct node *node)
 
     for (uint32_t shard = 0; shard < store_shards(node->store); shard++) {
         struct own_copy *own = is_ready ? own_copy_find(node, shard) : NULL;
+        struct horizon *horizon = own ? horizon_of(node, own) : NULL;
         bool serves;
 
         store_limit_sweep(node->store, shard, EXPIRY_RENEWABLE, 0);
         if (!own || !store_has_expired(node->store, shard, EXPIRY_RENEWABLE, node->expiry_ms))
             continue;
-        if (!own->horizon)
-            own->horizon = memory_new(sizeof *own->horizon);
         serves = node_serves(node, shard);
-        if (!serves || own->horizon->reached_ms > node->expiry_ms) // or the time was set back
-            own->horizon->reached_ms = own->horizon->next_ms = 0;
-        if (serves && !own->horizon->next_ms && node->now_us >= own->horizon->begun_us + ROUND_US)
+        if (!serves || horizon->reached_ms > node->expiry_ms) // or the time was set back
+            horizon->reached_ms = horizon->next_ms = 0;
+        if (serves && !horizon->next_ms && node->now_us >= horizon->begun_us + ROUND_US)
             horizon_begin(node, own);
-        if (own->horizon->next_ms)
+        if (horizon->next_ms)
             horizon_continue(node, own);
-        store_limit_sweep(node->store, shard, EXPIRY_RENEWABLE, own->horizon->reached_ms);
+        store_limit_sweep(node->store, shard, EXPIRY_RENEWABLE, horizon->reached_ms);
     }
 }
 
-// A restart or a change of owners resets the horizon, so the item's own versions count as well.
-static bool may_have_swept(const struct node *node, const struct key *key,
-                           const struct object *item, const struct version *sum)
-{
-    const struct own_copy *own = own_copy_find(node, key->shard);
+// ---- late writes --------------------------------------------------------------------------------
 
-    for (const struct version *at = item->versions; at < item->versions + item->count; at++) {
-        if (clock_contains(store_clock(node->store, key->shard), at->dot) &&
-            version_over(node, key, item, at))
-            return true;
-    }
-    return own && own->horizon &&
-           (sum->stamp >> STAMP_LOGICAL_BITS) + STORE_LOCKABLE_DELAY_MS < own->horizon->reached_ms;
+// No sweep before this time can concern the version.
+static uint64_t earliest_sweep_ms(const struct version *version)
+{
+    return (version->stamp >> STAMP_LOGICAL_BITS) + STORE_LOCKABLE_DELAY_MS;
 }
 
-// A late renewal keeps the value alive at other replicas, so the sweep must not spread to them.
-static bool is_renewed(const struct node *node, const struct key *key, const struct object *item)
+static bool is_recent(const struct node *node, const struct object *written)
 {
-    for (const struct version *at = item->versions; at < item->versions + item->count; at++) {
-        if (version_is_renewal(at) && !version_is_reset(at) && !version_over(node, key, item, at))
+    for (uint32_t i = 0; i < written->count; i++) {
+        if (earliest_sweep_ms(&written->versions[i]) < node->wall_ms)
+            return false;
+    }
+    return true;
+}
+
+// Whether a version is old enough to have shared a deadline with one that this replica has swept.
+// Of the texts, only numbers share theirs with concurrent sums.
+static bool predates_sweep(struct node *node, const struct key *key, const struct version *version)
+{
+    uint64_t due_ms = earliest_sweep_ms(version);
+    struct slice value = version->value;
+    struct own_copy *own;
+    int64_t number;
+
+    if (due_ms >= node->wall_ms || !deadline_outlasts(version->expires_ms, node->expiry_ms) ||
+        (typed_is_text(value) && !typed_integer(slice_of(value.data + 1, value.size - 1), &number)))
+        return false;
+    own = own_copy_find(node, key->shard);
+    return !own || due_ms < horizon_of(node, own)->swept_ms;
+}
+
+// Whether the record has this value, a later sum of its actor, or a later text.
+static bool has_or_replaces(const struct object *stored, const struct version *value)
+{
+    for (uint32_t i = 0; i < stored->count; i++) {
+        const struct version *at = &stored->versions[i];
+
+        if (!version_is_renewal(at) && at->stamp >= value->stamp &&
+            (typed_is_text(at->value) ||
+             (!typed_is_text(value->value) && at->dot.actor == value->dot.actor)))
             return true;
     }
     return false;
 }
 
-bool horizon_item_is_late(struct node *node, const struct key *key, const struct object *item)
+// A recent renewal can have replaced a late one, so its timestamp proves nothing.
+static bool renews_swept(const struct clock *clock, const struct object *stored,
+                         const struct object *written)
 {
+    for (uint32_t i = 0; i < written->count; i++) {
+        const struct version *at = &written->versions[i];
+
+        if (!version_is_renewal(at) && !has_or_replaces(stored, at) &&
+            clock_contains(clock, at->dot))
+            return true;
+    }
+    return false;
+}
+
+static bool is_late(struct node *node, const struct key *key, const struct object *written)
+{
+    const struct clock *clock = store_clock(node->store, key->shard);
     struct store_view own;
 
-    if (!bucket_is_typed(key->bucket) || record_is_member(key->bucket, key->key))
-        return false;
-    for (uint32_t i = 0; i < item->count; i++) {
-        const struct version *sum = &item->versions[i];
+    for (uint32_t i = 0; i < written->count; i++) {
+        const struct version *at = &written->versions[i];
+        bool is_old;
 
-        if (version_is_series(sum) && deadline_outlasts(sum->expires_ms, node->expiry_ms) &&
-            !clock_contains(store_clock(node->store, key->shard), sum->dot) &&
-            may_have_swept(node, key, item, sum))
-            return owner_is_self(node, key->shard) && store_is_born(node->store, key->shard) &&
-                   !is_renewed(node, key, item) &&
-                   !store_read(node->store, key, &node->arena, &own) &&
-                   !object_has_value(&own.object);
+        if (version_is_reset(at) || clock_contains(clock, at->dot))
+            continue;
+        is_old = predates_sweep(node, key, at);
+        if ((!is_old && !version_is_renewal(at)) ||
+            store_read(node->store, key, &node->arena, &own) ||
+            clock_contains(&own.object.rest, at->dot))
+            continue;
+        if ((is_old || renews_swept(clock, &own.object, written)) &&
+            !(version_is_renewal(at) && version_over(node, key, written, at)))
+            return true;
     }
     return false;
+}
+
+int horizon_admit(struct node *node, const struct key *key, const struct delta *delta, bool is_part)
+{
+    const struct object written = {delta->versions, delta->count, delta->context};
+    int err;
+
+    if (is_recent(node, &written) || !bucket_class_of(key->bucket)->has_kinds ||
+        group_kind_of(key->key) != GROUP_TEXT || !is_late(node, key, &written) ||
+        !node_holds(node, key->shard))
+        return 0;
+    err = minted_merge(node, key, is_part ? &(struct object){0} : &written);
+    return err == ERR_TOO_LARGE ? 0 : err; // only a full transfer can shrink a fragmented clock
 }

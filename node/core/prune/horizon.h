@@ -8,9 +8,10 @@
 // Advances the horizons and passes them to the store. Call it before each round of the sweep.
 void horizons_advance(struct node *node);
 
-// Whether an item that anti-entropy is about to apply has an increment that may have expired with a
-// value or renewal that this replica has already swept. The increment has lost that deadline here,
-// but not at a replica that has yet to sweep. The caller therefore replicates the result.
-bool horizon_item_is_late(struct node *node, const struct key *key, const struct object *item);
+// Call it before applying another node's delta. If the delta may have missed a sweep of its record,
+// this replicates the merged record with a new dot. It leaves out a delta that `is_part` of a
+// commit, which must be applied as a whole. After an error of store_apply, do not apply the delta.
+int horizon_admit(struct node *node, const struct key *key, const struct delta *delta,
+                  bool is_part);
 
 #endif

@@ -16,7 +16,6 @@
 // fill from each other, and a copy whose sources are lost is not locked out.
 #include "node/core/repair/fill.h"
 
-#include "node/core/quorum/minted.h"
 #include "node/core/repair/api.h"
 #include "node/core/repair/gaps.h"
 #include "node/core/repair/stall.h"
@@ -260,7 +259,7 @@ static int item_take(struct taking *taking, struct page_item *item)
                                   .item = &stored,
                                   .dots = &item->dots};
     struct key key;
-    bool is_late;
+    struct delta delta;
     int err = page_item_key(node, taking->page->shard, item, &key);
 
     if (err)
@@ -268,12 +267,15 @@ static int item_take(struct taking *taking, struct page_item *item)
     memcpy(stored.tree_key, item->tree_key, TREE_KEY_SIZE);
     for (uint32_t i = 0; i < stored.object.count; i++)
         node_see_stamp(node, stored.object.versions[i].stamp);
-    is_late = node->repair->hooks.item_is_late(node, &key, &item->object);
+    if (node_holds(node, key.shard)) {
+        page_item_delta(taking->page, item, &node->arena, &delta);
+        err = node->repair->hooks.admit(node, &key, &delta, false);
+    }
+    if (err)
+        return err;
     do {
         err = store_fill_item(node->store, &filled, &taking->position);
     } while (step_again(taking, err));
-    if (!err && is_late)
-        (void)minted_replicate(node, &key);
     return err == ERR_COLLISION ? 0 : err;
 }
 

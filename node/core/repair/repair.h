@@ -11,7 +11,7 @@ struct repair_hooks {
     uint64_t (*promised_term)(const struct node *node, uint32_t shard);
     bool (*has_open_write)(struct node *node, uint32_t shard);
     void (*offering)(struct node *node, const struct own_copy *own); // before each round of offers
-    bool (*item_is_late)(struct node *node, const struct key *key, const struct object *item);
+    int (*admit)(struct node *node, const struct key *key, const struct delta *delta, bool is_part);
     uint64_t (*found_corrupt)(struct node *node, const struct key *key);
     void (*passed_corrupt)(struct node *node,
                            uint32_t shard); // corrupt keys may have missed writes

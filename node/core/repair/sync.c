@@ -10,7 +10,6 @@
 // only together with its effect, and what got lost is still missing and asked for again.
 #include "node/core/repair/sync.h"
 
-#include "node/core/quorum/minted.h"
 #include "node/core/repair/api.h"
 #include "node/core/repair/stall.h"
 #include "node/core/repair/state.h"
@@ -97,7 +96,6 @@ static int item_apply(struct node *node, const struct page *page, struct page_it
     struct delta delta;
     uint64_t position;
     struct key key;
-    bool is_late;
     int err = page_item_key(node, page->shard, item, &key);
 
     if (err)
@@ -105,10 +103,9 @@ static int item_apply(struct node *node, const struct page *page, struct page_it
     page_item_delta(page, item, &node->arena, &delta);
     for (uint32_t i = 0; i < delta.count; i++)
         node_see_stamp(node, delta.versions[i].stamp);
-    is_late = node->repair->hooks.item_is_late(node, &key, &item->object);
-    err = store_apply(node->store, &key, &delta, &node->arena, &position);
-    if (!err && is_late)
-        (void)minted_replicate(node, &key);
+    err = node->repair->hooks.admit(node, &key, &delta, false);
+    if (!err)
+        err = store_apply(node->store, &key, &delta, &node->arena, &position);
     check_slow(err || clock_covers(store_clock(node->store, key.shard), &delta.dots));
     if (err == ERR_DAMAGED && item->bucket.size)
         node->repair->hooks.found_corrupt(node, &key);

@@ -9,6 +9,7 @@
 #include "node/core/conditional/api.h"
 #include "node/core/corruption/api.h"
 #include "node/core/overlay/api.h"
+#include "node/core/prune/horizon.h"
 #include "node/core/quorum/answer.h"
 #include "node/core/quorum/deadlines.h"
 #include "node/core/quorum/guest.h"
@@ -91,6 +92,9 @@ static int delta_apply(struct node *node, const struct key *key, const struct me
 
     if (era_is_late(node, key->shard, delta))
         return ERR_AGAIN; // repair may bring it
+    err = horizon_admit(node, key, delta, false);
+    if (err)
+        return err;
     err = !message->op && !delta->dots.count
               ? minted_repair(node, key, delta)
               : store_apply(node->store, key, delta, &node->arena, out_position);
@@ -136,6 +140,8 @@ static int records_apply(struct node *node, const struct key *first, uint32_t sh
     uint32_t count = (uint32_t)(list.size / sizeof *writes);
     struct store_view view;
 
+    for (uint32_t i = 0; i < count && !err; i++)
+        err = horizon_admit(node, &writes[i].key, &writes[i].delta, true);
     if (!err && count)
         err = store_apply_all(node->store, writes, count, &node->arena, out_position);
     for (uint32_t i = 0; i < count; i++) {

@@ -155,7 +155,9 @@ static void lapsed_note(struct write_state *state, struct store_lapsed record, s
 {
     bool continues = record.records && state->lapsed && state->lapsed->records &&
                      state->lapsed->records < LAPSED_RECORDS_MAX &&
-                     state->lapsed->key.low == record.key.low;
+                     state->lapsed->key.low == record.key.low &&
+                     group_kind_of(state->lapsed->key.key) != GROUP_TEXT &&
+                     group_kind_of(record.key.key) != GROUP_TEXT;
 
     if (state->lapsed_bytes > LAPSED_BYTES_MAX || !(continues || is_due))
         return;
@@ -194,6 +196,45 @@ static void resets_check(struct store *store, const struct store_item *item, uin
     }
 }
 
+// Whether a sum has expired by the deadline of a text or renewal that may not have seen it. Another
+// replica may have swept that version before the sum arrived, and would keep the sum. If one node
+// coordinates both INCR and EXPIRE, the renewal has seen the sum.
+static bool has_borrowed_expiry(const struct object *object, const struct version *sum,
+                                uint64_t due_ms)
+{
+    struct renewed renewed;
+
+    if (version_is_renewal(sum) || typed_is_text(sum->value))
+        return false;
+    if (counter_text(object->versions, object->count) && counter_host(object, sum))
+        return !deadline_outlasts(version_deadline(object, sum), due_ms);
+    if (!deadline_outlasts(sum->expires_ms, due_ms))
+        return false;
+    renewed = renewals_apply(object, sum);
+    return renewed.by && !deadline_outlasts(renewed.deadline_ms, due_ms) &&
+           (renewed.by->dot.actor != sum->dot.actor || renewed.by->dot.counter < sum->dot.counter);
+}
+
+// Reports a counter with such a sum, whose removal needs a dot (core/prune/horizon.c).
+static bool counter_check(struct store *store, struct store_lapsed record,
+                          const struct store_item *item, uint64_t wall_ms)
+{
+    const struct replica *replica = replica_of(store, item->tree_key);
+
+    if (item->object.count < 2 || !replica->sweep_limit_ms[EXPIRY_RENEWABLE] ||
+        !bucket_class_of(item->bucket)->has_kinds)
+        return false;
+    record.deadline_ms = due_time(replica, EXPIRY_RENEWABLE, wall_ms);
+    for (uint32_t i = 0; i < item->object.count; i++) {
+        if (!has_borrowed_expiry(&item->object, &item->object.versions[i], record.deadline_ms))
+            continue;
+        revisit(store, item->tree_key, EXPIRY_RENEWABLE, record.deadline_ms);
+        lapsed_note(store->writes, record, object_bytes(&item->object), true);
+        return true;
+    }
+    return false;
+}
+
 // Returns false for a record that this replica may drop by itself.
 static bool lapsed_check(struct store *store, const struct store_item *item, uint64_t wall_ms)
 {
@@ -207,7 +248,7 @@ static bool lapsed_check(struct store *store, const struct store_item *item, uin
         record.deadline_ms =
             item->object.count && register_is_unused(store, item, wall_ms) ? due_ms : 0;
     } else if (!record_is_member(item->bucket, item->key)) {
-        return false;
+        return counter_check(store, record, item, wall_ms);
     } else if (lifetime_load(store, &record.key, &store->arena, &lifetime) == 0) {
         if (!replica->sweep_limit_ms[EXPIRY_RENEWABLE] && !lifetime.count)
             return false; // no node has taken over the reaping yet
