@@ -5,6 +5,7 @@
 // Only a closed socket answers data with a reset. A proxy drops urgent data and acknowledges other
 // data itself, so the probes are ordinary reply bytes, sent one at a time. The first provokes the
 // client's reset, the second makes the proxy notice it, and the third provokes the proxy's reset.
+// Each further proxy needs two more.
 //
 // A probe must not depend on the outcome of the write. Every HTTP response begins with the same
 // bytes. In the other protocols, a suspect connection withholds the end of its latest reply.
@@ -55,7 +56,7 @@ static bool probe_send(struct port_conn *conn)
     const char *start = conn->port->protocol->reply_start;
     struct buffer *output = stream_output(&conn->stream);
 
-    if (start && conn->probes.sent_early < PORT_PROBES)
+    if (start && start[conn->probes.sent_early])
         buffer_add(output, start + conn->probes.sent_early++, 1);
     port_conn_release(conn); // confirm_on_sending withholds all but the first byte again
     return output->size > 0;

@@ -82,7 +82,7 @@ struct protocol {
     size_t size;         // of the protocol's connection struct
     size_t keep;         // see struct stream
 
-    // The first PORT_PROBES bytes of every reply. NULL: they vary.
+    // The first bytes of every reply, each of which is a probe. NULL: they vary.
     const char *reply_start;
     // For how long a client that has given up may leave its connection half-closed.
     uint32_t linger_ms;

@@ -345,7 +345,7 @@ class TwoProcesses(Closed):
                 old.close()
                 new.sendall(write(key, "newer"))
         refused = []
-        time.sleep(0.6)  # for the probes
+        time.sleep(0.8)  # for the probes
         for key, port, _, read, _, alone, new in cases:
             if has_failed(heard := new.recv(4096) + replies(new)):
                 refused.append(heard)
@@ -369,6 +369,20 @@ class TwoProcesses(Closed):
                 or b"slow" not in answered(port, read(key))]
 
     @repeated
+    def test_two_proxies_pass_the_reset_on_late(self):
+        port, write, read = self.CASES[4]
+        old, new = link_to(NODE, port), link_to(PEER, port)
+        with paused(NODE, 0.2):
+            old.sendall(write("chained", "old"))
+            half_close([old])
+            new.sendall(write("chained", "newer"))
+        for _ in range(4):  # each proxy accepts two probes
+            old.recv(1)
+        old.close()
+        time.sleep(0.4)
+        return b"newer" not in answered(port, read("chained"))
+
+    @repeated
     def test_a_client_that_sends_until_it_gives_up(self):
         old, new = link_to(NODE, "redis"), link_to(PEER, "redis")
         with paused(NODE, 0.05):
@@ -382,6 +396,11 @@ class TwoProcesses(Closed):
             return refused
         self.assertIn(LATE, rest(old))
         return None
+
+
+def requests():
+    return int(re.search(rb"\nquorate_requests_total\S* (\d+)",
+                         replies(send("http", http("GET /metrics"))))[1])
 
 
 class OneProcess(Closed):
@@ -412,10 +431,6 @@ class OneProcess(Closed):
 
     def test_every_api_holds_only_the_abandoned_key(self):
         """A held write does not reach the state machine. It runs later, despite a half-close."""
-        def requests():
-            return int(re.search(rb"\nquorate_requests_total\S* (\d+)",
-                                 replies(send("http", http("GET /metrics"))))[1])
-
         def is_held(port, write, key, second):
             for name in key, second:
                 answered(port, write(name, "first"))
@@ -433,6 +448,20 @@ class OneProcess(Closed):
             with self.subTest(case=i):  # a busy machine can spoil an attempt
                 self.assertIn(True, (is_held(port, write, f"h{i}", f"h{i}") for _ in range(10)))
                 self.assertIn(False, (is_held(port, write, f"h{i}", f"o{i}") for _ in range(10)))
+
+    @repeated
+    def test_a_write_that_begins_after_its_client_left_holds_the_next(self):
+        """The summary of departed connections already includes this one when its write begins."""
+        answered("redis", b"SET summary first\r\n")
+        with paused(PEER, 0):
+            before = requests()
+            with paused(NODE, 0):
+                with send("redis", b"SET summary old\r\n"):
+                    time.sleep(0.05)
+                link = send("redis", b"PING\r\nSET summary newer\r\n")
+            link.recv(4096)
+            begun = requests() - before - 1  # without the one for the metrics
+        return has_failed(replies(link)) or begun != 1
 
     def test_every_port_has_a_keepalive_timer(self):
         for port in "client", "redis", "http":
@@ -580,7 +609,7 @@ class Logins(Waits):
             half_close([orphan, listening])
             has_expired = LATE in rest(orphan)
             time.sleep(0.2)
-            still_waits = listening.recv(4096) == b"HTTP"
+            still_waits = listening.recv(4096) in (b"HTTP/", b"HTTP/1")
             listening.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
             listening.close()
             new = send("client", login + native("put", "last", "claimed", "newest"))

@@ -69,6 +69,26 @@ static void test_long_command_yields(void **state)
                      strlen("*3000\r\n") + 3000 * strlen("$-1\r\n"));
 }
 
+static void test_summary_of_writes(void **state)
+{
+    struct typed_store *store = *state;
+    static struct write_summary summary;
+
+    store->holds = true;
+    expect(store, "SET a 1\r\nMSET b 1 c 1\r\nGET d\r\n", "");
+    write_summary_add(&summary, &store->session);
+    for (const char *key = "abcde"; *key; key++) {
+        struct filter filter = {0};
+        uint64_t hash = filter_add(&filter, slice_of(key, 1));
+
+        assert_int_equal(write_summary_meets(&summary, &filter), *key < 'd'); // as one of several
+        filter.only = hash;
+        assert_int_equal(write_summary_meets(&summary, &filter), *key < 'd');
+    }
+    while (store->held_count)
+        typed_store_release(store, 0);
+}
+
 static void test_same_key_waits(void **state)
 {
     struct typed_store *store = *state;
@@ -534,6 +554,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_order_of_answers, begin, end),
+        cmocka_unit_test_setup_teardown(test_summary_of_writes, begin, end),
         cmocka_unit_test_setup_teardown(test_same_key_waits, begin, end),
         cmocka_unit_test_setup_teardown(test_long_command_yields, begin, end),
         cmocka_unit_test_setup_teardown(test_reads_go_together, begin, end),
