@@ -5,6 +5,7 @@ import contextlib
 import http.client
 import json
 import os
+import re
 import signal
 import socket
 import sys
@@ -38,9 +39,11 @@ def answered(is_answer, read, *arguments):
 def paused(pids):
     for pid in pids:
         os.kill(pid, signal.SIGSTOP)
-    yield
-    for pid in pids:
-        os.kill(pid, signal.SIGCONT)
+    try:
+        yield
+    finally:
+        for pid in pids:
+            os.kill(pid, signal.SIGCONT)
 
 
 def web(port, *request):
@@ -51,6 +54,13 @@ def web(port, *request):
             return reply.status, reply.read()
         except ConnectionError:
             return 502, b""
+
+
+def unread_uploads():
+    """Counts the open connections on which a node has at least 4 KiB to read."""
+    ports = re.findall(r"server n\d \S+:(\d+)", Path("haproxy.cfg").read_text())
+    rows = re.findall(r":(\w+) (\S+) 01 \w+:(?!00000)", Path("/proc/net/tcp").read_text())
+    return sum(str(int(port, 16)) in ports for port, _ in set(rows))
 
 
 def long_context(port, path):
@@ -144,6 +154,21 @@ for front in HTTP:
     answer = web(front, "PUT", old, "v", {"Quorate-Context": long_context(front, old)})
     assert answer[0] == 204, answer
 
+# A node learns that its client has given up, and HAProxy still serves one that half-closes.
+*uploads, script = (socket.create_connection(("127.0.0.1", port), 60) for port in (*HTTP, HTTP[1]))
+with paused(PIDS):
+    for upload in uploads:
+        upload.sendall(b"PUT /kv/b/abandoned HTTP/1.1\r\nHost: 127.0.0.1\r\n"
+                       b"Content-Length: 4096\r\n\r\n" + bytes(4096))
+    script.sendall(b"GET /healthz HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n")
+    script.shutdown(socket.SHUT_WR)
+    until(lambda: unread_uploads() == len(uploads))
+    for upload in uploads:
+        upload.close()
+    until(lambda: not unread_uploads())
+with script:
+    assert script.recv(4096).startswith(b"HTTP/1.1 200")
+
 # n1 probes the half-closed connections of these blocks, because they wait for the other nodes.
 with paused(PIDS[1:]):
     links = [block_send(port, "slow") for port in REDIS * 3]
@@ -176,9 +201,11 @@ links, (n2, n3) = [pinged() for _ in range(6)], map(int, step.split()[1:])
 with paused([n2]):
     until(lambda: is_down("http/n2"))
     links += [pinged() for _ in range(6)]
+    assert all(web(HTTP[1], "GET", "/healthz")[0] == 200 for _ in range(3))
     with paused([n3]):
         until(lambda: is_down("http/n1"))
         time.sleep(8)  # seven checks
         until(lambda: is_down("redis-health/n2") and is_down("redis-health/n3"))
         assert 0 < sum(map(answers_ping, links)) < len(links)
         assert not block_result(block_send(REDIS[1], "new")), "an unready node got a new client"
+        assert web(HTTP[1], "GET", "/healthz")[0] == 503
