@@ -236,7 +236,8 @@ event_outage() {
 
 event_plant() {
     operate net_in c redis-cli -c -h 10.77.0.1 -p 7001 < <(
-        printf '%s\n' 'del plant:session:'{0..9}:0 'del plant:limit:0' 'del {plant:bank:0}b' 'zrem plant:board player:1'
+        printf '%s\n' "del $prefix:session:"{0..9}:0 "del $prefix:limit:0" "del {$prefix:bank:0}b" \
+            "zrem $prefix:board player:1"
     )
 }
 
