@@ -119,7 +119,7 @@ quorate_start() {
 
 await_whole() {
     local until=$((SECONDS + 300))
-    until "$1_is_whole" >"$bench_dir/whole.log" 2>&1; do
+    until "$1_is_whole" "${@:2}" >"$bench_dir/whole.log" 2>&1; do
         [ "$SECONDS" -lt "$until" ] || bench_fail "$1 does not become healthy" "$bench_dir/whole.log"
         sleep 0.3
     done
@@ -136,11 +136,11 @@ nodetool() {
         org.apache.cassandra.tools.NodeTool -h 127.0.0.1 -p PORT "$@" >&2 || failures=$((failures + 1))
 }
 
-# Every node can read from all replicas.
+# cassandra_is_whole [SOURCE]: every node can read from all replicas.
 cassandra_is_whole() {
-    local address
+    local address source=${1:-"ycsb.usertable WHERE ycsb_key = 'none'"}
     for address in ${addresses[cassandra]//,/ }; do
-        "$generator/ycsb" cql "$address" "SELECT * FROM ycsb.usertable WHERE ycsb_key = 'none'" || return
+        "$generator/ycsb" cql "$address" "SELECT * FROM $source" || return
     done
 }
 
@@ -192,6 +192,8 @@ cassandra_start() {
             grep -q 'Startup complete' || bench_fail 'Cassandra does not start' "$bench_dir/cassandra/n$i.log"
     done
     if [ -z "$running" ]; then
+        # A node that the others have not met yet would miss the schema.
+        await_whole cassandra system_distributed.repair_history
         bench_await cql "CREATE KEYSPACE IF NOT EXISTS ycsb
             WITH replication = {'class': 'NetworkTopologyStrategy', 'dc1': 3}"
         cassandra_table usertable 1
