@@ -11,6 +11,7 @@
 #include "node/core/expiry/state.h"
 #include "node/core/lock/lock.h"
 #include "node/core/page/page.h"
+#include "node/core/prune/horizon.h"
 #include "node/core/quorum/deadlines.h"
 #include "node/core/quorum/minted.h"
 #include "node/core/runtime/operation.h"
@@ -149,9 +150,9 @@ uint32_t reap_start(struct node *node)
         struct range range = {.items_max = at->records + 1, .lists_gone = true};
         struct key before = {.low = at->key.low, .high = at->key.high - 1};
 
-        if (at->records && group_kind_of(at->key.key) == GROUP_TEXT) { // see prune/horizon.c
+        if (at->records && group_kind_of(at->key.key) == GROUP_TEXT) {
             records += node_serves(node, at->key.shard) &&
-                       minted_sweep(node, &at->key, at->deadline_ms) == 0;
+                       horizon_sweep(node, &at->key, at->deadline_ms) == 0;
             continue;
         }
         if (!may_reap(node, at))

@@ -15,7 +15,10 @@
 //
 // - A replica that may have swept before the write replicates its result (horizon_admit).
 // - A replica that expires a sum by the deadline of a concurrent version replicates that removal
-//   (store/write/sweep.c).
+//   if another owner still lacks one of the two (horizon_sweep).
+//
+// A value that a late PERSIST has kept is exempt. It counts in the digest, so the comparison of the
+// replicas can restore it (repair/compare.c), whereas a dot would delete it everywhere.
 #include "node/core/prune/horizon.h"
 
 #include "node/core/quorum/minted.h"
@@ -38,14 +41,41 @@ struct horizon {
     uint64_t swept_ms;   // no sweep of this data has used a later horizon, even before a restart
 };
 
-// After a change of owners or a full transfer, the data may have been swept up to the present.
+// The latest horizon of any shard. It is not the clock mark (time/clocks.c), because a sweep under
+// a wrong clock must not affect the timestamps and TTLs after a restart.
+static const char swept_name[] = "swept";
+
+static uint64_t swept_load(const struct node *node)
+{
+    struct buffer bytes = {0};
+    uint64_t swept_ms = 0;
+
+    if (store_meta_get(node->store, swept_name, &bytes) == 0 && bytes.size == 8)
+        swept_ms = bytes_u64(bytes.data);
+    buffer_done(&bytes);
+    return swept_ms;
+}
+
+static void swept_save(struct node *node, uint64_t swept_ms)
+{
+    uint64_t saved_ms = swept_load(node), position;
+    uint8_t bytes[8];
+
+    bytes_put_u64(bytes, swept_ms);
+    if (saved_ms < swept_ms || saved_ms > node->wall_ms)
+        (void)store_meta_put(node->store, swept_name, slice_of(bytes, sizeof bytes), &position);
+}
+
+// After a change of owners, a full transfer or a clock that was set back, the data may have been
+// swept up to the present.
 static struct horizon *horizon_of(struct node *node, struct own_copy *own)
 {
     if (!own->horizon) {
         own->horizon = memory_new(sizeof *own->horizon);
-        own->horizon->swept_ms = node->replicas->entered ? 0 : clocks_mark_at_start(node);
+        own->horizon->swept_ms = node->replicas->entered ? node->wall_ms : swept_load(node);
     }
-    if (!own->horizon->swept_ms || !store_is_born(node->store, own->shard))
+    if (!store_is_born(node->store, own->shard) ||
+        (node->expiry_ms && own->horizon->swept_ms > node->wall_ms))
         own->horizon->swept_ms = node->wall_ms;
     return own->horizon;
 }
@@ -106,7 +136,7 @@ static void horizon_continue(struct node *node, struct own_copy *own)
     own->horizon->next_ms = 0;
     if (own->horizon->swept_ms < own->horizon->reached_ms)
         own->horizon->swept_ms = own->horizon->reached_ms;
-    clocks_mark(node, own->horizon->reached_ms);
+    swept_save(node, own->horizon->swept_ms);
 }
 
 void horizons_advance(struct node *node)
@@ -181,13 +211,15 @@ static bool has_or_replaces(const struct object *stored, const struct version *v
 
 // A recent renewal can have replaced a late one, so its timestamp proves nothing.
 static bool renews_swept(const struct clock *clock, const struct object *stored,
-                         const struct object *written)
+                         const struct object *written, bool for_ever)
 {
     for (uint32_t i = 0; i < written->count; i++) {
         const struct version *at = &written->versions[i];
 
-        if (!version_is_renewal(at) && !has_or_replaces(stored, at) &&
-            clock_contains(clock, at->dot))
+        if (version_is_renewal(at) || has_or_replaces(stored, at) ||
+            !clock_contains(clock, at->dot))
+            continue;
+        if (!for_ever || (renewals_apply(written, at).by && !version_deadline(written, at)))
             return true;
     }
     return false;
@@ -209,9 +241,9 @@ static bool is_late(struct node *node, const struct key *key, const struct objec
             store_read(node->store, key, &node->arena, &own) ||
             clock_contains(&own.object.rest, at->dot))
             continue;
-        if ((is_old || renews_swept(clock, &own.object, written)) &&
+        if ((is_old || renews_swept(clock, &own.object, written, false)) &&
             !(version_is_renewal(at) && version_over(node, key, written, at)))
-            return true;
+            return !renews_swept(clock, &own.object, written, true);
     }
     return false;
 }
@@ -227,4 +259,44 @@ int horizon_admit(struct node *node, const struct key *key, const struct delta *
         return 0;
     err = minted_merge(node, key, is_part ? &(struct object){0} : &written);
     return err == ERR_TOO_LARGE ? 0 : err; // only a full transfer can shrink a fragmented clock
+}
+
+// An owner that has all versions has either swept them together or replicated its result. One that
+// is unreachable may have a PERSIST, which a dot would undo.
+static bool an_owner_lacks(const struct node *node, uint32_t shard, const struct object *object)
+{
+    const struct own_copy *own = own_copy_find(node, shard);
+
+    for (uint32_t i = 0; own && i < own->other_count; i++) {
+        const struct peer_copy *other = own->others[i];
+
+        if (!other->owner || !other->actor || !node_reachable(node, other->node))
+            continue;
+        for (uint32_t j = 0; j < object->count; j++) {
+            if (!clock_contains(&other->offer.clock, object->versions[j].dot))
+                return true;
+        }
+    }
+    return false;
+}
+
+int horizon_sweep(struct node *node, const struct key *key, uint64_t wall_ms)
+{
+    struct store_view own;
+    struct object left;
+    struct delta delta;
+    uint64_t position;
+    int err = store_read(node->store, key, &node->arena, &own);
+
+    if (err)
+        return err;
+    object_copy(&node->arena, &own.object, &left);
+    for (uint32_t i = 0; i < left.count; i++)
+        clock_add(&left.rest, left.versions[i].dot);
+    if (!object_drop_expired(&left, wall_ms))
+        return 0;
+    if (an_owner_lacks(node, key->shard, &own.object))
+        return minted_merge(node, key, &left);
+    delta = (struct delta){left.versions, left.count, left.rest, .dots = clock_in(&node->arena)};
+    return store_apply(node->store, key, &delta, &node->arena, &position);
 }

@@ -14,4 +14,8 @@ void horizons_advance(struct node *node);
 int horizon_admit(struct node *node, const struct key *key, const struct delta *delta,
                   bool is_part);
 
+// Removes the versions of a counter that have expired by wall_ms, with a dot if another owner may
+// reach another result. Errors are those of store_read and store_apply.
+int horizon_sweep(struct node *node, const struct key *key, uint64_t wall_ms);
+
 #endif

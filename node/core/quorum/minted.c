@@ -6,7 +6,6 @@
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/send.h"
-#include "node/data/expiry/renewal.h"
 #include "node/data/region.h"
 
 static bool mints(const struct node *node, uint32_t shard)
@@ -140,38 +139,17 @@ int minted_delete(struct node *node, const struct key *key, const struct clock *
     return err;
 }
 
-// A copy of the stored object, with its full context.
-static int state_read(struct node *node, const struct key *key, struct object *out)
+int minted_merge(struct node *node, const struct key *key, const struct object *other)
 {
     struct store_view own;
-    struct object seen;
+    struct object seen, state;
     int err = store_read(node->store, key, &node->arena, &own);
 
     if (err)
         return err;
     seen = object_seen(node, key->shard, &own.object);
-    object_copy(&node->arena, &seen, out);
-    return 0;
-}
-
-int minted_merge(struct node *node, const struct key *key, const struct object *other)
-{
-    struct object state;
-    int err = state_read(node, key, &state);
-
-    if (err)
-        return err;
+    object_copy(&node->arena, &seen, &state);
     answer_merge_into(node, &state, other);
-    return state_write(node, key, &state, &state.rest);
-}
-
-int minted_sweep(struct node *node, const struct key *key, uint64_t wall_ms)
-{
-    struct object state;
-    int err = state_read(node, key, &state);
-
-    if (err || !object_drop_expired(&state, wall_ms))
-        return err;
     return state_write(node, key, &state, &state.rest);
 }
 

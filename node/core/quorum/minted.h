@@ -18,9 +18,6 @@ int minted_state(struct node *node, const struct key *key);
 // be an owner with a complete replica.
 int minted_merge(struct node *node, const struct key *key, const struct object *other);
 
-// Likewise, but it removes the versions that have expired by wall_ms, if there are any.
-int minted_sweep(struct node *node, const struct key *key, uint64_t wall_ms);
-
 // store_rebuild, followed by minted_state if the object may differ from the corrupt record.
 int minted_rebuild(struct node *node, const struct key *key, const struct object *object);
 

@@ -46,8 +46,4 @@ void clocks_status(const struct node *node, struct status *status);
 // See wall_error_ms. A front end may call it between steps, with its own readings of both clocks.
 int64_t clocks_error_ms(const struct node *node, uint64_t now_us, uint64_t clock_ms);
 
-// Records on disk that this time has passed. After a restart, clocks_mark_at_start is no earlier.
-void clocks_mark(struct node *node, uint64_t passed_ms);
-uint64_t clocks_mark_at_start(const struct node *node); // 0: the disk had no mark
-
 #endif

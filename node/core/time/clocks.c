@@ -65,27 +65,6 @@ void clocks_done(struct node *node)
     free(node->time);
 }
 
-static void mark_put(struct node *node, uint64_t mark_ms)
-{
-    uint8_t bytes[8];
-    uint64_t position;
-
-    bytes_put_u64(bytes, mark_ms);
-    node->time->mark_ms = mark_ms;
-    (void)store_meta_put(node->store, mark_name, slice_of(bytes, sizeof bytes), &position);
-}
-
-void clocks_mark(struct node *node, uint64_t passed_ms)
-{
-    if (passed_ms > node->time->mark_ms)
-        mark_put(node, passed_ms);
-}
-
-uint64_t clocks_mark_at_start(const struct node *node)
-{
-    return node->time->wall.mark_ms;
-}
-
 // With the first stamp of a life, then once a minute; not where nothing was stamped: an idle node
 // leaves its disk alone. A mark that
 // a wrong clock has left is put right when it is believed no more.
@@ -93,14 +72,17 @@ static void mark_write(struct node *node)
 {
     uint64_t stamped_ms = node->stamp >> STAMP_LOGICAL_BITS;
     uint64_t mark_ms = stamped_ms < node->wall_ms ? stamped_ms : node->wall_ms;
-    bool older =
-        node->wall_ms < node->time->mark_ms && node->now_us - node->started_us > WALL_MARK_US;
+    bool older = mark_ms < node->time->mark_ms && node->now_us - node->started_us > WALL_MARK_US;
+    uint8_t bytes[8];
+    uint64_t position;
 
     if (node->now_us < node->time->mark_due_us || node->expiry_ms == 0 ||
         (mark_ms <= node->time->mark_ms && !older))
         return;
+    bytes_put_u64(bytes, mark_ms);
+    node->time->mark_ms = mark_ms;
     node->time->mark_due_us = node->now_us + WALL_MINUTE_US; // refused or not
-    mark_put(node, mark_ms);
+    (void)store_meta_put(node->store, mark_name, slice_of(bytes, sizeof bytes), &position);
 }
 
 // ---- what the others' clocks show ---------------------------------------------------------------

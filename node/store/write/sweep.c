@@ -215,7 +215,7 @@ static bool has_borrowed_expiry(const struct object *object, const struct versio
            (renewed.by->dot.actor != sum->dot.actor || renewed.by->dot.counter < sum->dot.counter);
 }
 
-// Reports a counter with such a sum, whose removal needs a dot (core/prune/horizon.c).
+// Reports a counter with such a sum, whose removal may need a dot (core/prune/horizon.c).
 static bool counter_check(struct store *store, struct store_lapsed record,
                           const struct store_item *item, uint64_t wall_ms)
 {
