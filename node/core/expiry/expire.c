@@ -321,11 +321,13 @@ static int read_level(const struct node *node, const struct request *request,
 {
     uint32_t replicas = replicas_count(node);
     int quorum = level_resolve(LEVEL_QUORUM, replicas);
+    bool rereads_string =
+        request->write.follows_read && !record_is_member(request->bucket, request->key);
 
     if (request->write.follows_read && request->pw != LEVEL_DEFAULT) // as a script has read
         return LEVEL_QUORUM;
-    // A second read must find what the command has read, so it ignores a weak level.
-    if (request->write.follows_read ? request->r == LEVEL_LOCAL : request->r != LEVEL_DEFAULT)
+    // The second read of a string must find what the command has read, so it ignores a weak level.
+    if (rereads_string ? request->r == LEVEL_LOCAL : request->r != LEVEL_DEFAULT)
         return request->r;
     if (level_pick(request->w, properties->w, 0) == LEVEL_LOCAL && properties->r != LEVEL_ALL)
         return LEVEL_LOCAL;
