@@ -15,7 +15,7 @@ from itertools import cycle
 from time import monotonic
 
 TIMEOUT = 2
-REDIS_REPLY = re.compile(rb"(?::|-(\S+)).*\n")
+REDIS_REPLY = re.compile(rb"(?::|-(?:ERR )?(\S+)).*\n")
 HTTP_HEAD = re.compile(rb"HTTP/1.1 (?:200|(\d+)).*?content-length: (\d+).*?\r\n\r\n", re.I | re.S)
 
 

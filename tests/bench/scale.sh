@@ -11,7 +11,7 @@
 # measurement) and OVERLOAD (seconds) change what a part does; BENCH_DIR is where data goes.
 # IDLE, AFTER and CHECKPOINT are the seconds of those phases, and MEMORY sets --memory.
 # FACTOR is the overload as a multiple of the peak rate, and ONLY a regular expression that selects its rows.
-# With SHARED=1, its generator shares all cores with the nodes, as in the other steps.
+# ROUNDS repeats each row and adds the mean. With SHARED=1, its generator shares all cores with the nodes, as in the other steps.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/bench/lib.sh
@@ -449,10 +449,9 @@ normal_after() {
         END { print (bad == last ? "not within " last : bad + 0) }' "$bench_dir/after.flat"
 }
 
-overload_row() {
+overload_round() {
     local work=$1 peak modest normal dead suspected slow most=0 now
     local light=(--connections 64 --depth 16) heavy=(--connections 1024 --depth 128)
-    [[ $work =~ ${ONLY:-.} ]] || return 0
     shift
     # HTTP clients do not pipeline, and a node accepts 1,024 of them.
     [ "$1" != put-item ] || light=(--connections 512) heavy=(--connections 3000)
@@ -482,6 +481,18 @@ overload_row() {
         "$(normal_after "$normal")" "$most" \
         "$(($(said_of_members 'is dead') - dead)), $((
             $(said_of_members 'does not answer') - suspected)), $(($(slow_verdicts) - slow))"
+}
+
+# The speed of a shared core can change between a peak and its overload, so one round proves little.
+overload_row() {
+    local round rounds=${ROUNDS:-1} peak=0 good=0
+    [[ $1 =~ ${ONLY:-.} ]] || return 0
+    for ((round = 0; round < rounds; round++)); do
+        overload_round "$@"
+        peak=$(calc "$peak + $(got peak rate) / $rounds") good=$(calc "$good + $(goodput over) / $rounds")
+    done
+    ((rounds == 1)) || row "**$1, mean**" "$(calc "$peak" %.0f)" "$(calc "$good" %.0f)" \
+        "$(calc "$good / $peak")" '' '' '' '' '' ''
 }
 
 # Sending three times as many requests would otherwise take a quarter of the nodes' CPU time.
