@@ -67,6 +67,8 @@ bool cast_reads_well(const struct sim_settings *settings, uint32_t replicas)
 
     if (!owns_in_order(settings, replicas)) // most seeds fail here, before any node starts
         return false;
+    if (settings->founders == replicas) // there are no fallback nodes
+        return true;
     silent.calls = (struct sim_calls){0};
     sim = sim_new(&silent);
     well = sim_init(sim, 1, replicas) == 0 && stands_in_order(sim);
