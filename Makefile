@@ -63,7 +63,8 @@ LONG     := $(filter true,$(CI))$(T)
 BRIEF    := $(if $(T),,ROUNDS=15 PLACES=8 QUORATE_APART=10 SYNC_SEEDS=50 STORE_SEEDS=50 FEWER_SEEDS=yes)
 SIZED    := $(addprefix build/release/tests/,system/kv/kill_test system/repair/damage_test \
             unit/node/store/store_history_test unit/node/store/wal/store_sync_test unit/node/core/node_fault_test \
-            unit/node/core/repair/node_repair_seeds_test unit/sim/faults/check/sim_check_test) \
+            unit/node/core/repair/node_repair_seeds_test unit/sim/faults/check/sim_check_test \
+            unit/node/core/quorum/node_guest_seeds_test unit/sim/faults/checker/checker_order_test) \
             tests/system/client/client_node_test.sh tests/system/sim/sim_swarm_test.sh \
             tests/system/kv/partition_test.sh $(patsubst %,tests/campaign/sim_%_test.sh,asserts dynamo redis)
 units    = $(strip $(call programs,$1,unit) $(call programs,$1,scenario) \
@@ -71,6 +72,11 @@ units    = $(strip $(call programs,$1,unit) $(call programs,$1,scenario) \
 UNIT     := $(call units,asan)
 # Outside CI, `make test` runs the unit tests on the release build, which `make demo` has already made.
 TEST_CFG := $(if $(filter true,$(CI)),asan,release)
+# These tests compute statistics of large samples, which takes many times as long with sanitizers. A whole
+# `make test` runs their release build, and `make release-check` their sanitized build.
+SAMPLING := $(if $(T),,$(foreach t,grid hedge keyed latency ring scheme split static,%/sim_$t_test))
+SAMPLING_release := $(filter $(SAMPLING),$(call units,release))
+SAMPLING_asan    := $(filter $(SAMPLING),$(UNIT))
 SYSTEM   := $(strip $(call programs,release,system) $(call pick,$(call below,tests/system,*_test.sh) \
             $(if $(LONG),$(wildcard tests/campaign/*_test.sh))))
 # sim_campaign_test.sh runs the same swarm with more seeds.
@@ -101,6 +107,7 @@ with_units     = $(if $(UNIT),--meanwhile '$1 build of the unit tests' \
     '$(if $(T),$(call only,$1,$(call source_of,$1,$(call units,$1)),$(call units,$1)),$(MAKE) CFG=$1 cfg-tests)')
 with_asserts   = $(if $(filter %sim_asserts_test.sh,$1),\
     --meanwhile 'asan build of the simulator' '$(MAKE) CFG=asan cfg-simulator')
+with_sampling  = $(if $(SAMPLING),--meanwhile '$1 build of the statistical tests' '$(MAKE) CFG=$1 $(SAMPLING_$1)')
 with_plants    = $(if $(filter %plants_test.sh,$(SYSTEM)),\
     --meanwhile 'build with planted bugs' '$(MAKE) CFG=plant cfg-simulator')
 
@@ -127,7 +134,8 @@ test: deps ## run tests and static checks; T=word selects by name, CI=true adds 
 	$(if $(LONG),,@echo 'sanitizers and campaigns are skipped: make test CI=true runs them')
 	@tests/deps.sh --tests
 	+$(Q)$(BRIEF) tests/run.sh $(before_tools) $(before_release) $(call with_units,$(TEST_CFG)) \
-	    $(call with_asserts,$(SYSTEM)) $(with_plants) $(CHECKS) $(call units,$(TEST_CFG)) $(SYSTEM)
+	    $(call with_asserts,$(SYSTEM)) $(with_plants) $(call with_sampling,release) \
+	    $(CHECKS) $(filter-out $(SAMPLING),$(call units,$(TEST_CFG))) $(SAMPLING_release) $(SYSTEM)
 
 test-unit: deps ## run unit and scenario tests and fuzz replay, with sanitizers
 	+$(Q)tests/run.sh $(call with_units,asan) $(UNIT)
@@ -139,7 +147,8 @@ release-check: deps ## before a release: old upgrades, packages, outside clients
 	@tests/deps.sh --release
 	+$(Q)PATH=$$PATH:$(CURDIR)/build/tools/bin NO_SKIP=yes THOROUGH=yes TEST_TIMEOUT=3600 SYSTEM_JOBS=2 \
 	    tests/run.sh --before 'release build' '$(MAKE) CFG=release cfg-programs cfg-library cfg-helpers \
-	    $(filter build/%,$(RELEASE))' $(call with_asserts,$(RELEASE)) $(RELEASE)
+	    $(filter build/%,$(RELEASE))' $(call with_asserts,$(RELEASE)) $(call with_sampling,asan) \
+	    $(RELEASE) $(SAMPLING_asan)
 
 check: deps check-static ## before a commit: static checks, gcc and clang builds, unit tests
 	$(Q)$(MAKE) CFG=release cfg-everything
@@ -266,7 +275,7 @@ FLAGS_asan    := -O1 -g1 -fPIC -fno-semantic-interposition -fno-omit-frame-point
 FLAGS_tsan    := -O1 -g -fno-omit-frame-pointer
 FLAGS_clang   := -O2 -g
 FLAGS_lint    := -fsyntax-only
-FLAGS_plant    = $(FLAGS_release) -include tests/lib/plant.h
+FLAGS_plant    = $(FLAGS_release) -fno-lto -include tests/lib/plant.h
 FLAGS_fuzz    := -O1 -g -fno-omit-frame-pointer -DQUORATE_SLOW_CHECKS
 FLAGS_coverage := -Og -w
 
@@ -276,6 +285,8 @@ LDFLAGS_release := -Wl,-z,relro,-z,now
 LDFLAGS_asan    := $(if $(shell command -v ld.gold),-fuse-ld=gold)
 # The shared sanitizer runtime spends a tenth of a test's time on finding its thread-local variables.
 LDFLAGS_asan    += $(if $(GCC),-static-libasan -static-libubsan)
+# libtested.so calls its own functions directly.
+LDFLAGS_asan    += -Wl,-Bsymbolic-functions
 
 SANITIZE_asan := -fsanitize=address,undefined -fno-sanitize-recover=all
 SANITIZE_tsan := -fsanitize=thread
@@ -401,6 +412,9 @@ $(B)/obj/tests/unit/%.o: private FLAGS += \
     $(if $(filter asan release,$(CFG)),-O0 -U_FORTIFY_SOURCE -Wno-maybe-uninitialized)
 $(foreach f,client net node/io node/http node/report sim/common/output sim/study/forecast,$(B)/obj/$f/%.o): \
     private FLAGS += $(if $(filter asan,$(CFG)),-O0 -Wno-maybe-uninitialized)
+# A call for each address check compiles a quarter faster than the same check inline.
+$(B)/obj/tests/unit/%.o: private FLAGS += \
+    $(if $(and $(GCC),$(filter asan,$(CFG))),--param=asan-instrumentation-with-call-threshold=0)
 # With sanitizers, -Og compiles a third faster than -O1, and tests spend little of their time in these.
 $(foreach f,gossip node/core node/dynamo node/resp sim/scenario sim/cluster/experiment tests/lib,$(B)/obj/$f/%.o): \
     private FLAGS += $(if $(filter asan,$(CFG)),-Og -Wno-maybe-uninitialized -Wno-format-truncation -Wno-format-overflow)

@@ -27,7 +27,8 @@ unset NOTIFY_SOCKET # of a service manager that runs the tests: no node under te
 # With handle_segv=2 and handle_sigill=2, a crash prints the sanitizer's stack instead of cmocka's one line.
 asan_options=detect_stack_use_after_return=1:strict_string_checks=1:handle_segv=2:handle_sigill=2
 # CI saves time with short allocation stacks, and reuses freed memory after 64 MiB instead of 256.
-[ "${CI:-}" != true ] || asan_options+=:malloc_context_size=4:quarantine_size_mb=64
+# It also reuses the frames of returned functions after 64 KiB per size class, so that they stay in the cache.
+[ "${CI:-}" != true ] || asan_options+=:malloc_context_size=4:quarantine_size_mb=64:max_uar_stack_size_log=16
 export ASAN_OPTIONS=${ASAN_OPTIONS:-$asan_options}
 export UBSAN_OPTIONS=${UBSAN_OPTIONS:-print_stacktrace=1}
 

@@ -8,6 +8,7 @@
 #include "base/table.h"
 #include "node/data/hash.h"
 #include "tests/lib/query.h"
+#include "tests/lib/seeds.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -17,7 +18,7 @@
 
 #include <cmocka.h>
 
-enum { NODES_MAX = 7, WRITES = 120, SEEDS = 60, STEP_US = 700 };
+enum { NODES_MAX = 7, WRITES = 120, STEP_US = 700 };
 
 struct write {
     uint64_t ticket;
@@ -242,10 +243,11 @@ static void storm_run(uint64_t seed, struct storm *storm)
 static void what_is_acknowledged_is_on_w_disks(void **state)
 {
     static struct storm storm;
+    uint64_t seeds = seeds_to_run(60);
     uint32_t acknowledged = 0, by_guests = 0, refused = 0;
 
     (void)state;
-    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+    for (uint64_t seed = 1; seed <= seeds; seed++) {
         memset(&storm, 0, sizeof storm);
         storm_run(seed, &storm);
         acknowledged += storm.acknowledged;
@@ -254,9 +256,9 @@ static void what_is_acknowledged_is_on_w_disks(void **state)
     }
     print_message("%u acknowledged, %u with guests, %u refused or too late\n", acknowledged,
                   by_guests, refused);
-    assert_true(acknowledged > SEEDS * WRITES / 3);
-    assert_true(by_guests > SEEDS * WRITES / 10);
-    assert_true(refused > SEEDS * WRITES / 50);
+    assert_true(acknowledged > seeds * WRITES / 3);
+    assert_true(by_guests > seeds * WRITES / 10);
+    assert_true(refused > seeds * WRITES / 50);
 }
 
 int main(void)

@@ -187,7 +187,7 @@ static void short_runs_keep_all_promises_and_repeat(void **state)
     for (trial.seed = 1; trial.seed <= seeds_to_run(48); trial.seed++) {
         uint64_t hash;
 
-        trial.set.to[KNOB_MIX] = trial.seed <= 4; // front ends take longer
+        trial.set.to[KNOB_MIX] = trial.seed <= seeds_to_run(4); // front ends take longer
         trial_run(&trial, &result);
         if (result.findings)
             fail_msg("seed %d: %s", (int)trial.seed, result.text);

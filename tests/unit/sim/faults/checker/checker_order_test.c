@@ -4,6 +4,7 @@
 #include "sim/faults/checker/order.h"
 
 #include "base/rng.h"
+#include "tests/lib/seeds.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -172,12 +173,13 @@ static void moves_draw(struct rng *rng, struct moves *out)
 
 static void as_by_trying_all(void **state)
 {
+    uint64_t rounds = seeds_to_run(300000);
     uint32_t results[2] = {0};
     struct rng rng;
 
     (void)state;
     rng_init(&rng, 20);
-    for (uint32_t round = 0; round < 300000; round++) {
+    for (uint32_t round = 0; round < rounds; round++) {
         struct order_stuck stuck;
         struct moves moves;
         enum order_result wanted;
