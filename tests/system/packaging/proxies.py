@@ -8,6 +8,7 @@ import os
 import re
 import signal
 import socket
+import struct
 import sys
 import threading
 import time
@@ -56,6 +57,14 @@ def web(port, *request):
             return 502, b""
 
 
+def http2_put(body):
+    """Returns the preface, and the frames SETTINGS, HEADERS and DATA."""
+    head = b"\2\3PUT\x86\4\x08/kv/b/h2\1\x09127.0.0.1"
+    return b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + b"".join(
+        struct.pack(">xHBBI", len(data), kind, flags, stream) + data
+        for kind, flags, stream, data in ((4, 0, 0, b""), (1, 4, 1, head), (0, 1, 1, body)))
+
+
 def unread_uploads():
     """Counts the open connections on which a node has at least 4 KiB to read."""
     ports = re.findall(r"server n\d \S+:(\d+)", Path("haproxy.cfg").read_text())
@@ -73,6 +82,13 @@ def long_context(port, path):
 
 def is_down(server):
     return Path("haproxy.log").read_text().split(f"Server {server} is ")[-1][:4] == "DOWN"
+
+
+def is_served(link):
+    link.request("GET", "/healthz")
+    reply = link.getresponse()
+    reply.read()
+    return reply.status == 200
 
 
 def answers_ping(link):
@@ -155,19 +171,21 @@ for front in HTTP:
     assert answer[0] == 204, answer
 
 # A node learns that its client has given up, and HAProxy still serves one that half-closes.
-*uploads, script = (socket.create_connection(("127.0.0.1", port), 60) for port in (*HTTP, HTTP[1]))
+*uploads, script = (socket.create_connection(("127.0.0.1", port), 60)
+                    for port in HTTP + HTTP[1:] * 2)
+PUT = b"PUT /kv/b/ended?timeout=30s HTTP/1.1\r\nHost: 127.0.0.1\r\n"
 with paused(PIDS):
-    for upload in uploads:
-        upload.sendall(b"PUT /kv/b/abandoned HTTP/1.1\r\nHost: 127.0.0.1\r\n"
-                       b"Content-Length: 4096\r\n\r\n" + bytes(4096))
-    script.sendall(b"GET /healthz HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n")
+    for upload in uploads[:2]:
+        upload.sendall(PUT + b"Accept-Encoding: gzip\r\nContent-Length: 4096\r\n\r\n" + bytes(4096))
+    uploads[2].sendall(http2_put(bytes(4096)))
+    script.sendall(PUT + b"\r\n")
     script.shutdown(socket.SHUT_WR)
     until(lambda: unread_uploads() == len(uploads))
     for upload in uploads:
         upload.close()
     until(lambda: not unread_uploads())
 with script:
-    assert script.recv(4096).startswith(b"HTTP/1.1 200")
+    assert b"quorate-" in script.recv(4096).lower(), "the response is not from a node"
 
 # n1 probes the half-closed connections of these blocks, because they wait for the other nodes.
 with paused(PIDS[1:]):
@@ -198,10 +216,12 @@ for name, front in zip(NAMES, HTTP + REDIS):
 until(lambda: not any(is_down(f"{group}/n{n}") for group in ("http", "redis-health")
                       for n in (1, 2, 3)))  # HAProxy has noticed the restarts
 links, (n2, n3) = [pinged() for _ in range(6)], map(int, step.split()[1:])
+pool = [http.client.HTTPConnection("127.0.0.1", HTTP[1], timeout=60) for _ in range(3)]
+assert all(map(is_served, pool))
 with paused([n2]):
     until(lambda: is_down("http/n2"))
     links += [pinged() for _ in range(6)]
-    assert all(web(HTTP[1], "GET", "/healthz")[0] == 200 for _ in range(3))
+    assert all(map(is_served, pool)), "an open HTTP connection stayed on an unready node"
     with paused([n3]):
         until(lambda: is_down("http/n1"))
         time.sleep(8)  # seven checks
