@@ -22,7 +22,6 @@ struct conn {
     struct rpc_scan scan;
     bool has_heard;       // that this node stops
     bool is_declining;    // see struct event
-    bool has_refusal;     // a request has got OVERLOADED since `take` began
     const char *overload; // see overload_reason
     uint32_t login_id;    // of the request; nothing is read until it is answered
 };
@@ -110,15 +109,20 @@ static void send_got(struct conn *conn, const struct quick_get *get)
 
 // --- Requests ------------------------------------------------------------------------------------
 
-static enum write_verdict write_admit(struct conn *conn, struct wire_request *wire)
+// False: the write has been refused, or must wait.
+static bool write_admit(struct conn *conn, struct wire_request *wire)
 {
     // No client waits for a notification, so backpressure alone must not drop it.
     if (wire->notification ? conn->base.stream.is_stale
-                           : !port_conn_deduct_wait(&conn->base, &wire->request))
-        return WRITE_REFUSED;
-    return port_orders_writes(conn->base.port)
-               ? port_conn_order_request(&conn->base, &wire->request)
-               : WRITE_RUNS;
+                           : !port_conn_deduct_wait(&conn->base, &wire->request)) {
+        if (!wire->notification)
+            refuse(conn, wire->id, ERR_UNAVAILABLE, STALE_REQUEST_TEXT);
+        return false;
+    }
+    if (!port_orders_writes(conn->base.port))
+        return true;
+    conn->base.probes.is_silent = wire->notification;
+    return port_conn_order_request(&conn->base, &wire->request) == WRITE_RUNS;
 }
 
 static void start_request(struct conn *conn, struct wire_request *wire)
@@ -127,15 +131,13 @@ static void start_request(struct conn *conn, struct wire_request *wire)
                           .request = &wire->request,
                           .who = login_identity(&conn->base.user),
                           .is_declining = &conn->is_declining};
-    enum write_verdict verdict =
-        method_writes(wire->request.method) ? write_admit(conn, wire) : WRITE_RUNS;
 
+    if (method_writes(wire->request.method) && !write_admit(conn, wire))
+        return;
     // For --replace. A node certificate would also obtain the topology on the peer port.
     if (wire->request.method == METHOD_TOPOLOGY)
         event.who.is_node = tls_is_server(conn->base.stream.tls);
-    if (verdict == WRITE_REFUSED && !wire->notification)
-        refuse(conn, wire->id, ERR_UNAVAILABLE, STALE_REQUEST_TEXT);
-    if (verdict != WRITE_RUNS || port_conn_ask(&conn->base, &event, wire->id, wire->notification))
+    if (port_conn_ask(&conn->base, &event, wire->id, wire->notification))
         return;
     if (!wire->notification)
         refuse(conn, wire->id, ERR_OVERLOADED,
@@ -356,6 +358,14 @@ static uint32_t take_gets(struct conn *conn, struct slice rest, size_t *out_size
     return count;
 }
 
+static bool may_write_all(const struct conn *conn, struct slice bucket)
+{
+    struct identity who = login_identity(&conn->base.user);
+    const char *why;
+
+    return !node_refusal_in(conn->base.port->loop->turn.node, &who, ACCESS_WRITE, bucket, &why);
+}
+
 static bool take_put(struct conn *conn, struct slice rest, size_t *out_size)
 {
     struct wire_request wire = {.refused = 0};
@@ -369,7 +379,7 @@ static bool take_put(struct conn *conn, struct slice rest, size_t *out_size)
     note_asked(conn);
     conn->overload = NULL;
     start_request(conn, &wire);
-    if (conn->overload) {
+    if (conn->overload && may_write_all(conn, put.bucket)) { // a forbidden put must get DENIED
         struct slice next = slice_of(rest.data + *out_size, rest.size - *out_size);
 
         overload_count(conn->base.port->loop->turn.node, &wire.request,
@@ -415,7 +425,7 @@ static size_t take(struct stream *stream, struct slice bytes)
     if (!conn->base.is_admitted && !admit(conn, bytes))
         return bytes.size;
     conn->base.is_taking = true;
-    conn->has_refusal = false;
+    conn->base.has_refusal = false;
     while (err == 0 && rest.size > 0 && !stream->paused && !stream->closing) {
         err = take_some(conn, rest, &gets, &size);
         if (err || conn->base.is_following)
@@ -426,7 +436,7 @@ static size_t take(struct stream *stream, struct slice bytes)
             stream_pause(stream);
         ahead -= gets < ahead ? gets : ahead;
         // Gets are prefetched when they are taken. After a refusal, the rest is usually refused.
-        if (!gets && !conn->has_refusal)
+        if (!gets && !conn->base.has_refusal)
             ahead = ahead > 1 ? ahead - 1 : look_ahead(conn, rest);
     }
     conn->base.is_taking = false;
@@ -454,7 +464,6 @@ static void answer(void *holder, struct ticket *ticket, const struct reply *repl
     if (!silent && !conn->base.stream.closing)
         send_reply(conn, id, reply);
     if (reply->err == ERR_OVERLOADED) {
-        conn->has_refusal = true;
         conn->overload = overload_reason(reply);
         port_conn_overloaded(&conn->base);
     }
@@ -493,12 +502,16 @@ static void conn_init(struct port_conn *base)
 
 int clients_open(struct clients *clients, const struct sockaddr *address, struct buffer *why)
 {
+    // The type has 32 bits here, because two bytes would be too few probes.
+    static const uint8_t start[] = {0x94, 0xce, 0, 0, 0, RPC_RESPONSE};
     static const struct protocol native = {.name = "client",
                                            .api = "native",
                                            .client = "a client",
                                            .clients = "clients",
                                            .size = sizeof(struct conn),
                                            .keep = KEEP,
+                                           .early_start = {start, sizeof start},
+                                           .reply_start_size = 2,
                                            .take = take,
                                            .answer = answer,
                                            .init = conn_init,

@@ -8,7 +8,8 @@
 // Each further proxy needs two more.
 //
 // A probe must not depend on the outcome of the write. Every HTTP response begins with the same
-// bytes. In the other protocols, a suspect connection withholds the end of its latest reply.
+// bytes. In the other protocols, a suspect connection withholds the end of its latest reply. If a
+// native connection has none, its next reply begins early, in a longer encoding.
 #include "node/io/frontend/port.h"
 
 enum { PROBES_MIN = 3, PROBE_EVERY_MS = 100 };
@@ -30,15 +31,17 @@ void port_conn_release(struct port_conn *conn)
 void confirm_on_sending(struct stream *stream)
 {
     struct port_conn *conn = (struct port_conn *)stream;
+    const struct protocol *protocol = conn->port->protocol;
     struct port_probes *probes = &conn->probes;
     struct buffer *output = &stream->output;
 
     if (probes->sent_early && conn->end != END_CONFIRMING) {
-        buffer_drop(output, probes->sent_early);
+        buffer_drop(output, protocol->reply_start_size);
         probes->sent_early = 0;
     }
     port_conn_release(conn);
-    if (!conn->is_suspect || conn->port->protocol->reply_start || stream->over || stream->finishing)
+    if (!conn->is_suspect || protocol->reply_start_size >= PROBES_MIN || stream->over ||
+        stream->finishing)
         return;
     probes->withheld = output->size > PORT_PROBES ? PORT_PROBES : (uint8_t)(output->size - 1);
     output->size -= probes->withheld;
@@ -47,17 +50,24 @@ void confirm_on_sending(struct stream *stream)
 
 bool port_conn_can_confirm(const struct port_conn *conn)
 {
-    return conn->port->protocol->reply_start || conn->probes.withheld >= PROBES_MIN;
+    const struct protocol *protocol = conn->port->protocol;
+
+    // The reply to a request in flight would land between the early bytes.
+    return conn->probes.withheld >= PROBES_MIN ||
+           (protocol->early_start.size && !conn->probes.is_silent && !protocol->is_busy(conn));
 }
 
 // Returns false if all probes have been sent.
 static bool probe_send(struct port_conn *conn)
 {
-    const char *start = conn->port->protocol->reply_start;
+    struct slice start = conn->port->protocol->early_start;
+    struct port_probes *probes = &conn->probes;
     struct buffer *output = stream_output(&conn->stream);
+    bool is_early = probes->sent_ms ? probes->sent_early : !probes->withheld;
 
-    if (start && start[conn->probes.sent_early])
-        buffer_add(output, start + conn->probes.sent_early++, 1);
+    probes->sent_ms = conn->stream.hub->running_ms;
+    if (is_early && probes->sent_early < start.size)
+        buffer_add_u8(output, start.data[probes->sent_early++]);
     port_conn_release(conn); // confirm_on_sending withholds all but the first byte again
     return output->size > 0;
 }
@@ -74,6 +84,5 @@ enum port_end port_conn_confirm(struct port_conn *conn)
     if (now_ms < conn->ended_ms + protocol->linger_ms ||
         now_ms < conn->probes.sent_ms + PROBE_EVERY_MS)
         return END_CONFIRMING;
-    conn->probes.sent_ms = now_ms;
     return probe_send(conn) ? END_CONFIRMING : END_HALF_CLOSED;
 }

@@ -15,12 +15,14 @@
 
 enum { DRAIN_MS = 250 }; // after which a suspect pipeline pauses, so that its claims can end
 
-static bool log_has(const struct key_log *log, bool is_own, struct port_write write, uint64_t after)
+static bool log_has(const struct key_log *log, bool is_own, struct port_write write, uint64_t after,
+                    bool skips_kind)
 {
     for (size_t i = 0; i < write.count; i++) {
         struct logged_key key = write.keys[i];
 
         key.writer = is_own ? key.writer : 0;
+        key.kind = skips_kind ? key.kind : LOGGED_OTHER;
         if (key_log_has(log, key, after))
             return true;
     }
@@ -59,7 +61,7 @@ __attribute__((noinline)) enum write_verdict port_conn_await_claims(struct port_
         const struct process_keys *process = &order->logs->processes[i];
 
         if (process->lease_end_ms <= now_ms ||
-            !log_has(&process->claims, process == order->own, write, now_ms))
+            !log_has(&process->claims, process == order->own, write, now_ms, false))
             continue;
         port_conn_follow(conn);
         return WRITE_WAITS;
@@ -77,13 +79,16 @@ static bool is_overtaken(const struct port_conn *conn, struct port_write write)
     // may have written again by then.
     uint64_t after_ms = arrived_ms < conn->left_ms ? arrived_ms : conn->left_ms;
     bool is_only_suspect = order->other_suspect_ms <= after_ms;
+    // Without probes, the alternative is a refusal, which a mere change of order does not justify.
+    bool skips_kind = !port_conn_can_confirm(conn) && !conn->port->protocol->is_busy(conn);
 
     for (uint32_t i = 0; i < order->logs->count; i++) {
         const struct process_keys *process = &order->logs->processes[i];
         bool is_own = process == order->own;
 
-        if (log_has(&process->writes, is_own, write, after_ms) ||
-            (!(is_own && is_only_suspect) && log_has(&process->suspects, is_own, write, after_ms)))
+        if (log_has(&process->writes, is_own, write, after_ms, skips_kind) ||
+            (!(is_own && is_only_suspect) &&
+             log_has(&process->suspects, is_own, write, after_ms, skips_kind)))
             return true;
     }
     return false;
@@ -147,7 +152,8 @@ redis_record_order(struct port_conn *conn, const struct request *request)
     for (size_t i = strlen("$redis."); i < request->bucket.size; i++)
         database = database * 10 + request->bucket.data[i] - '0';
     (void)group_decode(request->key, &name, &rest);
-    keys[0] = keys[1] = (struct logged_key){1u << database % 16, hash_64(name), conn->number, adds};
+    keys[0] = keys[1] =
+        (struct logged_key){1u << database % 16, hash_64(name), conn->number, adds, LOGGED_OTHER};
     if (rest.size) // it begins with the kind
         keys[1].name = logged_member(keys[0].name, slice_of(rest.data + 1, rest.size - 1));
     return port_conn_order(conn, (struct port_write){keys, rest.size ? 2 : 1});
@@ -162,6 +168,7 @@ enum write_verdict port_conn_order_request(struct port_conn *conn, const struct 
     if (bucket_class_of(request->bucket)->has_kinds)
         return redis_record_order(conn, request);
     key = (struct logged_key){(uint32_t)hash_64(request->bucket) | (KEY_LOG_DATABASES + 1),
-                              hash_64(request->key), conn->number, request->method == METHOD_ADD};
+                              hash_64(request->key), conn->number, request->method == METHOD_ADD,
+                              LOGGED_OTHER};
     return port_conn_order(conn, (struct port_write){&key, 1});
 }

@@ -297,6 +297,7 @@ void port_conn_cool(struct port_conn *conn)
 // read, input could arrive faster than it is refused, until every request timed out in the socket.
 void port_conn_overloaded(struct port_conn *conn)
 {
+    conn->has_refusal = true;
     if (conn->stream.closing || conn->stream.finishing || conn->stream.wait.is_at_mark)
         return;
     port_conn_cool(conn);

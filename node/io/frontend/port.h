@@ -34,6 +34,7 @@ struct port_probes {
     uint8_t bytes[PORT_PROBES]; // the end of the latest reply
     uint8_t withheld;           // the number of those bytes
     uint8_t sent_early;         // bytes of the next reply that the client already has
+    bool is_silent;             // the waiting write is a notification, which gets no reply
 };
 
 struct port_conn {
@@ -62,6 +63,7 @@ struct port_conn {
     bool was_held;     // since the last offer, for a login
     bool is_following; // the same, for the write of a departed client
     bool is_taking;    // the protocol's `take` is running
+    bool has_refusal;  // a request has got OVERLOADED since `take` began
     bool is_admitted;  // see port_conn_admit
     bool is_refused;   // accepted beyond connections_max
     bool is_batch;     // its client has stopped sending, and is known not to have given up
@@ -82,8 +84,9 @@ struct protocol {
     size_t size;         // of the protocol's connection struct
     size_t keep;         // see struct stream
 
-    // The first bytes of every reply, each of which is a probe. NULL: they vary.
-    const char *reply_start;
+    // Probes that mean the same as the first `reply_start_size` bytes of every reply. May be empty.
+    struct slice early_start;
+    size_t reply_start_size;
     // For how long a client that has given up may leave its connection half-closed.
     uint32_t linger_ms;
 

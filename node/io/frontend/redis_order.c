@@ -7,10 +7,12 @@
 #include "node/resp/conditional.h"
 #include "node/resp/connection.h"
 #include "node/resp/fields.h"
+#include "node/resp/key.h"
 #include "node/resp/listing/scan.h"
 #include "node/resp/own.h"
 #include "node/resp/rename.h"
 #include "node/resp/sorted/api.h"
+#include "node/resp/text.h"
 
 #include <assert.h>
 #include <ctype.h>
@@ -47,6 +49,30 @@ static uint32_t member_step(const struct command *command)
     return start == set_sadd || start == set_srem || start == sorted_zrem;
 }
 
+// The commands that create or extend are compare-and-sets, so they are safe beside each other.
+static uint8_t kind_of(const struct command *command, const struct resp_args *args)
+{
+    void (*start)(struct task *) = command->start;
+
+    if (start == text_set) {
+        for (uint32_t i = 3; i < args->count; i++) {
+            if (word_is(args->items[i], "nx"))
+                return LOGGED_CREATES;
+        }
+        return LOGGED_OTHER;
+    }
+    if (start == conditional_setnx || start == conditional_hsetnx)
+        return LOGGED_CREATES;
+    if (start == conditional_append || start == conditional_incrbyfloat ||
+        start == conditional_hincrbyfloat)
+        return LOGGED_EXTENDS;
+    if (start == key_del || start == conditional_getdel || start == hash_hdel ||
+        start == set_srem || start == pick_spop || start == sorted_zrem || start == sorted_pop ||
+        start == sorted_zmpop || start == sorted_range)
+        return LOGGED_REMOVES;
+    return LOGGED_OTHER;
+}
+
 static void members_add(const struct command *command, const struct resp_args *args,
                         struct logged_key key, struct buffer *out)
 {
@@ -73,7 +99,7 @@ static void keys_add(const struct session *session, const struct command *comman
     const struct port_conn *conn = session->client;
     struct key_positions keys = command_key_positions(command, args);
     struct logged_key key = {1u << session->scope.database, 0, conn->number,
-                             command->flags & COMMAND_ADDS};
+                             command->flags & COMMAND_ADDS, kind_of(command, args)};
     // A large command or block logs whole keys, so that its members cannot fill a ring.
     size_t members_max = conn->port->loop->order.own->claims.reach / 16;
     bool logs_members = member_step(command) && out->size / sizeof key + args->count < members_max;
@@ -148,6 +174,7 @@ enum write_verdict redis_order(struct session *session, const struct command *co
     key.bucket = 1u << session->scope.database;
     key.writer = conn->number;
     key.adds = command->flags & COMMAND_ADDS;
+    key.kind = kind_of(command, &session->all->args);
     if (is_denied(session, key.bucket, session->all->args.items[1]))
         return WRITE_RUNS;
     return port_conn_order(conn, (struct port_write){&key, 1});

@@ -89,7 +89,7 @@ bool web_order_admits_items(struct web_conn *conn, const struct buffer *items)
 
     for (size_t i = 0; i < count; i++)
         keys[i] = (struct logged_key){(uint32_t)~item[i].table | (KEY_LOG_DATABASES + 1),
-                                      item[i].item, conn->base.number, false};
+                                      item[i].item, conn->base.number, false, LOGGED_OTHER};
     return !count || port_conn_order(&conn->base, (struct port_write){keys, count}) == WRITE_RUNS;
 }
 

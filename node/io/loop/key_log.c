@@ -59,7 +59,7 @@ static bool conflicts(const struct key_log_entry *entry, struct logged_key key)
     uint64_t name = entry->name;
 
     if (entry->writer == key.writer || (entry->adds && key.adds) ||
-        (name && key.name && name != key.name))
+        (key.kind && entry->kind == key.kind) || (name && key.name && name != key.name))
         return false;
     return (bucket | key.bucket) > KEY_LOG_DATABASES ? bucket == key.bucket : bucket & key.bucket;
 }
@@ -98,7 +98,7 @@ void key_log_add_once(struct key_log *log, struct logged_key key, uint64_t ms, u
 
     if (log->count - at > log->reach || entry->bound_ms < ms || entry->ms < ms ||
         entry->writer != key.writer || entry->bucket != key.bucket || entry->name != key.name ||
-        entry->adds != key.adds)
+        entry->adds != key.adds || entry->kind != key.kind)
         key_log_add(log, key, ms, bound_ms);
 }
 

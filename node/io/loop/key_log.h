@@ -16,11 +16,15 @@ enum {
     KEY_LOG_DATABASES = 0xffff // all Redis databases
 };
 
+// A write cannot replace or undo another of the same kind, although their order affects the result.
+enum logged_kind { LOGGED_OTHER, LOGGED_CREATES, LOGGED_EXTENDS, LOGGED_REMOVES };
+
 struct logged_key {
     uint32_t bucket; // a bit for each Redis database, or a hash above KEY_LOG_DATABASES
     uint64_t name;   // a hash; 0: all keys of the bucket
     uint32_t writer; // the connection's number in its process
     bool adds;       // increments do not conflict with each other
+    uint8_t kind;    // a search skips the entries of its kind, unless that is LOGGED_OTHER
 };
 
 struct key_log {
@@ -35,6 +39,7 @@ struct key_log {
         _Atomic uint32_t bucket, writer;
         _Atomic uint32_t back; // the distance to the previous entry of its chain; 0: none
         atomic_bool adds;
+        _Atomic uint8_t kind;
     } * entries;
 };
 
@@ -77,6 +82,7 @@ static inline void key_log_add(struct key_log *log, struct logged_key key, uint6
     atomic_store_explicit(&entry->writer, key.writer, memory_order_relaxed);
     atomic_store_explicit(&entry->back, back, memory_order_relaxed);
     atomic_store_explicit(&entry->adds, key.adds, memory_order_relaxed);
+    atomic_store_explicit(&entry->kind, key.kind, memory_order_relaxed);
     atomic_store_explicit(&log->count, at + 1, memory_order_release);
     // Sequentially consistent: if two processes each append and then search, one sees the other.
     atomic_store(head, at);

@@ -369,6 +369,23 @@ class TwoProcesses(Closed):
                 or b"slow" not in answered(port, read(key))]
 
     @repeated
+    def test_a_first_command_runs_after_one_of_its_kind(self):
+        harmless = (("SET {} a EX 99 NX", "SETNX {} b"), ("APPEND {} a", "APPEND {} b"),
+                    ("DEL {}", "SREM {} a"), ("ZPOPMIN {}", "ZPOPMIN {}"))
+        harmful = (("SETNX {} a", "DEL {}"), ("SETNX {} a", "SET {} nx"), ("DEL {}", "APPEND {} b"))
+        old, new = zip(*([f"{write}\r\n".format(f"kind{i}").encode() for write in pair]
+                         for i, pair in enumerate(harmless + harmful)))
+        links, other = [link_to(NODE, "redis") for _ in old], link_to(PEER, "redis")
+        with paused(NODE, 0.2):
+            for link, write in zip(links, old):
+                link.sendall(write)
+            half_close(links)
+            other.sendall(b"".join(new))
+        replies(other)
+        refused = [LATE in rest(link) for link in links]
+        return refused != [False] * len(harmless) + [True] * len(harmful) and refused
+
+    @repeated
     def test_two_proxies_pass_the_reset_on_late(self):
         port, write, read = self.CASES[4]
         old, new = link_to(NODE, port), link_to(PEER, port)
@@ -606,19 +623,48 @@ class Logins(Waits):
             heard = [ask(f"PUT /kv/last/{key}?w=1&timeout=200ms") for key in ("claimed", "other")]
             orphan = send("client", login + native("put", "last", "claimed", "orphan"))
             listening = send("http", http("PUT /kv/last/claimed", b"heard", "payments"))
+            orphan.recv(4096)
             half_close([orphan, listening])
-            has_expired = LATE in rest(orphan)
+            probes = [link.makefile("rb").read(6) for link in (orphan, listening)]
             time.sleep(0.2)
-            still_waits = listening.recv(4096) in (b"HTTP/", b"HTTP/1")
-            listening.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
-            listening.close()
+            still_waits = not select.select([orphan, listening], [], [], 0)[0]
+            for link in orphan, listening:
+                link.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+                link.close()
             new = send("client", login + native("put", "last", "claimed", "newest"))
             first = new.recv(4096)
         rest(old)
         heard += [first + replies(new), ask("GET /kv/last/claimed")]
         is_right = (LATE in heard[0] and b" 204 " in heard[1] and heard[2].count(b"acks") == 1
                     and heard[3].endswith(b"newest"))
-        return None if is_right and has_expired and still_waits else heard
+        return None if is_right and still_waits else heard + probes
+
+    @repeated
+    def test_a_first_native_request_is_probed_with_its_own_reply(self):
+        answered("http", http("DELETE /kv/last/early", user="payments"))
+        links = [send("client", native("login", "payments", "open-sesame")) for _ in range(3)]
+        put = native("put", "last", "early", "gone", timeout_ms=30000)
+        old = behind_login("client", put.replace(b"gone", b"slow"))
+        half_close([old])
+        for link in *links, old:
+            link.recv(4096)
+        listening, proxied, silent = links
+        with paused(PEER, 0):
+            time.sleep(0.15)
+            listening.sendall(put.replace(b"gone", b"kept"))
+            silent.sendall(b"\x93\2" + put[3:])  # a notification
+            time.sleep(0.15)
+            proxied.sendall(put)
+            half_close(links)
+            other = send("http", http("PUT /kv/last/early", b"other", "payments"))
+            time.sleep(0.05)
+        proxied.makefile("rb").read(4)  # each of two proxies accepts two probes
+        proxied.close()
+        self.assertEqual(rest(silent), b"")
+        heard = rest(listening) + replies(other)
+        time.sleep(0.2)
+        heard += answered("http", http("GET /kv/last/early", user="payments"))
+        return None if heard[:8] == b"\x94\xce\0\0\0\1\1\xc0" and heard[-4:] == b"kept" else heard
 
     @repeated
     def test_a_write_that_arrives_with_its_tls_close_waits(self):

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Each put of a burst gets its own true reply, and the node counts every refusal."""
+import os
 import socket
+import subprocess
 import sys
 
 from quorate._msgpack import pack, unpack
@@ -38,3 +40,12 @@ assert refusals() - before == len(errors)
 for i in range(0, len(puts), 50):
     error, result = ask(["get", ["burst", str(i), {"timeout_ms": 30000}]])[0]
     assert not error and result["found"] == (not replies[i][0]), (i, error, result)
+
+# A forbidden put among the refused ones must not be told to retry.
+for words in ("user add root", "user grant root admin --all", "user add ann",
+              "user grant ann write burst --prefix 1", "access on --user root"):
+    subprocess.run([os.environ["QUORATE_BIN"] + "/quorate", "-e", sys.argv[1], *words.split()],
+                   input=b"open-sesame\n", stdout=subprocess.DEVNULL, check=True,
+                   env={**os.environ, "QUORATE_PASSWORD": "open-sesame"})
+*_, refused, forbidden = ask(["login", ["ann", "open-sesame"]], *puts[100:200] * 3, puts[200])
+assert refused[0].startswith("OVERLOADED") and forbidden[0].startswith("DENIED"), forbidden

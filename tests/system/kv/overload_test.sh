@@ -31,10 +31,10 @@ of() { awk -v path="$1" '$1 == path { v = $2 } END { print v + 0 }' "$TMPDIR/run
 most=$((connections * depth * ($(of elapsed_us) / 50000 + 4)))
 [ "$(of errors.OVERLOADED)" -le "$most" ] ||
     fail "$(of errors.OVERLOADED) refusals, more than $most: connections are read from at once"
-PYTHONPATH=client/python python3 -B tests/system/kv/overload_burst.py "${clients[0]}" ||
-    fail 'a burst of puts is answered wrongly'
 # Afterwards it takes requests as before.
 "$QUORATE_BIN/quorate" -e "${clients[0]}" put k v >/dev/null || fail 'no put afterwards'
+PYTHONPATH=client/python python3 -B tests/system/kv/overload_burst.py "${clients[0]}" ||
+    fail 'a burst of puts is answered wrongly'
 cluster_end || fail 'a node did not end well'
 
 # Far more than a memtable of this size takes while the one before is written.

@@ -10,7 +10,14 @@
 enum { KEYS = 40000 };
 
 static struct loop loop = {.hub.running_ms = 1000};
-static struct port port = {.loop = &loop};
+
+static bool is_busy(const struct port_conn *conn)
+{
+    return conn->tickets.count;
+}
+
+static const struct protocol protocol = {.is_busy = is_busy};
+static struct port port = {.loop = &loop, .protocol = &protocol};
 
 // It is already cooling down, so that a wait needs no timer.
 static struct port_conn suspect(uint32_t number)
@@ -29,7 +36,7 @@ static enum write_verdict write_keys(struct port_conn *conn, size_t count)
     static uint64_t name;
 
     for (size_t i = 0; i < count; i++)
-        keys[i] = (struct logged_key){1, ++name, conn->number, false};
+        keys[i] = (struct logged_key){1, ++name, conn->number, false, 0};
     return port_conn_order(conn, (struct port_write){keys, count});
 }
 

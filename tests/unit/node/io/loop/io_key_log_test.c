@@ -11,7 +11,7 @@ enum { PLAIN = KEY_LOG_DATABASES + 2 };
 
 static bool has(const struct key_log *log, uint32_t bucket, uint64_t name, uint64_t ms)
 {
-    return key_log_has(log, (struct logged_key){bucket, name, 1, false}, ms);
+    return key_log_has(log, (struct logged_key){bucket, name, 1, false, 0}, ms);
 }
 
 static void only_later_writes_of_the_key_by_others_count(void **state)
@@ -21,17 +21,17 @@ static void only_later_writes_of_the_key_by_others_count(void **state)
 
     (void)state;
     assert_false(has(log, 1, 0, 0));
-    key_log_add(log, (struct logged_key){1, 7, 2, true}, 10, 20);
-    key_log_add(log, (struct logged_key){1, 7, 3, false}, 5, 20); // it has waited
-    key_log_add(log, (struct logged_key){1, 7, 1, false}, 30, 30);
-    key_log_add(log, (struct logged_key){1, 7 + KEY_LOG_CHAINS, 4, false}, 30, 30);
+    key_log_add(log, (struct logged_key){1, 7, 2, true, 0}, 10, 20);
+    key_log_add(log, (struct logged_key){1, 7, 3, false, 0}, 5, 20); // it has waited
+    key_log_add(log, (struct logged_key){1, 7, 1, false, 0}, 30, 30);
+    key_log_add(log, (struct logged_key){1, 7 + KEY_LOG_CHAINS, 4, false, 0}, 30, 30);
     assert_true(has(log, 1, 7, 9));
     assert_false(has(log, 1, 7, 10));
     assert_false(has(log, 2, 7, 0));
     assert_false(has(log, 1, 7 + (UINT64_C(1) << 32), 0));
     assert_false(has(log, PLAIN, 7, 0));
-    assert_false(key_log_has(log, (struct logged_key){1, 7, 1, true}, 9));
-    assert_true(key_log_has(log, (struct logged_key){1, 7, 1, true}, 4));
+    assert_false(key_log_has(log, (struct logged_key){1, 7, 1, true, 0}, 9));
+    assert_true(key_log_has(log, (struct logged_key){1, 7, 1, true, 0}, 4));
     key_log_expire(log, 2, 0, 0);
     assert_false(has(log, 1, 7, 9));
     assert_true(has(log, 1, 7, 4));
@@ -44,8 +44,8 @@ static void a_whole_bucket_conflicts_with_its_keys(void **state)
     struct key_log *log = &logs->processes[0].writes;
 
     (void)state;
-    key_log_add(log, (struct logged_key){1, 7, 2, false}, 10, 10);
-    key_log_add(log, (struct logged_key){2, 0, 2, false}, 10, 10);
+    key_log_add(log, (struct logged_key){1, 7, 2, false, 0}, 10, 10);
+    key_log_add(log, (struct logged_key){2, 0, 2, false, 0}, 10, 10);
     assert_true(has(log, 1, 0, 9));
     assert_true(has(log, 2, 8, 9));
     assert_true(has(log, KEY_LOG_DATABASES, 8, 9));
@@ -61,7 +61,7 @@ static void an_overwritten_entry_is_never_missed(void **state)
     (void)state;
     log->count = UINT32_MAX - 1000;
     for (uint32_t i = 1; i < 300000; i++) {
-        key_log_add(log, (struct logged_key){PLAIN, i, 2, false}, i, i);
+        key_log_add(log, (struct logged_key){PLAIN, i, 2, false, 0}, i, i);
         assert_true(has(log, PLAIN, 1, 0));
         assert_false(has(log, PLAIN, i + 1, i > 130000 ? i - 130000 : 0));
     }
@@ -86,7 +86,7 @@ static void a_long_claim_holds_only_its_own_key(void **state)
     struct key_logs *logs = key_logs_new(1, 0);
     struct write_order order = {.logs = logs, .own = logs->processes};
     struct key_log *log = &order.own->claims;
-    struct logged_key slow = {PLAIN, 7, 2, false}, bulk = {PLAIN, 8, 3, false};
+    struct logged_key slow = {PLAIN, 7, 2, false, 0}, bulk = {PLAIN, 8, 3, false, 0};
 
     (void)state;
     assert_true(write_order_claim(&order, &slow, 1, 10));
