@@ -44,8 +44,6 @@ static void record_make(struct task *task, uint32_t part, struct request *out)
         return;
     out->set = EXPIRE_SET_TTL;
     task_expiry(task, out);
-    if (!record->rest.size)
-        out->r = task->scope.r; // the renewal then needs no more owners than the read
     out->write.follows_read = true;
     out->write.stamp = record->view.stamp;
     out->write.read_expires_ms = record->view.expires_ms;

@@ -203,35 +203,6 @@ static bool lifetime_write(struct node *node, const struct origin *origin,
     return true;
 }
 
-static bool extends_deadline(const struct node *node, const struct write_params *params,
-                             const struct object *object)
-{
-    uint64_t new_ms = params->ttl_ms ? node->begin_ms + params->ttl_ms : params->expires_ms;
-
-    for (uint32_t i = 0; i < object->count; i++) {
-        const struct version *version = &object->versions[i];
-        uint64_t old_ms = version_is_renewal(version) ? 0 : version_deadline(object, version);
-
-        if (old_ms && deadline_outlasts(new_ms, old_ms))
-            return true;
-    }
-    return false;
-}
-
-// Whether R and W are majorities, of all owners or of a region, and the client has chosen no PW.
-static bool has_majority_levels(const struct node *node, const struct request *request,
-                                const struct bucket_properties *properties)
-{
-    uint32_t replicas = replicas_count(node);
-    int quorum = level_resolve(LEVEL_QUORUM, replicas);
-    int w = level_pick(request->w, properties->w, LEVEL_QUORUM);
-    int r = level_pick(request->r, request->write.follows_read ? properties->r : LEVEL_DEFAULT,
-                       LEVEL_QUORUM);
-
-    return request->pw == LEVEL_DEFAULT && level_resolve(r, replicas) >= quorum &&
-           level_resolve(w, replicas) >= quorum;
-}
-
 // Returns false if the key has no value.
 static bool renewal_write(struct node *node, const struct origin *origin,
                           const struct request *request, const struct key *key,
@@ -248,9 +219,6 @@ static bool renewal_write(struct node *node, const struct origin *origin,
     typed_view(left.versions, left.count, &view);
     if (view.kind == TYPED_NOTHING)
         return false;
-    write.needs_contact = !record_is_member(key->bucket, key->key) &&
-                          extends_deadline(node, &request->write, &left) &&
-                          has_majority_levels(node, request, write.properties);
     write.prolonged = NULL;
     write.renewed = &left;
     write.params = renewal_params(node, request, key, &left.rest);
@@ -321,13 +289,10 @@ static int read_level(const struct node *node, const struct request *request,
 {
     uint32_t replicas = replicas_count(node);
     int quorum = level_resolve(LEVEL_QUORUM, replicas);
-    bool rereads_string =
-        request->write.follows_read && !record_is_member(request->bucket, request->key);
 
     if (request->write.follows_read && request->pw != LEVEL_DEFAULT) // as a script has read
         return LEVEL_QUORUM;
-    // The second read of a string must find what the command has read, so it ignores a weak level.
-    if (rereads_string ? request->r == LEVEL_LOCAL : request->r != LEVEL_DEFAULT)
+    if (request->r != LEVEL_DEFAULT)
         return request->r;
     if (level_pick(request->w, properties->w, 0) == LEVEL_LOCAL && properties->r != LEVEL_ALL)
         return LEVEL_LOCAL;

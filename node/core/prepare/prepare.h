@@ -13,7 +13,6 @@ void put_start(struct node *node, const struct origin *origin, const struct requ
 struct derived_write {
     struct write_params params;
     bool deletes;
-    bool needs_contact;             // see put_options
     const struct object *renewed;   // if set, the write keeps these versions and adds a renewal
     const struct object *prolonged; // if set, the key is an expiry register; see prolong_version
     const struct bucket_properties *properties;

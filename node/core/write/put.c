@@ -60,7 +60,6 @@ struct put *put_begin(struct node *node, const struct origin *origin, const stru
     struct put *put = (struct put *)poll;
 
     put->state = PUT_PREPARING;
-    put->contact_us = options->needs_contact ? node->now_us : 0;
     poll->explain = request->explain;
     poll->levels[0] = request->w;
     poll->levels[1] = request->pw;
@@ -277,8 +276,6 @@ static void put_give_up(struct node *node, struct op *op)
 {
     struct put *put = (struct put *)op;
 
-    if (put->contact_us && quorum_verdict(&put->poll.quorum) == QUORUM_MET)
-        put->poll.quorum.needed_owners = put->poll.quorum.needed; // the error names what is missing
     put_fail(node, put, ERR_TIMEOUT, reply_shortfall(node, &put->poll, ERR_TIMEOUT));
 }
 
@@ -296,8 +293,6 @@ static void put_settle(struct node *node, struct op *op)
     case QUORUM_MET:
         if (deadline_is_suspect(node, &op->origin, put->expires_ms)) // the machine was suspended
             put_fail(node, put, ERR_TIMEOUT, clocks_suspect_text);
-        else if (put->contact_us && put_awaits_contact(node, put))
-            break;
         else if (!(node->rerouted_until_us || node->avoided_until_us) || !put_lingers(node, put))
             put_succeed(node, put);
         break;
@@ -309,7 +304,7 @@ static void put_settle(struct node *node, struct op *op)
 
 static void put_timer(struct node *node, struct op *op)
 {
-    if (quorum_verdict(&((struct poll *)op)->quorum) == QUORUM_MET) // the reply was postponed
+    if (quorum_verdict(&((struct poll *)op)->quorum) == QUORUM_MET) // see put_lingers
         put_settle(node, op);
     else
         put_look(node, op);

@@ -10,7 +10,6 @@ struct put_options {
     const struct bucket_properties *properties;
     uint32_t wanted[2]; // W and PW, resolved
     struct slice trace; // the explanation of a read that has preceded the write
-    bool needs_contact; // most owners must still answer, even if fallback nodes make up the quorum
 };
 
 // Lists the key's owners. Nothing is written or sent yet.

@@ -27,7 +27,6 @@ struct put {
     bool is_commit;      // `delta` has several records (term.h)
     uint32_t relayed;    // bits of ranks: a relay is to pass the delta on to these owners
     uint64_t direct_us;  // when those that have not answered are sent it directly
-    uint64_t contact_us; // most owners must answer after this time; 0: they need not
 
     // The caller sets these while it prepares the write.
     put_replying *replying;

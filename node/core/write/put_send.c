@@ -24,7 +24,6 @@
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/send.h"
 #include "node/core/shard/silence.h"
-#include "node/core/time/api.h"
 #include "node/data/group.h"
 #include "node/data/region.h"
 
@@ -366,29 +365,4 @@ bool put_lingers(struct node *node, struct put *put)
         }
     }
     return false;
-}
-
-// Owners that are cut off from a renewal sweep its value, unless they miss most owners of a region
-// (prune/horizon.c). An owner that answers a ping is not cut off, however slow or full its disk is.
-bool put_awaits_contact(struct node *node, struct put *put)
-{
-    enum { PING_AFTER_US = 1000 }; // most acknowledgements make the ping unnecessary
-    struct poll *poll = &put->poll;
-    uint64_t age_us = node->now_us - put->contact_us;
-    uint32_t heard = poll->quorum.ok & poll->quorum.owners;
-
-    if (ranks_have_region_majority(node->topology, poll->key.shard, heard))
-        return false;
-    for (uint32_t rank = 0; rank < poll->owner_count; rank++) {
-        uint64_t id = poll->answers[rank].node;
-
-        if (id == node->settings.self.id || clocks_heard(node, id, put->contact_us))
-            heard |= 1U << rank;
-        else if (age_us >= PING_AFTER_US && !(heard >> rank & 1))
-            clocks_ask(node, id, put->contact_us);
-    }
-    if (ranks_have_region_majority(node->topology, poll->key.shard, heard))
-        return false;
-    op_look_at(node, &poll->op, node->now_us + PING_AFTER_US + age_us / 8);
-    return true;
 }

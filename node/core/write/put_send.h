@@ -39,7 +39,4 @@ bool put_lingers(struct node *node, struct put *put);
 void put_set_timer(struct node *node, struct put *put);
 void put_look(struct node *node, struct op *op);
 
-// Whether a put with `contact_us` has heard too few owners. If so, it pings them and sets a timer.
-bool put_awaits_contact(struct node *node, struct put *put);
-
 #endif
