@@ -10,7 +10,7 @@
 #include "node/core/corruption/rebuild.h"
 #include "node/core/handoff/handoff.h"
 #include "node/core/prune/adopt.h"
-#include "node/core/prune/horizon.h"
+#include "node/core/prune/late.h"
 #include "node/core/prune/prune.h"
 #include "node/core/repair/repair.h"
 #include "node/core/shard/reports.h"
@@ -37,7 +37,7 @@ void convergence_new(struct node *node)
     repair_new(node, (struct repair_hooks){.promised_term = acceptor_promised,
                                            .has_open_write = leftover_needs_reset,
                                            .offering = adopt_look,
-                                           .admit = horizon_admit,
+                                           .admit = late_admit,
                                            .found_corrupt = rebuild_start,
                                            .passed_corrupt = rebuilds_claim_more,
                                            .takes_page = broken_answered});

@@ -649,6 +649,7 @@ enum expiry_kind {
     EXPIRY_RENEWABLE, // the shard's horizon (prune/horizon.c)
     EXPIRY_REAPED,    // a delete (expiry/reap.c)
     EXPIRY_RESET,     // likewise, but it is the unneeded reset of a counter (types/resets.c)
+    EXPIRY_RETAINED,  // every member, after the horizon has passed it (store_retain)
     EXPIRY_KINDS
 };
 
@@ -660,6 +661,12 @@ bool store_has_expired(const struct store *store, uint32_t shard, enum expiry_ki
 // report a lapsed record that it passes on its way.
 void store_limit_sweep(struct store *store, uint32_t shard, enum expiry_kind kind,
                        uint64_t limit_ms);
+
+// Redis strings that were created by this time also wait for the limit of EXPIRY_RETAINED.
+void store_retain(struct store *store, uint64_t created_ms);
+
+// Whether the data takes nine tenths of the space that it can have, or the log lacks space.
+bool store_is_nearly_full(const struct store *store);
 
 enum sweep_state {
     SWEEP_IDLE, // between rounds

@@ -77,6 +77,13 @@ bool version_is_series(const struct version *version)
            series_read(version, &series);
 }
 
+uint64_t version_first_stamp(const struct version *version)
+{
+    struct series series;
+
+    return series_read(version, &series) && series.has_origin ? series.first_stamp : version->stamp;
+}
+
 // The entries of a reset; none for any other version. Readers have changed its `expires_ms`.
 static struct reader entries_of(const struct version *version)
 {

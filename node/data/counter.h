@@ -37,6 +37,9 @@ static inline bool version_is_reset(const struct version *version)
 // the values of other buckets.
 bool version_is_series(const struct version *version);
 
+// The timestamp of a version, or of the first sum in its series.
+uint64_t version_first_stamp(const struct version *version);
+
 // The newest text, or NULL.
 const struct version *counter_text(const struct version *versions, uint32_t count);
 

@@ -60,7 +60,7 @@ BEGIN {
     for (i in with_api)
         public("node/core/" with_api[i], "api")
     public("node/core/handoff", "")
-    public("node/core/prune", "horizon")
+    public("node/core/prune", "horizon late")
     public("node/core/read", "ask confirm get get_op get_reply internal recovery")
     public("node/core/write", "put put_op")
     public("node/core/bucket", "bucket locality")

@@ -116,6 +116,23 @@ static bool is_full(const struct meter *meter, uint64_t own, uint64_t max_bytes)
            (double)own + (double)meter->peer_bytes >= (double)max_bytes * meter->replicas;
 }
 
+bool quotas_need_sweep(struct node *node)
+{
+    const struct meter *meter;
+
+    for (size_t at = 0; (meter = table_next(&node->admin->meters, &at));) {
+        struct slice bucket = meter_name(meter);
+        uint64_t max_bytes = bucket_class_of(bucket)->has_kinds
+                                 ? bucket_last_known(node, bucket)->quota.max_bytes
+                                 : 0;
+
+        if (max_bytes &&
+            is_full(meter, census_stored_peek(node, bucket), max_bytes - max_bytes / 10))
+            return true;
+    }
+    return false;
+}
+
 // The token bucket holds this node's part of one second, and may go into debt by one request or by
 // the MULTI blocks that it has admitted.
 static bool has_token(const struct meter *meter, uint64_t max_rate)

@@ -11,7 +11,7 @@
 #include "node/core/expiry/state.h"
 #include "node/core/lock/lock.h"
 #include "node/core/page/page.h"
-#include "node/core/prune/horizon.h"
+#include "node/core/prune/late.h"
 #include "node/core/quorum/deadlines.h"
 #include "node/core/quorum/minted.h"
 #include "node/core/runtime/operation.h"
@@ -152,7 +152,7 @@ uint32_t reap_start(struct node *node)
 
         if (at->records && group_kind_of(at->key.key) == GROUP_TEXT) {
             records += node_serves(node, at->key.shard) &&
-                       horizon_sweep(node, &at->key, at->deadline_ms) == 0;
+                       late_sweep(node, &at->key, at->deadline_ms) == 0;
             continue;
         }
         if (!may_reap(node, at))

@@ -6,16 +6,9 @@
 #include "node/core/runtime/machine.h"
 
 // Advances the horizons and passes them to the store. Call it before each round of the sweep.
-void horizons_advance(struct node *node);
+void horizons_advance(struct node *node, bool is_near_quota);
 
-// Call it before applying another node's delta. If the delta may have missed a sweep of its record,
-// this replicates the merged record with a new dot. It leaves out a delta that `is_part` of a
-// commit, which must be applied as a whole. After an error of store_apply, do not apply the delta.
-int horizon_admit(struct node *node, const struct key *key, const struct delta *delta,
-                  bool is_part);
-
-// Removes the versions of a counter that have expired by wall_ms, with a dot if another owner may
-// reach another result. Errors are those of store_read and store_apply.
-int horizon_sweep(struct node *node, const struct key *key, uint64_t wall_ms);
+// No sweep of this replica's data has used a later horizon.
+uint64_t horizon_swept_ms(struct node *node, uint32_t shard);
 
 #endif

@@ -9,7 +9,7 @@
 #include "node/core/conditional/api.h"
 #include "node/core/corruption/api.h"
 #include "node/core/overlay/api.h"
-#include "node/core/prune/horizon.h"
+#include "node/core/prune/late.h"
 #include "node/core/quorum/answer.h"
 #include "node/core/quorum/deadlines.h"
 #include "node/core/quorum/guest.h"
@@ -92,7 +92,7 @@ static int delta_apply(struct node *node, const struct key *key, const struct me
 
     if (era_is_late(node, key->shard, delta))
         return ERR_AGAIN; // repair may bring it
-    err = horizon_admit(node, key, delta, false);
+    err = late_admit(node, key, delta, false);
     if (err)
         return err;
     err = !message->op && !delta->dots.count
@@ -141,7 +141,7 @@ static int records_apply(struct node *node, const struct key *first, uint32_t sh
     struct store_view view;
 
     for (uint32_t i = 0; i < count && !err; i++)
-        err = horizon_admit(node, &writes[i].key, &writes[i].delta, true);
+        err = late_admit(node, &writes[i].key, &writes[i].delta, true);
     if (!err && count)
         err = store_apply_all(node->store, writes, count, &node->arena, out_position);
     for (uint32_t i = 0; i < count; i++) {

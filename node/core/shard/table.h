@@ -34,6 +34,8 @@ struct replica_table {
     uint64_t asked_us;         // when all members were last asked for actor and guests
     uint64_t waits_warn_us;    // when owners whose word is lacking may be reported again
     uint64_t lost_fill_us;     // until when this node reports a lost fill
+    uint64_t unsettled_us;     // when it was last unclear which members can receive writes
+    uint64_t waived_us;        // when the horizons last warned of a sweep for lack of space
     bool offers_due;           // at once: a link came up, somebody asks
     const struct replica_listener *listener;
 };

@@ -50,6 +50,15 @@ bool room_is_short(const struct store *store)
     return store->log.full || store->log.reserve_short;
 }
 
+bool store_is_nearly_full(const struct store *store)
+{
+    uint64_t wanted = store->room.live / 9 + store->settings.memtable_bytes;
+
+    return room_is_short(store) ||
+           (store->room.tree < wanted &&
+            store->tree->calls->disk_free(store->tree) < wanted - store->room.tree);
+}
+
 // Keys are hashes, so k of them fall on about k * n / (k + n) of a tree's n pages: in a large tree
 // on one page each.
 uint64_t room_copied(const struct store *store, const struct memtable *table)

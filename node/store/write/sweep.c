@@ -91,6 +91,11 @@ void store_limit_sweep(struct store *store, uint32_t shard, enum expiry_kind kin
     store->replicas[shard].sweep_limit_ms[kind] = limit_ms ? limit_ms : 1;
 }
 
+void store_retain(struct store *store, uint64_t created_ms)
+{
+    store->writes->retained_ms = created_ms;
+}
+
 static struct key key_of_item(const struct store *store, const struct store_item *item)
 {
     struct key key = key_of_tree(item->tree_key, store->shards);
@@ -215,7 +220,7 @@ static bool has_borrowed_expiry(const struct object *object, const struct versio
            (renewed.by->dot.actor != sum->dot.actor || renewed.by->dot.counter < sum->dot.counter);
 }
 
-// Reports a counter with such a sum, whose removal may need a dot (core/prune/horizon.c).
+// Reports a counter with such a sum, whose removal may need a dot (core/prune/late.c).
 static bool counter_check(struct store *store, struct store_lapsed record,
                           const struct store_item *item, uint64_t wall_ms)
 {
@@ -235,6 +240,30 @@ static bool counter_check(struct store *store, struct store_lapsed record,
     return false;
 }
 
+// Postpones an expired string that an unreachable member may have renewed (core/prune/horizon.c).
+static bool retention_check(struct store *store, const struct store_item *item, uint64_t wall_ms)
+{
+    const struct replica *replica = replica_of(store, item->tree_key);
+    uint64_t due_ms = due_time(replica, EXPIRY_RENEWABLE, wall_ms), last_ms = 0;
+    uint64_t heard_ms = due_time(replica, EXPIRY_RETAINED, wall_ms);
+    bool is_old = false;
+
+    if (heard_ms >= due_ms || !bucket_class_of(item->bucket)->has_kinds)
+        return false;
+    for (uint32_t i = 0; i < item->object.count; i++) {
+        const struct version *version = &item->object.versions[i];
+        uint64_t deadline_ms = version_deadline(&item->object, version);
+
+        if (deadline_ms <= due_ms && deadline_ms > last_ms)
+            last_ms = deadline_ms;
+        is_old |= version_first_stamp(version) >> STAMP_LOGICAL_BITS <= store->writes->retained_ms;
+    }
+    if (!is_old || last_ms <= heard_ms)
+        return false;
+    revisit(store, item->tree_key, EXPIRY_RETAINED, last_ms);
+    return true;
+}
+
 // Returns false for a record that this replica may drop by itself.
 static bool lapsed_check(struct store *store, const struct store_item *item, uint64_t wall_ms)
 {
@@ -248,7 +277,7 @@ static bool lapsed_check(struct store *store, const struct store_item *item, uin
         record.deadline_ms =
             item->object.count && register_is_unused(store, item, wall_ms) ? due_ms : 0;
     } else if (!record_is_member(item->bucket, item->key)) {
-        return counter_check(store, record, item, wall_ms);
+        return retention_check(store, item, wall_ms) || counter_check(store, record, item, wall_ms);
     } else if (lifetime_load(store, &record.key, &store->arena, &lifetime) == 0) {
         if (!replica->sweep_limit_ms[EXPIRY_RENEWABLE] && !lifetime.count)
             return false; // no node has taken over the reaping yet

@@ -100,7 +100,7 @@
     X(MAINTENANCE, "maintenance", 0, 100, "restarts and plans in an extra check of Redis results") \
     X(ASIDE, "aside", 0, 2, "1: slow nodes step aside; 2: so do random healthy ones")              \
     X(SLOW_NODES, "slow-nodes", 0, 100, "slow nodes and false verdicts in an extra Redis check")   \
-    X(OUTAGE, "outage", 0, 1, "1: extra checks of a long backlog and of a crash in a commit")      \
+    X(OUTAGE, "outage", 0, 1, "1: extra checks of backlogs, crashed commits and renewals")         \
     X(THIN_KIB, "thin-kib", 0, 4096, "KiB/s of the slow links in an extra check of catch-up")      \
     X(LOSS, "loss", 0, 500000, "lost messages per million")                                        \
     X(DUPLICATE, "duplicate", 0, 500000, "duplicated messages per million")                        \

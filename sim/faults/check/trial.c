@@ -16,6 +16,7 @@
 #include "sim/faults/checker/judge.h"
 #include "sim/faults/checker/placed.h"
 #include "sim/faults/native/library.h"
+#include "sim/faults/redis/hidden_renewal.h"
 #include "sim/faults/redis/maintenance.h"
 #include "sim/faults/redis/orphan.h"
 #include "sim/faults/redis/outage.h"
@@ -528,6 +529,7 @@ void trial_run(const struct trial *trial, struct trial_result *out)
     if (run.knobs.at[KNOB_OUTAGE]) {
         outage_check(trial->seed, &run.verdict);
         orphan_check(trial->seed, &run.verdict);
+        hidden_renewal_check(trial->seed, &run.verdict);
     }
     if (!run.knobs.at[KNOB_FINALIZED] && upgrade_check(trial->seed, &run.verdict))
         probe_hit(run.sim, PROBE_FINALIZED);

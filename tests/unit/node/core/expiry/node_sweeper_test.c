@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The pace of expiry in a cluster, in virtual time, and what a node reports when it falls behind.
+#include "node/core/admin/census.h"
 #include "node/data/status.h"
 #include "sim/cluster/world/host.h"
 #include "tests/lib/typed.h"
@@ -109,6 +110,7 @@ static void only_hashes_wait_for_a_lost_owner(void **state)
     (void)state;
     cluster_begin(3);
     node_lose(2);
+    world_run(world, 11 * SECOND_US);
     for (enum shape shape = NATIVE; shape <= HASHES; shape++)
         put_many(shape, 50, TTL_MS);
     world_run(world, 8 * SECOND_US);
@@ -123,6 +125,41 @@ static void only_hashes_wait_for_a_lost_owner(void **state)
     world_run(world, 10 * SECOND_US);
     assert_int_equal(status_of(0)->keys, 0);
     cause_expect("none");
+}
+
+static void quota_set(uint64_t max_bytes)
+{
+    struct request request;
+
+    request_init(&request, METHOD_BUCKET_SET);
+    request.bucket = typed_put("k", "", "v").bucket;
+    request.set = BUCKET_SET_MAX_BYTES;
+    request.bucket_set.properties.quota.max_bytes = max_bytes;
+    assert_int_equal(query(world, 0, &request).err, 0);
+    world_run(world, 8 * SECOND_US);
+}
+
+static void older_strings_wait_until_the_quota_is_reached(void **state)
+{
+    uint64_t examined, bytes;
+
+    (void)state;
+    cluster_begin(3);
+    put_many(STRINGS, 50, TTL_MS);
+    node_lose(2);
+    world_run(world, 8 * SECOND_US);
+    examined = sweep_of(0)->examined;
+    world_run(world, 30 * SECOND_US);
+    assert_int_equal(sweep_of(0)->examined, examined);
+    cause_expect("none");
+    quota_set(1 << 20);
+    put_many(STRINGS, 1, HOUR_MS); // starts the meter
+    world_run(world, 3 * SECOND_US);
+    assert_int_equal(status_of(0)->expiring_keys, 51);
+    bytes = census_stored_peek(world_node(world, 0)->turn.node, typed_put("k", "", "v").bucket);
+    assert_true(bytes > 0);
+    quota_set(bytes + bytes / 20);
+    assert_int_equal(status_of(0)->expiring_keys, 1);
 }
 
 static void strings_wait_for_possible_renewals(void **state)
@@ -156,6 +193,7 @@ int main(void)
         cmocka_unit_test_teardown(writes_pay_for_the_sweep, end),
         cmocka_unit_test_teardown(every_kind_of_key_is_removed_promptly, end),
         cmocka_unit_test_teardown(only_hashes_wait_for_a_lost_owner, end),
+        cmocka_unit_test_teardown(older_strings_wait_until_the_quota_is_reached, end),
         cmocka_unit_test_teardown(strings_wait_for_possible_renewals, end),
         cmocka_unit_test_teardown(nothing_is_removed_without_the_time, end),
     };
