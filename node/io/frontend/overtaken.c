@@ -80,7 +80,9 @@ static bool is_overtaken(const struct port_conn *conn, struct port_write write)
     uint64_t after_ms = arrived_ms < conn->left_ms ? arrived_ms : conn->left_ms;
     bool is_only_suspect = order->other_suspect_ms <= after_ms;
     // Without probes, the alternative is a refusal, which a mere change of order does not justify.
-    bool skips_kind = !port_conn_can_confirm(conn) && !conn->port->protocol->is_busy(conn);
+    // A pending or unsent reply will supply probes.
+    bool skips_kind = !port_conn_can_confirm(conn) && !conn->port->protocol->is_busy(conn) &&
+                      conn->stream.output.size < PORT_PROBES;
 
     for (uint32_t i = 0; i < order->logs->count; i++) {
         const struct process_keys *process = &order->logs->processes[i];

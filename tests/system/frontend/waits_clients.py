@@ -386,6 +386,18 @@ class TwoProcesses(Closed):
         return refused != [False] * len(harmless) + [True] * len(harmful) and refused
 
     @repeated
+    def test_an_abandoned_block_does_not_run_after_one_of_its_kind(self):
+        answered("redis", b"ZADD jobs 1 first 2 second\r\n")
+        old, new = link_to(NODE, "redis"), link_to(PEER, "redis")
+        with paused(NODE, 0.2):
+            old.sendall(b"MULTI\r\nZPOPMIN jobs\r\nEXEC\r\n")
+            half_close([old])
+            new.sendall(b"ZPOPMIN jobs\r\n")
+        waited = give_up([old])
+        heard = replies(new) + answered("redis", b"ZCARD jobs\r\n")
+        return None if all(waited) and heard.endswith(b":1\r\n") else heard
+
+    @repeated
     def test_two_proxies_pass_the_reset_on_late(self):
         port, write, read = self.CASES[4]
         old, new = link_to(NODE, port), link_to(PEER, port)
