@@ -116,10 +116,30 @@ static bool is_full(const struct meter *meter, uint64_t own, uint64_t max_bytes)
            (double)own + (double)meter->peer_bytes >= (double)max_bytes * meter->replicas;
 }
 
+// Retained strings (prune/horizon.c) can take most of a quota, and a burst can fill the rest before
+// they are swept. The limit is doubled until they are gone and the other nodes have reported that.
+static uint64_t size_limit(const struct node *node, struct slice bucket, const struct quota *quota)
+{
+    bool has_grace = node->now_us < node->admin->grace_us && bucket_class_of(bucket)->has_kinds;
+
+    return has_grace ? 2 * quota->max_bytes : quota->max_bytes;
+}
+
+static void grace_update(struct node *node)
+{
+    if (node->admin->grace_us == UINT64_MAX)
+        node->admin->grace_us = node->now_us + REPORT_US;
+    for (uint32_t shard = 0; node->has_quotas && shard < store_shards(node->store); shard++) {
+        if (store_has_expired(node->store, shard, EXPIRY_RETAINED, node->expiry_ms))
+            node->admin->grace_us = UINT64_MAX;
+    }
+}
+
 bool quotas_need_sweep(struct node *node)
 {
     const struct meter *meter;
 
+    grace_update(node);
     for (size_t at = 0; (meter = table_next(&node->admin->meters, &at));) {
         struct slice bucket = meter_name(meter);
         uint64_t max_bytes = bucket_class_of(bucket)->has_kinds
@@ -172,7 +192,7 @@ int quota_check(struct node *node, struct slice bucket, bool stores, const char 
     meter = meter_take(node, bucket, true);
     meter->used_us = node->now_us;
     if (quota->max_bytes && stores &&
-        is_full(meter, census_stored_peek(node, bucket), quota->max_bytes))
+        is_full(meter, census_stored_peek(node, bucket), size_limit(node, bucket, quota)))
         err = ERR_DISK_FULL;
     else if (quota->max_rate && !has_token(meter, quota->max_rate))
         err = ERR_OVERLOADED;
@@ -279,7 +299,7 @@ bool quota_holds_back(struct node *node, const struct origin *origin, const stru
     meter = meter_take(node, bucket, true);
     meter->used_us = node->now_us;
     meets_full = quota->max_bytes && stores && !request->may_overfill && !request->is_admitted &&
-                 is_full(meter, census_stored(node, bucket), quota->max_bytes);
+                 is_full(meter, census_stored(node, bucket), size_limit(node, bucket, quota));
     if (meets_full && !may_replace) {
         refuse(node, origin, request->method, ERR_DISK_FULL, quota);
         return true;

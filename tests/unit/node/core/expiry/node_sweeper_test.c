@@ -162,6 +162,27 @@ static void older_strings_wait_until_the_quota_is_reached(void **state)
     assert_int_equal(status_of(0)->expiring_keys, 1);
 }
 
+static void retained_strings_refuse_no_burst_within_the_quota(void **state)
+{
+    struct request put;
+    uint64_t bytes;
+
+    (void)state;
+    cluster_begin(3);
+    quota_set(1 << 20);
+    put_many(STRINGS, 50, TTL_MS);
+    node_lose(2);
+    world_run(world, 8 * SECOND_US);
+    bytes = census_stored_peek(world_node(world, 0)->turn.node, typed_put("k", "", "v").bucket);
+    quota_set(bytes + bytes / 4);
+    assert_int_equal(status_of(0)->expiring_keys, 50);
+    put_many(STRINGS, 50, HOUR_MS);
+    quota_set(bytes);
+    assert_int_equal(status_of(0)->expiring_keys, 50);
+    put = typed_put("k", "", "v");
+    assert_int_equal(query(world, 0, &put).err, ERR_DISK_FULL);
+}
+
 static void strings_wait_for_possible_renewals(void **state)
 {
     (void)state;
@@ -194,6 +215,7 @@ int main(void)
         cmocka_unit_test_teardown(every_kind_of_key_is_removed_promptly, end),
         cmocka_unit_test_teardown(only_hashes_wait_for_a_lost_owner, end),
         cmocka_unit_test_teardown(older_strings_wait_until_the_quota_is_reached, end),
+        cmocka_unit_test_teardown(retained_strings_refuse_no_burst_within_the_quota, end),
         cmocka_unit_test_teardown(strings_wait_for_possible_renewals, end),
         cmocka_unit_test_teardown(nothing_is_removed_without_the_time, end),
     };
