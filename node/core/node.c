@@ -431,7 +431,7 @@ static void upkeep(struct node *node)
     hedge_renew(&node->put_hedge);
     if (repair_is_resting(node) && store_sweep_status(node->store)->state == SWEEP_IDLE)
         return;
-    horizons_advance(node, quotas_need_sweep(node));
+    horizons_advance(node, quotas_waiver(node));
     sweeper_upkeep(node);
 }
 

@@ -662,8 +662,15 @@ bool store_has_expired(const struct store *store, uint32_t shard, enum expiry_ki
 void store_limit_sweep(struct store *store, uint32_t shard, enum expiry_kind kind,
                        uint64_t limit_ms);
 
+// The Redis databases that need their space, and therefore retain no expired strings. A limit
+// of `since_ms` for EXPIRY_RETAINED rescans all retained strings, but releases only theirs.
+struct retention_waiver {
+    uint32_t databases; // see bucket_database_bit
+    uint64_t since_ms;  // when a database was last added
+};
+
 // Redis strings that were created by this time also wait for the limit of EXPIRY_RETAINED.
-void store_retain(struct store *store, uint64_t created_ms);
+void store_retain(struct store *store, uint64_t created_ms, struct retention_waiver waiver);
 
 // Whether the data takes nine tenths of the space that it can have, or the log lacks space.
 bool store_is_nearly_full(const struct store *store);

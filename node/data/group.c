@@ -16,6 +16,19 @@ bool bucket_is_redis(struct slice bucket)
     return begins_with(bucket, "$redis.");
 }
 
+uint32_t bucket_database_bit(struct slice bucket)
+{
+    enum { OTHER = 16 };
+    uint32_t database = 0;
+
+    for (size_t i = strlen("$redis."); i < bucket.size && database < OTHER; i++) {
+        uint32_t digit = (uint32_t)bucket.data[i] - '0';
+
+        database = digit < 10 ? database * 10 + digit : OTHER;
+    }
+    return 1U << (database < OTHER ? database : OTHER);
+}
+
 bool bucket_is_table(struct slice bucket)
 {
     return begins_with(bucket, "$table.") || begins_with(bucket, "$index.");

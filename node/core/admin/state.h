@@ -22,8 +22,8 @@ struct admin_state {
     struct census *census; // admin/census.c; NULL: sizes were never asked for
     struct table meters;   // hash of a bucket's name -> struct meter (quota.c)
     uint64_t metered_us;   // their last upkeep
-    uint64_t grace_us;     // until when the sizes may include retained strings (quota.c)
     struct table sizings;  // line_of a key -> struct wait_queue of puts to a full bucket (quota.c)
+    struct retention_waiver waiver;
 };
 
 #endif

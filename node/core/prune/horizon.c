@@ -11,7 +11,7 @@
 // The horizon does not wait for a minority of owners or for unreachable fallback nodes, although
 // they may hold a renewal. The sweep therefore retains the strings that they can have received,
 // until a round ends with every member reachable. Later strings are swept, so the retained data
-// does not grow with the length of an outage. A node that is short of space retains nothing.
+// does not grow with the length of an outage. A nearly full disk or database retains nothing.
 #include "node/core/prune/horizon.h"
 
 #include "node/core/quorum/guest.h"
@@ -23,6 +23,8 @@
 #include "node/core/shard/table.h"
 #include "node/core/time/api.h"
 #include "node/data/region.h"
+
+#include <sys/param.h>
 
 enum {
     ROUND_US = 1000000,   // between the starts of rounds, at least
@@ -195,23 +197,21 @@ static void horizon_advance(struct node *node, struct own_copy *own, bool has_ab
     if (horizon->next_ms)
         horizon_continue(node, own, has_absent);
     store_limit_sweep(node->store, own->shard, EXPIRY_RENEWABLE, horizon->reached_ms);
-    store_limit_sweep(node->store, own->shard, EXPIRY_RETAINED, horizon->heard_ms);
 }
 
-static void retention_waive(struct node *node, const struct own_copy *own, bool has_absent)
+static void waiver_warn(struct node *node)
 {
-    store_limit_sweep(node->store, own->shard, EXPIRY_RETAINED, own->horizon->reached_ms);
-    if (has_absent && node_once_in(node, &node->replicas->waived_us, WARN_US))
+    if (node_once_in(node, &node->replicas->waived_us, WARN_US))
         node_log(node, LOG_WARNING,
                  "the disk or a Redis quota is nearly full: removing expired strings, although an "
                  "unreachable node may have extended their TTL");
 }
 
-void horizons_advance(struct node *node, bool is_near_quota)
+void horizons_advance(struct node *node, struct retention_waiver waiver)
 {
     bool is_ready = repair_ready(node);
     bool has_absent = is_ready && members_review(node);
-    bool is_tight = is_near_quota, has_checked_disk = false;
+    bool is_tight = false, has_checked_disk = false;
 
     for (uint32_t shard = 0; shard < store_shards(node->store); shard++) {
         struct own_copy *own = is_ready ? own_copy_find(node, shard) : NULL;
@@ -224,12 +224,17 @@ void horizons_advance(struct node *node, bool is_near_quota)
               store_has_expired(node->store, shard, EXPIRY_RETAINED, node->expiry_ms)))
             continue;
         horizon_advance(node, own, has_absent);
+        store_limit_sweep(node->store, shard, EXPIRY_RETAINED,
+                          horizon->reached_ms ? MAX(horizon->heard_ms, waiver.since_ms) : 0);
         if (horizon->heard_ms >= horizon->reached_ms)
             continue;
         is_tight |= !has_checked_disk && store_is_nearly_full(node->store);
         has_checked_disk = true;
         if (is_tight)
-            retention_waive(node, own, has_absent);
+            store_limit_sweep(node->store, shard, EXPIRY_RETAINED,
+                              MAX(horizon->reached_ms, waiver.since_ms + 1));
+        if (has_absent && (is_tight || waiver.databases))
+            waiver_warn(node);
     }
-    store_retain(node->store, last_contact_ms(node));
+    store_retain(node->store, last_contact_ms(node), waiver);
 }

@@ -6,7 +6,7 @@
 #include "node/core/runtime/machine.h"
 
 // Advances the horizons and passes them to the store. Call it before each round of the sweep.
-void horizons_advance(struct node *node, bool is_near_quota);
+void horizons_advance(struct node *node, struct retention_waiver waiver);
 
 // No sweep of this replica's data has used a later horizon.
 uint64_t horizon_swept_ms(struct node *node, uint32_t shard);

@@ -149,13 +149,10 @@ redis_record_order(struct port_conn *conn, const struct request *request)
     struct slice name = request->key, rest = {0};
     bool adds = request->method == METHOD_ADD;
     struct logged_key keys[2];
-    uint32_t database = 0;
 
-    for (size_t i = strlen("$redis."); i < request->bucket.size; i++)
-        database = database * 10 + request->bucket.data[i] - '0';
     (void)group_decode(request->key, &name, &rest);
-    keys[0] = keys[1] =
-        (struct logged_key){1u << database % 16, hash_64(name), conn->number, adds, LOGGED_OTHER};
+    keys[0] = keys[1] = (struct logged_key){bucket_database_bit(request->bucket), hash_64(name),
+                                            conn->number, adds, LOGGED_OTHER};
     if (rest.size) // it begins with the kind
         keys[1].name = logged_member(keys[0].name, slice_of(rest.data + 1, rest.size - 1));
     return port_conn_order(conn, (struct port_write){keys, rest.size ? 2 : 1});

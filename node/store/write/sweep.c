@@ -91,8 +91,9 @@ void store_limit_sweep(struct store *store, uint32_t shard, enum expiry_kind kin
     store->replicas[shard].sweep_limit_ms[kind] = limit_ms ? limit_ms : 1;
 }
 
-void store_retain(struct store *store, uint64_t created_ms)
+void store_retain(struct store *store, uint64_t created_ms, struct retention_waiver waiver)
 {
+    store->writes->waiver = waiver;
     store->writes->retained_ms = created_ms;
 }
 
@@ -246,9 +247,13 @@ static bool retention_check(struct store *store, const struct store_item *item, 
     const struct replica *replica = replica_of(store, item->tree_key);
     uint64_t due_ms = due_time(replica, EXPIRY_RENEWABLE, wall_ms), last_ms = 0;
     uint64_t heard_ms = due_time(replica, EXPIRY_RETAINED, wall_ms);
+    uint64_t waived_ms = time_before(store->writes->waiver.since_ms, STORE_LOCKABLE_DELAY_MS);
     bool is_old = false;
 
-    if (heard_ms >= due_ms || !bucket_class_of(item->bucket)->has_kinds)
+    if (heard_ms <= waived_ms) // the limit was raised only for the waived databases
+        heard_ms = 0;
+    if (heard_ms >= due_ms || !bucket_class_of(item->bucket)->has_kinds ||
+        store->writes->waiver.databases & bucket_database_bit(item->bucket))
         return false;
     for (uint32_t i = 0; i < item->object.count; i++) {
         const struct version *version = &item->object.versions[i];
@@ -260,7 +265,8 @@ static bool retention_check(struct store *store, const struct store_item *item, 
     }
     if (!is_old || last_ms <= heard_ms)
         return false;
-    revisit(store, item->tree_key, EXPIRY_RETAINED, last_ms);
+    // It must be due after the waiver, or every round would examine it again.
+    revisit(store, item->tree_key, EXPIRY_RETAINED, last_ms > waived_ms ? last_ms : waived_ms + 1);
     return true;
 }
 

@@ -40,6 +40,7 @@ struct write_state {
     bool rests_empty; // TREE_RESTS was seen empty, and no checkpoint since
     struct sweep_round sweep;
     uint64_t retained_ms; // see store_retain
+    struct retention_waiver waiver;
     struct expiry_budget queue_budget;
     struct store_lapsed *lapsed; // newest first
     size_t lapsed_bytes;         // of their values

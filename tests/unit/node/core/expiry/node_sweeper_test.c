@@ -183,6 +183,34 @@ static void retained_strings_refuse_no_burst_within_the_quota(void **state)
     assert_int_equal(query(world, 0, &put).err, ERR_DISK_FULL);
 }
 
+static void a_full_database_releases_only_its_own_strings(void **state)
+{
+    struct request put = typed_put("k", "", "v");
+    uint64_t examined;
+
+    (void)state;
+    cluster_begin(3);
+    quota_set(1 << 20);
+    put_many(STRINGS, 50, TTL_MS);
+    put_many(STRINGS, 50, HOUR_MS);
+    put.bucket = slice_of_text("$redis.10");
+    put.write.ttl_ms = TTL_MS;
+    assert_int_equal(query(world, 0, &put).err, 0);
+    node_lose(2);
+    world_run(world, 8 * SECOND_US);
+    assert_int_equal(status_of(0)->expiring_keys, 101);
+    put = typed_put("k", "", "v");
+    quota_set(census_stored_peek(world_node(world, 0)->turn.node, put.bucket) / 3);
+    examined = sweep_of(0)->examined;
+    world_run(world, 10 * SECOND_US);
+    assert_int_equal(status_of(0)->expiring_keys, 51);
+    assert_int_equal(sweep_of(0)->examined, examined);
+    assert_int_equal(query(world, 0, &put).err, ERR_DISK_FULL);
+    world_restart(world, 2);
+    world_run(world, 10 * SECOND_US);
+    assert_int_equal(status_of(0)->expiring_keys, 50);
+}
+
 static void strings_wait_for_possible_renewals(void **state)
 {
     (void)state;
@@ -216,6 +244,7 @@ int main(void)
         cmocka_unit_test_teardown(only_hashes_wait_for_a_lost_owner, end),
         cmocka_unit_test_teardown(older_strings_wait_until_the_quota_is_reached, end),
         cmocka_unit_test_teardown(retained_strings_refuse_no_burst_within_the_quota, end),
+        cmocka_unit_test_teardown(a_full_database_releases_only_its_own_strings, end),
         cmocka_unit_test_teardown(strings_wait_for_possible_renewals, end),
         cmocka_unit_test_teardown(nothing_is_removed_without_the_time, end),
     };
