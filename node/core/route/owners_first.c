@@ -75,8 +75,9 @@ static bool offer_admit(struct node *node, const struct origin *origin,
     uint64_t waits_for;
     int level;
 
+    // A node in a region without replicas uses no fallback nodes, but its coordinator does.
     if (!must_report && !is_deaf &&
-        (!guests_allowed(node, request->strict) || request_is_led(request) ||
+        (request->strict || !guests_exist(node) || request_is_led(request) ||
          owners_reachable(node, shard) == replicas_count(node)))
         return true;
     // The bucket's level may be `local`. Only a check can wait to learn that.
@@ -89,6 +90,9 @@ static bool offer_admit(struct node *node, const struct origin *origin,
     bucket = *bucket_last_known(node, request->bucket);
     level = method_writes(request->method) ? level_pick(request->w, bucket.w, LEVEL_QUORUM)
                                            : level_pick(request->r, bucket.r, LEVEL_QUORUM);
+    if (!must_report && level == LEVEL_LOCAL && cluster_has_regions(node) &&
+        !owners_local(node, shard))
+        return true; // its error names the cause
     counts = owners_count(node, shard, level);
     if (!must_report && ((bucket.strict && !is_deaf) || counts.reachable == counts.needed))
         return true;
