@@ -93,7 +93,11 @@ def late_write(history, key, early, last):
     is_ordered &= not history.is_mixed
     if last.command == "remove":
         rule = "an unknown write outlived a later delete"
-        is_ordered &= key.level in ("default", "strict") or early.style not in ("block", "script")
+        # "Partial results" in redis-limits.md: a partition can hide the commit from the delete.
+        is_cut_off = any(fault.kind == "partition" and early.start < fault.start < early.end
+                         for fault in faults)
+        is_ordered &= early.style not in ("block", "script") or (
+            key.level in ("default", "strict") and not is_cut_off)
         is_ordered &= not any(fault.kind == "kill" for fault in own)
     # The node does not know these clients' timeouts, so it can still be running the write.
     is_running = early.client in ("redis", "boto3") and early.end - early.start >= early.timeout

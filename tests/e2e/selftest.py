@@ -75,6 +75,10 @@ for mild in ("pipeline default block", "pairs a unknown, final . ok a-"), (
         "counter default block", "count . ok 1, &count . ok 1"):
     assert not broken(history_of(*mild)) and broken(history_of(*mild, [Fault("kill", [2], 0, 9)]))
 
+for style, kind, n in ("block", "partition", 0), ("block", "kill", 1), ("plain", "partition", 1):
+    outlived = f"register strict {style}", "write a unknown, remove . ok, final . ok a"
+    assert len(broken(history_of(*outlived, [Fault(kind, [2], 0.2, 9)]))) == n
+
 refusal = "register default plain", "write a refused"
 assert not broken(history_of(*refusal, [Fault("restart", [1], 0, 9)]))
 assert broken(history_of(*refusal, [Fault("restart", [2], 0, 9)]))
