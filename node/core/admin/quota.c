@@ -135,8 +135,8 @@ static bool has_retained(const struct node *node, uint64_t by_ms)
     return false;
 }
 
-// A waiver begins at 90% of the quota. While strings are retained, it lasts down to 80%, because each new one makes the sweep
-// examine the retained strings of all databases.
+// A waiver begins at 90% of the quota. While strings are retained, it lasts down to 80%, because
+// each new waiver makes the sweep examine the retained strings of all databases.
 static void waiver_update(struct node *node)
 {
     struct retention_waiver *waiver = &node->admin->waiver;

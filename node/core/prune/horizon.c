@@ -203,8 +203,8 @@ static void waiver_warn(struct node *node)
 {
     if (node_once_in(node, &node->replicas->waived_us, WARN_US))
         node_log(node, LOG_WARNING,
-                 "the disk or a Redis quota is nearly full: removing expired strings, although an "
-                 "unreachable node may have extended their TTL");
+                 "the disk or a Redis quota is nearly full: its expired strings are not retained, "
+                 "although an unreachable node may have extended their TTL");
 }
 
 void horizons_advance(struct node *node, struct retention_waiver waiver)
