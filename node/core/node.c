@@ -30,7 +30,6 @@
 #include "node/core/observe/api.h"
 #include "node/core/page/page.h"
 #include "node/core/prepare/behind.h"
-#include "node/core/prune/horizon.h"
 #include "node/core/quorum/pool.h"
 #include "node/core/read/ask.h"
 #include "node/core/read/confirm.h"
@@ -431,7 +430,6 @@ static void upkeep(struct node *node)
     hedge_renew(&node->put_hedge);
     if (repair_is_resting(node) && store_sweep_status(node->store)->state == SWEEP_IDLE)
         return;
-    horizons_advance(node, quotas_waiver(node));
     sweeper_upkeep(node);
 }
 

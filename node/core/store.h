@@ -75,10 +75,10 @@ int store_refusal(const struct store *store);
 // others wait for a checkpoint, as deletes and repairs do.
 bool store_favors(const struct store *store, struct slice bucket);
 
-// Reports each change in the bytes of a key and its values, except when a whole shard is erased.
+// Reports each change of a record, except when a whole shard is erased.
 // The function must not change the store. NULL ends the reports.
 typedef void store_resized(void *data, const struct key *key, const uint8_t *tree_key,
-                           int64_t bytes);
+                           const struct object *old, const struct object *next);
 void store_follow_sizes(struct store *store, store_resized *resized, void *data);
 
 // Replaces a damaged record by what the other owners have: the versions as given (presence wins,
@@ -662,7 +662,7 @@ bool store_has_expired(const struct store *store, uint32_t shard, enum expiry_ki
 void store_limit_sweep(struct store *store, uint32_t shard, enum expiry_kind kind,
                        uint64_t limit_ms);
 
-// The Redis databases that need their space, and therefore retain no expired strings. A limit
+// The Redis databases that retain no expired strings, because the disk is nearly full. A limit
 // of `since_ms` for EXPIRY_RETAINED rescans all retained strings, but releases only theirs.
 struct retention_waiver {
     uint32_t databases; // see bucket_database_bit

@@ -18,7 +18,7 @@ bool bucket_is_redis(struct slice bucket)
 
 uint32_t bucket_database_bit(struct slice bucket)
 {
-    enum { OTHER = 16 };
+    enum { OTHER = GROUP_DATABASES };
     uint32_t database = 0;
 
     for (size_t i = strlen("$redis."); i < bucket.size && database < OTHER; i++) {

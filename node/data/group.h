@@ -42,6 +42,8 @@ void group_encode(struct slice group, struct slice rest, struct buffer *out);
 // Its parts, as slices into it. ERR_INVALID when it is no such key.
 int group_decode(struct slice key, struct slice *out_group, struct slice *out_rest);
 
+enum { GROUP_DATABASES = 16 }; // that Redis clients can select
+
 // Bit N for the bucket of Redis database N, and bit 16 for any other bucket in "$redis.".
 uint32_t bucket_database_bit(struct slice bucket);
 

@@ -136,6 +136,7 @@ struct world *world_new(const struct world_settings *settings)
     struct world *world = memory_new(sizeof *world);
     struct sim_settings cluster = {
         .nodes = settings->nodes,
+        .host_labels = settings->host_labels,
         .seed = settings->seed,
         .data = world,
         .calls = {.local_reply = keep_reply,

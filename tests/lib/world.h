@@ -20,6 +20,7 @@ struct world_reply {
 
 struct world_settings {
     uint32_t nodes;
+    uint32_t host_labels; // that the nodes share in turn; 0: each node has its own
     uint64_t seed;
     uint64_t delay_us_max;  // of a message; at least 1
     bool slow_disk;         // a log write takes as long as a message

@@ -7,16 +7,24 @@
 //
 // Quotas need current sizes, so the census then also follows each change in the store. It counts
 // again when the node serves other shards, and now and then to correct for corrupt records.
+// It also adds up Redis strings by deadline, because the expired ones that a node retains during an
+// outage (prune/horizon.c) must not use up a quota.
 #include "node/core/admin/census.h"
 
 #include "node/core/admin/api.h"
 #include "node/core/admin/state.h"
+#include "node/core/bucket/bucket.h"
+#include "node/core/prune/horizon.h"
 #include "node/core/quorum/deadlines.h"
 #include "node/core/shard/copies.h"
+#include "node/data/expiry/deadline_histogram.h"
+#include "node/data/expiry/renewal.h"
+#include "node/data/group.h"
 #include "node/data/hash.h"
 #include "node/data/pacing/passes.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 enum {
     STEP_RECORDS = 1024,
@@ -30,13 +38,19 @@ enum {
     TOTALS_MAX = 1 << 16 // buckets
 };
 
+struct usage {
+    int64_t bytes;
+    struct deadline_histogram *strings; // NULL until a Redis string has a deadline
+};
+
 struct pass {
     struct totals totals;
-    struct table stored; // with is_followed: hash of a bucket's name -> int64_t bytes
+    struct table stored; // with is_followed: hash of a bucket's name -> struct usage
     uint64_t served;     // a digest of the shards that the node served when the pass began
     bool is_followed;    // `stored` includes all changes to the records that were read
     uint64_t records;    // that it has read
     uint64_t began_us, ended_us;
+    uint64_t origin_ms; // of the histograms
 };
 
 struct census {
@@ -128,17 +142,53 @@ void totals_list(const struct totals *totals, const struct request *request, dou
 
 // ---- a pass -------------------------------------------------------------------------------------
 
-static void stored_add(struct pass *pass, struct slice bucket, int64_t bytes)
+static uint64_t since_origin(const struct pass *pass, uint64_t time_ms)
 {
-    uint64_t hash = hash_64(bucket);
-    int64_t *stored = table_find(&pass->stored, hash);
+    return time_ms > pass->origin_ms ? time_ms - pass->origin_ms : 0;
+}
 
-    if (!stored && pass->stored.count < TOTALS_MAX) {
-        stored = arena_new(&pass->totals.arena, sizeof *stored);
-        table_set(&pass->stored, hash, stored);
+// Returns when the last value of a Redis string expires; 0: never, or it is another record.
+static uint64_t string_deadline(struct slice bucket, struct slice key, const struct object *object)
+{
+    uint64_t last_ms = 0;
+
+    if (!bucket_class_of(bucket)->has_kinds || bucket_database_bit(bucket) >> GROUP_DATABASES ||
+        group_kind_of(key) != GROUP_TEXT)
+        return 0;
+    for (uint32_t i = 0; i < object->count; i++) {
+        uint64_t deadline_ms;
+
+        if (version_is_renewal(&object->versions[i]))
+            continue;
+        deadline_ms = version_deadline(object, &object->versions[i]);
+        if (!deadline_ms)
+            return 0;
+        last_ms = deadline_ms > last_ms ? deadline_ms : last_ms;
     }
-    if (stored)
-        *stored += bytes;
+    return last_ms;
+}
+
+// Adds a record to its bucket's usage, or subtracts it if `sign` is -1.
+static void stored_add(struct pass *pass, struct slice bucket, struct slice key,
+                       const struct object *object, int64_t sign)
+{
+    uint64_t hash = hash_64(bucket), last_ms;
+    struct usage *usage = table_find(&pass->stored, hash);
+    int64_t bytes = sign * (int64_t)(key.size + versions_size(object->versions, object->count));
+
+    if (!object->count || (!usage && pass->stored.count == TOTALS_MAX))
+        return;
+    if (!usage) {
+        usage = arena_new(&pass->totals.arena, sizeof *usage);
+        table_set(&pass->stored, hash, usage);
+    }
+    usage->bytes += bytes;
+    last_ms = string_deadline(bucket, key, object);
+    if (!last_ms)
+        return;
+    if (!usage->strings)
+        usage->strings = arena_new(&pass->totals.arena, sizeof *usage->strings);
+    deadline_histogram_add(usage->strings, since_origin(pass, last_ms), bytes);
 }
 
 static void pass_done(struct pass *pass)
@@ -155,9 +205,8 @@ static void record_count(struct node *node, struct census *census, const struct 
     struct object object = item->object;
     uint64_t group = bytes_u64_big(item->tree_key), expires_ms;
 
-    if (census->running.is_followed && object.count)
-        stored_add(&census->running, item->bucket,
-                   (int64_t)(item->key.size + versions_size(object.versions, object.count)));
+    if (census->running.is_followed)
+        stored_add(&census->running, item->bucket, item->key, &object, 1);
     object = deadlines_of_item(node, item);
     object_expire(&object, node->expiry_ms);
     if (object.count == 0 || item->bucket.size == 0 || bucket_class_of(item->bucket)->is_reserved)
@@ -320,6 +369,7 @@ static void pass_begin(struct node *node, struct census *census, bool is_awaited
     census->has_after = census->is_inside = false;
     census->group = 0;
     census->running.began_us = node->now_us;
+    census->running.origin_ms = node->wall_ms;
     census->running.served = served_digest(node);
     census->running.is_followed = census->review_us != 0;
     census->is_awaited = is_awaited;
@@ -409,7 +459,15 @@ void census_list(struct node *node, const struct request *request, struct reply 
 
 // ---- current sizes ------------------------------------------------------------------------------
 
-static void on_resize(void *data, const struct key *key, const uint8_t *tree_key, int64_t bytes)
+static void stored_replace(struct pass *pass, const struct key *key, const struct object *old,
+                           const struct object *next)
+{
+    stored_add(pass, key->bucket, key->key, old, -1);
+    stored_add(pass, key->bucket, key->key, next, 1);
+}
+
+static void on_resize(void *data, const struct key *key, const uint8_t *tree_key,
+                      const struct object *old, const struct object *next)
 {
     struct node *node = data;
     struct census *census = node->admin->census;
@@ -417,10 +475,10 @@ static void on_resize(void *data, const struct key *key, const uint8_t *tree_key
     if (!node->topology || !node_serves(node, key_tree_shard(tree_key, node->topology->shards)))
         return;
     if (census->last.is_followed)
-        stored_add(&census->last, key->bucket, bytes);
+        stored_replace(&census->last, key, old, next);
     if (census->is_running && census->has_after &&
         memcmp(tree_key, census->after, TREE_KEY_SIZE) <= 0)
-        stored_add(&census->running, key->bucket, bytes);
+        stored_replace(&census->running, key, old, next);
 }
 
 static bool recount_is_due(struct node *node, const struct census *census)
@@ -429,19 +487,34 @@ static bool recount_is_due(struct node *node, const struct census *census)
         return !census->running.is_followed ||
                (pass_is_slowed(node) && census->running.served != served_digest(node));
     return !census->last.is_followed || census->last.served != served_digest(node) ||
+           node->wall_ms + STALE_US / 1000 < census->last.origin_ms || // the time was set back
            node->now_us - census->last.ended_us > STALE_US + RECOUNT_PAUSES * pause_us(census);
+}
+
+static int64_t retained_bytes(const struct node *node, const struct pass *pass, struct slice bucket,
+                              const struct usage *usage)
+{
+    uint64_t most = horizons_discount_max(node, bucket_last_known(node, bucket)->quota.max_bytes);
+    int64_t expired = deadline_histogram_sum(usage->strings, since_origin(pass, node->expiry_ms));
+
+    return expired > 0 ? (int64_t)MIN((uint64_t)expired, most) : 0;
 }
 
 uint64_t census_stored_peek(const struct node *node, struct slice bucket)
 {
     const struct census *census = node->admin->census;
-    const int64_t *stored;
+    const struct usage *usage;
+    const struct pass *pass;
+    int64_t bytes;
 
     if (!census)
         return 0;
-    stored = table_find(census->last.is_followed ? &census->last.stored : &census->running.stored,
-                        hash_64(bucket));
-    return stored && *stored > 0 ? (uint64_t)*stored : 0;
+    pass = census->last.is_followed ? &census->last : &census->running;
+    usage = table_find(&pass->stored, hash_64(bucket));
+    if (!usage)
+        return 0;
+    bytes = usage->bytes - (usage->strings ? retained_bytes(node, pass, bucket, usage) : 0);
+    return bytes > 0 ? (uint64_t)bytes : 0;
 }
 
 uint64_t census_stored(struct node *node, struct slice bucket)

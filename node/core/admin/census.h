@@ -24,8 +24,9 @@ void totals_list(const struct totals *totals, const struct request *request, dou
 void census_list(struct node *node, const struct request *request, struct reply *out);
 
 // The current bytes of a bucket's keys and values in the shards that this node serves, including
-// expired values that are still stored. The first call starts a count. Until that ends, the result
-// is too low and the share of the key space that it covers is 0.
+// expired values that are still stored, except for Redis strings while the node may retain them.
+// The first call starts a count. Until that ends, the result is too low and the share of the key
+// space that it covers is 0.
 uint64_t census_stored(struct node *node, struct slice bucket);
 
 // The same figure, for a caller outside a step: it starts no count.

@@ -65,7 +65,6 @@ struct meter {
     double replicas;     // how often the reports and this node cover the key space
     uint64_t reported_bytes;
     uint64_t used_us, report_due_us;
-    uint64_t grace_us; // until when the size may include retained strings
 };
 
 static struct slice meter_name(const struct meter *meter)
@@ -118,57 +117,6 @@ static bool is_full(const struct meter *meter, uint64_t own, uint64_t max_bytes)
            (double)own + (double)meter->peer_bytes >= (double)max_bytes * meter->replicas;
 }
 
-// Retained strings (prune/horizon.c) can take most of a quota, and a burst can fill the rest before
-// they are swept. The limit is doubled until 2 s after this node has swept them.
-static uint64_t size_limit(const struct node *node, const struct meter *meter,
-                           const struct quota *quota)
-{
-    return node->now_us < meter->grace_us ? 2 * quota->max_bytes : quota->max_bytes;
-}
-
-static bool has_retained(const struct node *node, uint64_t by_ms)
-{
-    for (uint32_t shard = 0; shard < store_shards(node->store); shard++) {
-        if (store_has_expired(node->store, shard, EXPIRY_RETAINED, by_ms))
-            return true;
-    }
-    return false;
-}
-
-// A waiver begins at 90% of the quota. While strings are retained, it lasts down to 80%, because
-// each new waiver makes the sweep examine the retained strings of all databases.
-static void waiver_update(struct node *node)
-{
-    struct retention_waiver *waiver = &node->admin->waiver;
-    uint32_t before = waiver->databases;
-    bool retains = node->admin->meters.count && has_retained(node, node->expiry_ms);
-    bool is_releasing = retains && waiver->since_ms > STORE_LOCKABLE_DELAY_MS &&
-                        has_retained(node, waiver->since_ms - STORE_LOCKABLE_DELAY_MS);
-    struct meter *meter;
-
-    waiver->databases = 0;
-    for (size_t at = 0; (meter = table_next(&node->admin->meters, &at));) {
-        struct slice bucket = meter_name(meter);
-        uint32_t bit = bucket_class_of(bucket)->has_kinds ? bucket_database_bit(bucket) : 0;
-        uint64_t max_bytes = bit ? bucket_last_known(node, bucket)->quota.max_bytes : 0;
-        uint64_t margin = max_bytes / (retains && before & bit ? 5 : 10);
-
-        if (max_bytes && is_full(meter, census_stored_peek(node, bucket), max_bytes - margin))
-            waiver->databases |= bit;
-        // A waived database keeps its grace only until its strings have been swept.
-        if (max_bytes && (before & bit ? is_releasing && node->now_us < meter->grace_us : retains))
-            meter->grace_us = node->now_us + REPORT_US;
-    }
-    // The second case is a clock that was set back.
-    if ((retains && waiver->databases & ~before) || waiver->since_ms > node->expiry_ms)
-        waiver->since_ms = node->expiry_ms;
-}
-
-struct retention_waiver quotas_waiver(const struct node *node)
-{
-    return node->admin->waiver;
-}
-
 // The token bucket holds this node's part of one second, and may go into debt by one request or by
 // the MULTI blocks that it has admitted.
 static bool has_token(const struct meter *meter, uint64_t max_rate)
@@ -208,7 +156,7 @@ int quota_check(struct node *node, struct slice bucket, bool stores, const char 
     meter = meter_take(node, bucket, true);
     meter->used_us = node->now_us;
     if (quota->max_bytes && stores &&
-        is_full(meter, census_stored_peek(node, bucket), size_limit(node, meter, quota)))
+        is_full(meter, census_stored_peek(node, bucket), quota->max_bytes))
         err = ERR_DISK_FULL;
     else if (quota->max_rate && !has_token(meter, quota->max_rate))
         err = ERR_OVERLOADED;
@@ -315,7 +263,7 @@ bool quota_holds_back(struct node *node, const struct origin *origin, const stru
     meter = meter_take(node, bucket, true);
     meter->used_us = node->now_us;
     meets_full = quota->max_bytes && stores && !request->may_overfill && !request->is_admitted &&
-                 is_full(meter, census_stored(node, bucket), size_limit(node, meter, quota));
+                 is_full(meter, census_stored(node, bucket), quota->max_bytes);
     if (meets_full && !may_replace) {
         refuse(node, origin, request->method, ERR_DISK_FULL, quota);
         return true;
@@ -503,8 +451,6 @@ void quotas_upkeep(struct node *node)
     uint64_t *hashes;
 
     admin->metered_us = node->now_us;
-    if (node->expiry_ms && node->topology)
-        waiver_update(node);
     if (!count || !node->topology)
         return;
     hashes = arena_alloc(&node->arena, count * sizeof *hashes);

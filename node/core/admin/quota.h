@@ -14,9 +14,6 @@ bool quota_holds_back(struct node *node, const struct origin *origin, const stru
 // See node_quota_refusal.
 int quota_check(struct node *node, struct slice bucket, bool stores, const char **out_text);
 
-// The Redis databases that are near their size quotas, which count expired values.
-struct retention_waiver quotas_waiver(const struct node *node);
-
 // Handles MESSAGE_USAGE.
 void quotas_reported(struct node *node, uint64_t from, const struct message *message);
 

@@ -23,7 +23,6 @@ struct admin_state {
     struct table meters;   // hash of a bucket's name -> struct meter (quota.c)
     uint64_t metered_us;   // their last upkeep
     struct table sizings;  // line_of a key -> struct wait_queue of puts to a full bucket (quota.c)
-    struct retention_waiver waiver;
 };
 
 #endif

@@ -4,11 +4,14 @@
 // of writes can outrun it. The repair budget does not apply, because it shrinks under load.
 #include "node/core/expiry/sweeper.h"
 
+#include "node/core/bucket/bucket.h"
 #include "node/core/expiry/reap.h"
 #include "node/core/expiry/state.h"
 #include "node/core/lock/lock.h"
+#include "node/core/prune/horizon.h"
 #include "node/core/runtime/action.h"
 #include "node/data/expiry/backlog.h"
+#include "node/data/group.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -127,6 +130,25 @@ static void backlog_report(struct node *node)
                  lag_ms / 1000, backlog_causes[cause].text);
 }
 
+// ---- upkeep -------------------------------------------------------------------------------------
+
+static uint32_t strict_databases(struct node *node, uint32_t before)
+{
+    uint32_t databases = 0;
+
+    for (uint32_t number = 0; number < GROUP_DATABASES; number++) {
+        struct slice name = slice_of_text(arena_text(&node->arena, "$redis.%" PRIu32, number));
+        struct bucket_properties properties;
+        uint64_t read;
+
+        if (bucket_lookup(node, name, &properties, &read))
+            databases |= before & bucket_database_bit(name);
+        else if (properties.strict)
+            databases |= bucket_database_bit(name);
+    }
+    return databases;
+}
+
 void sweeper_upkeep(struct node *node)
 {
     struct sweeper *sweeper = &node->expiry->sweeper;
@@ -136,6 +158,7 @@ void sweeper_upkeep(struct node *node)
 
     sweeper->is_idle = requests - sweeper->requests <= IDLE_REQUESTS;
     sweeper->requests = requests;
+    horizons_advance(node, strict_databases);
     reap_upkeep(node);
     if (node->expiry_ms && status->state == SWEEP_IDLE) {
         sweeper->writes = status->writes; // the sweep has kept up with them

@@ -5,7 +5,7 @@
 
 #include "node/core/runtime/machine.h"
 
-// Starts a round of the sweep, unless one is running. Call it after horizons_advance.
+// Starts a round of the sweep, unless one is running.
 void sweeper_upkeep(struct node *node);
 
 // Continues the round.

@@ -11,7 +11,10 @@
 // The horizon does not wait for a minority of owners or for unreachable fallback nodes, although
 // they may hold a renewal. The sweep therefore retains the strings that they can have received,
 // until a round ends with every member reachable. Later strings are swept, so the retained data
-// does not grow with the length of an outage. A nearly full disk or database retains nothing.
+// grows only when a member comes or goes, or while one is alive but unreachable from this node.
+//
+// If its disk is nearly full, a node retains only the strings that the unreachable members can have
+// renewed with a sloppy quorum. Otherwise, one failed node could make the others refuse writes.
 #include "node/core/prune/horizon.h"
 
 #include "node/core/quorum/guest.h"
@@ -34,10 +37,12 @@ enum {
 
 struct horizon {
     uint64_t reached_ms; // this replica has the writes that were acknowledged before
+    uint64_t sloppy_ms;  // the same, including those of a sloppy quorum
     uint64_t heard_ms;   // the same, including those that only one member had
     uint64_t next_ms;    // the time that the current round is to prove; 0: no round
     uint64_t begun_us;   // of the last round
     uint64_t swept_ms;   // no sweep of this data has used a later horizon, even before a restart
+    bool lacks_quorum;   // the last round could not advance `reached_ms`
 };
 
 // The latest horizon of any shard. It is not the clock mark (time/clocks.c), because a sweep under
@@ -113,6 +118,16 @@ static bool members_review(struct node *node)
     return has_absent;
 }
 
+// Whether a member may hold writes that it has not yet offered to this node.
+static bool member_is_unheard(const struct node *node, uint64_t id)
+{
+    const struct peer *peer = peer_find(node, id);
+
+    if (!node_reachable(node, id))
+        return true;
+    return peer && (peer->is_one_way || node->now_us < peer->changed_us + SETTLE_US);
+}
+
 // No write after this time has reached the members that are unreachable now.
 static uint64_t last_contact_ms(const struct node *node)
 {
@@ -162,6 +177,18 @@ static void horizon_begin(const struct node *node, struct own_copy *own)
         own->others[i]->horizon_step = HORIZON_PING;
 }
 
+// A fallback node that seems reachable may have been cut off up to SETTLE_US ago.
+static void sloppy_advance(const struct node *node, struct own_copy *own)
+{
+    struct horizon *horizon = own->horizon;
+
+    if (!guests_exist(node) || horizon->heard_ms >= horizon->reached_ms)
+        horizon->sloppy_ms = horizon->reached_ms;
+    else if (horizon->reached_ms > horizon->sloppy_ms + SETTLE_US / 1000 &&
+             !members_can_form_quorum(node, own->shard, member_is_unheard))
+        horizon->sloppy_ms = horizon->reached_ms - SETTLE_US / 1000;
+}
+
 static void horizon_continue(struct node *node, struct own_copy *own, bool has_absent)
 {
     bool is_complete = true;
@@ -174,11 +201,13 @@ static void horizon_continue(struct node *node, struct own_copy *own, bool has_a
     }
     if (!is_complete)
         return;
-    if (!unheard_have_quorum(node, own))
+    own->horizon->lacks_quorum = unheard_have_quorum(node, own);
+    if (!own->horizon->lacks_quorum)
         own->horizon->reached_ms = own->horizon->next_ms;
     if (!has_absent &&
         (!guests_exist(node) || node->now_us >= node->replicas->unsettled_us + SETTLE_US))
         own->horizon->heard_ms = own->horizon->reached_ms;
+    sloppy_advance(node, own);
     own->horizon->next_ms = 0;
     if (own->horizon->swept_ms < own->horizon->reached_ms)
         own->horizon->swept_ms = own->horizon->reached_ms;
@@ -191,7 +220,7 @@ static void horizon_advance(struct node *node, struct own_copy *own, bool has_ab
     bool serves = node_serves(node, own->shard);
 
     if (!serves || horizon->reached_ms > node->expiry_ms) // or the time was set back
-        horizon->reached_ms = horizon->heard_ms = horizon->next_ms = 0;
+        horizon->reached_ms = horizon->sloppy_ms = horizon->heard_ms = horizon->next_ms = 0;
     if (serves && !horizon->next_ms && node->now_us >= horizon->begun_us + ROUND_US)
         horizon_begin(node, own);
     if (horizon->next_ms)
@@ -199,42 +228,86 @@ static void horizon_advance(struct node *node, struct own_copy *own, bool has_ab
     store_limit_sweep(node->store, own->shard, EXPIRY_RENEWABLE, horizon->reached_ms);
 }
 
-static void waiver_warn(struct node *node)
+// ---- retention ----------------------------------------------------------------------------------
+
+static void shortage_warn(struct node *node)
 {
-    if (node_once_in(node, &node->replicas->waived_us, WARN_US))
+    if (node_once_in(node, &node->replicas->retention.warned_us, WARN_US))
         node_log(node, LOG_WARNING,
-                 "the disk or a Redis quota is nearly full: its expired strings are not retained, "
-                 "although an unreachable node may have extended their TTL");
+                 "the disk is nearly full, so expired Redis strings are retained only if a quorum "
+                 "of unreachable nodes may have renewed them; restore or remove those nodes");
 }
 
-void horizons_advance(struct node *node, struct retention_waiver waiver)
+// Strict databases have no sloppy quorums. Their waiver briefly outlasts the shortage, because each
+// new waiver makes the sweep examine the retained strings of all databases.
+static void waiver_update(struct node *node, bool is_needed, strict_lookup *strict_databases)
 {
-    bool is_ready = repair_ready(node);
-    bool has_absent = is_ready && members_review(node);
-    bool is_tight = false, has_checked_disk = false;
+    struct retention *retention = &node->replicas->retention;
+    struct retention_waiver *waiver = &retention->waiver;
+    uint32_t before = waiver->databases;
 
+    if (is_needed)
+        retention->waived_until_us = node->now_us + SETTLE_US;
+    waiver->databases =
+        node->now_us < retention->waived_until_us ? strict_databases(node, before) : 0;
+    if (!waiver->databases)
+        waiver->since_ms = 0;
+    else if (waiver->databases & ~before || waiver->since_ms > node->expiry_ms)
+        waiver->since_ms = node->expiry_ms; // in the second case, the time was set back
+}
+
+// Returns whether the shard has expired strings.
+static bool shard_advance(struct node *node, struct own_copy *own, bool has_absent, bool is_tight)
+{
+    struct retention *retention = &node->replicas->retention;
+    const struct horizon *horizon = horizon_of(node, own);
+    bool retains = store_has_expired(node->store, own->shard, EXPIRY_RETAINED, node->expiry_ms);
+
+    if (!retains && !store_has_expired(node->store, own->shard, EXPIRY_RENEWABLE, node->expiry_ms))
+        return false;
+    horizon_advance(node, own, has_absent);
+    if (horizon->reached_ms)
+        store_limit_sweep(
+            node->store, own->shard, EXPIRY_RETAINED,
+            MAX(is_tight ? horizon->sloppy_ms : horizon->heard_ms, retention->waiver.since_ms));
+    // After a restart or a transfer, the store does not know which strings were retained.
+    if (retains || store_has_expired(node->store, own->shard, EXPIRY_RENEWABLE,
+                                     node->expiry_ms - SETTLE_US / 1000))
+        retention->active_until_us = node->now_us + SETTLE_US;
+    retention->is_stalled |=
+        horizon->lacks_quorum || (horizon->next_ms && node->now_us > horizon->begun_us + SETTLE_US);
+    return true;
+}
+
+void horizons_advance(struct node *node, strict_lookup *strict_databases)
+{
+    struct retention *retention = &node->replicas->retention;
+    bool is_ready = repair_ready(node), has_expired = false;
+    bool has_absent = is_ready && members_review(node);
+    bool is_tight =
+        is_ready && node->now_us < retention->active_until_us && store_is_nearly_full(node->store);
+
+    if (is_ready)
+        waiver_update(node, is_tight && has_absent && guests_exist(node), strict_databases);
+    retention->is_stalled = false;
     for (uint32_t shard = 0; shard < store_shards(node->store); shard++) {
         struct own_copy *own = is_ready ? own_copy_find(node, shard) : NULL;
-        struct horizon *horizon = own && own->owned ? horizon_of(node, own) : NULL;
 
         store_limit_sweep(node->store, shard, EXPIRY_RENEWABLE, 0);
         store_limit_sweep(node->store, shard, EXPIRY_RETAINED, 0);
-        if (!horizon ||
-            !(store_has_expired(node->store, shard, EXPIRY_RENEWABLE, node->expiry_ms) ||
-              store_has_expired(node->store, shard, EXPIRY_RETAINED, node->expiry_ms)))
-            continue;
-        horizon_advance(node, own, has_absent);
-        store_limit_sweep(node->store, shard, EXPIRY_RETAINED,
-                          horizon->reached_ms ? MAX(horizon->heard_ms, waiver.since_ms) : 0);
-        if (horizon->heard_ms >= horizon->reached_ms)
-            continue;
-        is_tight |= !has_checked_disk && store_is_nearly_full(node->store);
-        has_checked_disk = true;
-        if (is_tight)
-            store_limit_sweep(node->store, shard, EXPIRY_RETAINED,
-                              MAX(horizon->reached_ms, waiver.since_ms + 1));
-        if (has_absent && (is_tight || waiver.databases))
-            waiver_warn(node);
+        if (own && own->owned)
+            has_expired |= shard_advance(node, own, has_absent, is_tight);
     }
-    store_retain(node->store, last_contact_ms(node), waiver);
+    if (has_absent && has_expired)
+        retention->active_until_us = node->now_us + SETTLE_US;
+    if (has_absent && is_tight)
+        shortage_warn(node);
+    store_retain(node->store, last_contact_ms(node), retention->waiver);
+}
+
+uint64_t horizons_discount_max(const struct node *node, uint64_t quota_bytes)
+{
+    if (node->now_us >= node->replicas->retention.active_until_us)
+        return 0;
+    return node->replicas->retention.is_stalled ? quota_bytes : UINT64_MAX;
 }

@@ -122,6 +122,40 @@ static void guests_discount(const struct node *node, struct poll *poll)
     }
 }
 
+static bool share_region(const struct node *node, const struct member *a, const struct member *b)
+{
+    return !cluster_has_regions(node) || strcmp(a->region, b->region) == 0;
+}
+
+bool members_can_form_quorum(const struct node *node, uint32_t shard,
+                             bool (*selects)(const struct node *node, uint64_t id))
+{
+    const struct member *members = node->topology->members;
+    const uint16_t *owners = topology_owners(node->topology, shard);
+    struct hosts hosts = {0};
+    bool by_host = true;
+
+    for (uint32_t rank = 0; rank < replicas_count(node); rank++)
+        by_host &= hosts_add(node, &hosts, members[owners[rank]].id);
+    for (uint32_t rank = 0; rank < replicas_count(node); rank++) {
+        const struct member *owner = &members[owners[rank]];
+        uint32_t replicas = 0, found = 0;
+
+        if (!selects(node, owner->id))
+            continue;
+        for (uint32_t i = 0; i < replicas_count(node); i++)
+            replicas += share_region(node, owner, &members[owners[i]]);
+        hosts.count = 0;
+        for (uint32_t i = 0; i < members_count(node); i++) {
+            found += selects(node, members[i].id) && share_region(node, owner, &members[i]) &&
+                     (!by_host || hosts_add(node, &hosts, members[i].id));
+            if (2 * found > replicas)
+                return true;
+        }
+    }
+    return false;
+}
+
 // ---- choosing and counting ----------------------------------------------------------------------
 
 // The first unused fallback node, or 0. Counts the unused ones, up to `wanted`.

@@ -9,6 +9,11 @@ bool guests_exist(const struct node *node);                // members that own n
 bool guests_allowed(const struct node *node, bool strict); // and this node's region has replicas
 bool answer_is_guest(const struct poll *poll, uint32_t rank);
 
+// Whether the members that `selects` accepts can form a sloppy write quorum of one region, with an
+// owner of the shard among them.
+bool members_can_form_quorum(const struct node *node, uint32_t shard,
+                             bool (*selects)(const struct node *node, uint64_t id));
+
 // Adds a member that is not in the operation yet, as a stand-in: its rank.
 uint32_t guest_join(struct poll *poll, uint64_t id);
 

@@ -35,9 +35,17 @@ struct replica_table {
     uint64_t waits_warn_us;    // when owners whose word is lacking may be reported again
     uint64_t lost_fill_us;     // until when this node reports a lost fill
     uint64_t unsettled_us;     // when it was last unclear which members can receive writes
-    uint64_t waived_us;        // when the horizons last warned of a sweep for lack of space
     bool offers_due;           // at once: a link came up, somebody asks
     const struct replica_listener *listener;
+
+    // Of expired Redis strings (prune/horizon.c).
+    struct retention {
+        struct retention_waiver waiver;
+        uint64_t waived_until_us;
+        uint64_t active_until_us; // until when the store may hold retained strings
+        uint64_t warned_us;
+        bool is_stalled; // the horizon of some shard cannot advance
+    } retention;
 };
 
 #endif

@@ -154,11 +154,6 @@ void store_follow_sizes(struct store *store, store_resized *resized, void *data)
     store->resized_data = data;
 }
 
-static int64_t stored_bytes(const struct key *key, const struct object *object)
-{
-    return object->count ? (int64_t)(key->key.size + object_bytes(object)) : 0;
-}
-
 void change_put(struct store *store, const struct change *change, const struct object *next,
                 uint64_t position)
 {
@@ -178,8 +173,7 @@ void change_put(struct store *store, const struct change *change, const struct o
         store->writes->sweep.status.writes += timetable_add_object(
             &replica->timetable, &change->key, &change->old, next, &store->writes->queue_budget);
     if (store->resized)
-        store->resized(store->resized_data, &change->key, change->tree_key,
-                       stored_bytes(&change->key, next) - stored_bytes(&change->key, &change->old));
+        store->resized(store->resized_data, &change->key, change->tree_key, &change->old, next);
     if (store->writes->tallies.by_half.count)
         tallies_follow(store, change, next);
     provisional_follow(store, change, next);

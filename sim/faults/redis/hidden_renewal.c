@@ -47,6 +47,7 @@ struct hidden {
     struct redis_client client;
     const struct rival *rivals[KEYS]; // NULL: the outcome is unknown
     bool is_renewed[KEYS];
+    bool has_partner; // the last node is cut off with the first, which gives them a sloppy quorum
     bool has_failed, has_found; // the last reply
     char text[64];
 };
@@ -92,10 +93,21 @@ static void client_move(struct hidden *run, uint32_t node, const char *level)
     command_run(run, 0, level);
 }
 
-// Cuts or mends the links of a node, with a random pause after each.
-static void links_set(struct hidden *run, uint32_t node, bool is_cut, uint64_t pause_us)
+static bool is_in_minority(const struct hidden *run, uint32_t node)
 {
-    for (uint32_t other = 0; other < sim_nodes(run->cluster.sim); other++) {
+    return node == 0 || (run->has_partner && node == sim_nodes(run->cluster.sim) - 1);
+}
+
+// Cuts or mends the links between the two sides, with a random pause after each.
+static void links_set(struct hidden *run, bool is_cut, uint64_t pause_us)
+{
+    uint32_t nodes = sim_nodes(run->cluster.sim);
+
+    for (uint32_t pair = 0; pair < nodes * nodes; pair++) {
+        uint32_t node = pair / nodes, other = pair % nodes;
+
+        if (!is_in_minority(run, node) || is_in_minority(run, other))
+            continue;
         net_cut(run->cluster.sim, node, other, is_cut);
         net_cut(run->cluster.sim, other, node, is_cut);
         pass(run, rng_below(&run->client.rng, pause_us + 1));
@@ -128,16 +140,20 @@ static void partition_run(struct hidden *run)
 {
     struct sim *sim = run->cluster.sim;
 
-    links_set(run, 0, true, 0);
+    links_set(run, true, 0);
     pass(run, NOTICE_US);
-    client_move(run, 0, "QUORATE LEVEL one one");
+    client_move(run, 0, run->has_partner ? "QUORATE LEVEL one quorum" : "QUORATE LEVEL one one");
     for (uint32_t key = 0; key < KEYS; key++) {
         command_run(run, key, DRAW(run, renewals));
         run->is_renewed[key] = run->has_found;
     }
     pass(run, NOTICE_US / 2);
     rivals_run(run, false);
+    for (uint32_t node = 0; run->has_partner && node < sim_nodes(sim); node++)
+        host_fill_disk(sim, node, 0);
     pass(run, TTL_US);
+    for (uint32_t node = 0; run->has_partner && node < sim_nodes(sim); node++)
+        host_room_disk(sim, node);
     rivals_run(run, true);
     for (uint32_t node = 0; node < sim_nodes(sim); node++) {
         if (rng_below(&run->client.rng, 3))
@@ -146,7 +162,7 @@ static void partition_run(struct hidden *run)
         check(host_start(sim, node) == 0);
     }
     pass(run, rng_below(&run->client.rng, NOTICE_US));
-    links_set(run, 0, false, rng_below(&run->client.rng, NOTICE_US));
+    links_set(run, false, rng_below(&run->client.rng, NOTICE_US));
 }
 
 static void keys_check(struct hidden *run, struct verdict *verdict)
@@ -177,6 +193,7 @@ void hidden_renewal_check(uint64_t seed, struct verdict *verdict)
     sim_settings_init(&settings);
     settings.seed = seed;
     settings.nodes = 3 + (uint32_t)rng_below(rng, 3);
+    run.has_partner = settings.nodes == 5 && rng_below(rng, 3);
     settings.dot_log_bytes = rng_below(rng, 4) ? 1 << 20 : 2 << 10;
     redis_cluster_init(&run.cluster, &settings, verdict);
     check(sim_init(run.cluster.sim, SHARDS, 3) == 0);

@@ -52,7 +52,7 @@ static void put_many(enum shape shape, int count, uint32_t ttl_ms)
         struct request put;
         char name[16];
 
-        (void)snprintf(name, sizeof name, "h%d", number++);
+        (void)snprintf(name, sizeof name, "h%05d", number++);
         if (shape == NATIVE)
             put = query_put(name, "v");
         else
@@ -139,9 +139,14 @@ static void quota_set(uint64_t max_bytes)
     world_run(world, 8 * SECOND_US);
 }
 
-static void older_strings_wait_until_the_quota_is_reached(void **state)
+static uint64_t quota_used(void)
 {
-    uint64_t examined, bytes;
+    return census_stored_peek(world_node(world, 0)->turn.node, typed_put("k", "", "v").bucket);
+}
+
+static void older_strings_wait_without_being_examined_again(void **state)
+{
+    uint64_t examined;
 
     (void)state;
     cluster_begin(3);
@@ -151,18 +156,11 @@ static void older_strings_wait_until_the_quota_is_reached(void **state)
     examined = sweep_of(0)->examined;
     world_run(world, 30 * SECOND_US);
     assert_int_equal(sweep_of(0)->examined, examined);
+    assert_int_equal(status_of(0)->expiring_keys, 50);
     cause_expect("none");
-    quota_set(1 << 20);
-    put_many(STRINGS, 1, HOUR_MS); // starts the meter
-    world_run(world, 3 * SECOND_US);
-    assert_int_equal(status_of(0)->expiring_keys, 51);
-    bytes = census_stored_peek(world_node(world, 0)->turn.node, typed_put("k", "", "v").bucket);
-    assert_true(bytes > 0);
-    quota_set(bytes + bytes / 20);
-    assert_int_equal(status_of(0)->expiring_keys, 1);
 }
 
-static void retained_strings_refuse_no_burst_within_the_quota(void **state)
+static void retained_strings_do_not_count_towards_the_quota(void **state)
 {
     struct request put;
     uint64_t bytes;
@@ -170,45 +168,58 @@ static void retained_strings_refuse_no_burst_within_the_quota(void **state)
     (void)state;
     cluster_begin(3);
     quota_set(1 << 20);
-    put_many(STRINGS, 50, TTL_MS);
-    node_lose(2);
-    world_run(world, 8 * SECOND_US);
-    bytes = census_stored_peek(world_node(world, 0)->turn.node, typed_put("k", "", "v").bucket);
-    quota_set(bytes + bytes / 4);
-    assert_int_equal(status_of(0)->expiring_keys, 50);
-    put_many(STRINGS, 50, HOUR_MS);
+    put_many(STRINGS, 50, 20000);
+    bytes = quota_used();
     quota_set(bytes);
+    node_lose(2);
+    world_run(world, 5 * SECOND_US);
+    assert_int_equal(quota_used(), bytes);
+    world_run(world, 12 * SECOND_US);
     assert_int_equal(status_of(0)->expiring_keys, 50);
+    assert_int_equal(quota_used(), 0);
+    put_many(STRINGS, 50, HOUR_MS);
     put = typed_put("k", "", "v");
     assert_int_equal(query(world, 0, &put).err, ERR_DISK_FULL);
+    world_run(world, 70 * SECOND_US); // includes a recount
+    assert_int_equal(status_of(0)->expiring_keys, 100);
+    world_restart(world, 2);
+    for (int i = 0; i < 100; i++) {
+        assert_int_equal(quota_used(), bytes);
+        world_run(world, SECOND_US / 10);
+    }
+    assert_int_equal(status_of(0)->expiring_keys, 50);
 }
 
-static void a_full_database_releases_only_its_own_strings(void **state)
+static void the_quota_still_limits_strings_that_cannot_be_swept(void **state)
 {
-    struct request put = typed_put("k", "", "v");
-    uint64_t examined;
+    uint64_t bytes;
 
     (void)state;
     cluster_begin(3);
     quota_set(1 << 20);
+    world_set_mute(world, MESSAGE_OFFER, true);
     put_many(STRINGS, 50, TTL_MS);
-    put_many(STRINGS, 50, HOUR_MS);
-    put.bucket = slice_of_text("$redis.10");
-    put.write.ttl_ms = TTL_MS;
-    assert_int_equal(query(world, 0, &put).err, 0);
+    bytes = quota_used();
+    quota_set(bytes / 2);
+    world_run(world, 10 * SECOND_US);
+    assert_int_equal(quota_used(), bytes / 2);
+}
+
+static void the_processes_of_one_host_are_no_quorum(void **state)
+{
+    (void)state;
+    world = world_new(
+        &(struct world_settings){.nodes = 6, .host_labels = 3, .seed = 1, .delay_us_max = 200});
+    assert_int_equal(world_init(world, 8, 3), 0);
+    world_run(world, 3 * SECOND_US);
+    put_many(STRINGS, 50, TTL_MS);
     node_lose(2);
-    world_run(world, 8 * SECOND_US);
-    assert_int_equal(status_of(0)->expiring_keys, 101);
-    put = typed_put("k", "", "v");
-    quota_set(census_stored_peek(world_node(world, 0)->turn.node, put.bucket) / 3);
-    examined = sweep_of(0)->examined;
-    world_run(world, 10 * SECOND_US);
-    assert_int_equal(status_of(0)->expiring_keys, 51);
-    assert_int_equal(sweep_of(0)->examined, examined);
-    assert_int_equal(query(world, 0, &put).err, ERR_DISK_FULL);
-    world_restart(world, 2);
-    world_run(world, 10 * SECOND_US);
-    assert_int_equal(status_of(0)->expiring_keys, 50);
+    node_lose(5);
+    world_run(world, 20 * SECOND_US);
+    assert_true(status_of(0)->expiring_keys > 0);
+    host_fill_disk(world_node(world, 0)->sim, 0, 0);
+    world_run(world, 5 * SECOND_US);
+    assert_int_equal(status_of(0)->expiring_keys, 0);
 }
 
 static void strings_wait_for_possible_renewals(void **state)
@@ -242,9 +253,10 @@ int main(void)
         cmocka_unit_test_teardown(writes_pay_for_the_sweep, end),
         cmocka_unit_test_teardown(every_kind_of_key_is_removed_promptly, end),
         cmocka_unit_test_teardown(only_hashes_wait_for_a_lost_owner, end),
-        cmocka_unit_test_teardown(older_strings_wait_until_the_quota_is_reached, end),
-        cmocka_unit_test_teardown(retained_strings_refuse_no_burst_within_the_quota, end),
-        cmocka_unit_test_teardown(a_full_database_releases_only_its_own_strings, end),
+        cmocka_unit_test_teardown(older_strings_wait_without_being_examined_again, end),
+        cmocka_unit_test_teardown(retained_strings_do_not_count_towards_the_quota, end),
+        cmocka_unit_test_teardown(the_quota_still_limits_strings_that_cannot_be_swept, end),
+        cmocka_unit_test_teardown(the_processes_of_one_host_are_no_quorum, end),
         cmocka_unit_test_teardown(strings_wait_for_possible_renewals, end),
         cmocka_unit_test_teardown(nothing_is_removed_without_the_time, end),
     };
