@@ -662,8 +662,8 @@ bool store_has_expired(const struct store *store, uint32_t shard, enum expiry_ki
 void store_limit_sweep(struct store *store, uint32_t shard, enum expiry_kind kind,
                        uint64_t limit_ms);
 
-// The Redis databases that retain no expired strings, because the disk is nearly full. A limit
-// of `since_ms` for EXPIRY_RETAINED rescans all retained strings, but releases only theirs.
+// The Redis databases that retain no expired strings, because the disk is nearly full. A new
+// `since_ms` makes the sweep examine all retained strings, but it releases only theirs.
 struct retention_waiver {
     uint32_t databases; // see bucket_database_bit
     uint64_t since_ms;  // when a database was last added

@@ -76,7 +76,7 @@ BEGIN {
     state_of["node/core/shard/table.h"] = "node/core node/core/shard node/core/repair " \
         "node/core/handoff node/core/corruption node/core/prune"
     public("node/data/planner", "balance chain copysets labels next regional sample step")
-    public("node/data/expiry", "backlog lifetime renewal")
+    public("node/data/expiry", "backlog deadline_histogram lifetime renewal")
     public("node/data/pacing", "passes")
     public("node/data/feed", "cursor feed feed_ask feed_text patch")
     public("node/store", "engine")

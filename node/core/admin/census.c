@@ -33,13 +33,15 @@ enum {
     // Between passes. Unless a client sets `start`, passes run for a tenth of the time at most.
     PAUSE_US = 100000,
     PAUSE_RECORD_US = 97,
-    STALE_US = 60000000, // after its pause, a result is still preferred to an extrapolation
-    RECOUNT_PAUSES = 10, // between passes for quotas, in addition to STALE_US
-    TOTALS_MAX = 1 << 16 // buckets
+    STALE_US = 60000000,   // after its pause, a result is still preferred to an extrapolation
+    RECOUNT_PAUSES = 10,   // between passes for quotas, in addition to STALE_US
+    SPARE_HISTOGRAMS = 64, // for buckets that have no known quota, but may get one before a recount
+    TOTALS_MAX = 1 << 16   // buckets
 };
 
 struct usage {
     int64_t bytes;
+    bool has_deadlines;                 // its strings go into the histogram
     struct deadline_histogram *strings; // NULL until a Redis string has a deadline
 };
 
@@ -50,7 +52,8 @@ struct pass {
     bool is_followed;    // `stored` includes all changes to the records that were read
     uint64_t records;    // that it has read
     uint64_t began_us, ended_us;
-    uint64_t origin_ms; // of the histograms
+    uint64_t origin_ms;        // of the histograms
+    uint32_t spare_histograms; // that it has wanted
 };
 
 struct census {
@@ -148,12 +151,11 @@ static uint64_t since_origin(const struct pass *pass, uint64_t time_ms)
 }
 
 // Returns when the last value of a Redis string expires; 0: never, or it is another record.
-static uint64_t string_deadline(struct slice bucket, struct slice key, const struct object *object)
+static uint64_t string_deadline(struct slice key, const struct object *object)
 {
     uint64_t last_ms = 0;
 
-    if (!bucket_class_of(bucket)->has_kinds || bucket_database_bit(bucket) >> GROUP_DATABASES ||
-        group_kind_of(key) != GROUP_TEXT)
+    if (group_kind_of(key) != GROUP_TEXT)
         return 0;
     for (uint32_t i = 0; i < object->count; i++) {
         uint64_t deadline_ms;
@@ -169,21 +171,25 @@ static uint64_t string_deadline(struct slice bucket, struct slice key, const str
 }
 
 // Adds a record to its bucket's usage, or subtracts it if `sign` is -1.
-static void stored_add(struct pass *pass, struct slice bucket, struct slice key,
+static void stored_add(const struct node *node, struct pass *pass, const struct key *key,
                        const struct object *object, int64_t sign)
 {
-    uint64_t hash = hash_64(bucket), last_ms;
+    uint64_t hash = hash_64(key->bucket), last_ms;
     struct usage *usage = table_find(&pass->stored, hash);
-    int64_t bytes = sign * (int64_t)(key.size + versions_size(object->versions, object->count));
+    int64_t bytes =
+        sign * (int64_t)(key->key.size + versions_size(object->versions, object->count));
 
     if (!object->count || (!usage && pass->stored.count == TOTALS_MAX))
         return;
     if (!usage) {
         usage = arena_new(&pass->totals.arena, sizeof *usage);
+        usage->has_deadlines = bucket_class_of(key->bucket)->has_kinds &&
+                               (bucket_last_known(node, key->bucket)->quota.max_bytes ||
+                                pass->spare_histograms++ < SPARE_HISTOGRAMS);
         table_set(&pass->stored, hash, usage);
     }
     usage->bytes += bytes;
-    last_ms = string_deadline(bucket, key, object);
+    last_ms = usage->has_deadlines ? string_deadline(key->key, object) : 0;
     if (!last_ms)
         return;
     if (!usage->strings)
@@ -206,7 +212,8 @@ static void record_count(struct node *node, struct census *census, const struct 
     uint64_t group = bytes_u64_big(item->tree_key), expires_ms;
 
     if (census->running.is_followed)
-        stored_add(&census->running, item->bucket, item->key, &object, 1);
+        stored_add(node, &census->running, &(struct key){.bucket = item->bucket, .key = item->key},
+                   &object, 1);
     object = deadlines_of_item(node, item);
     object_expire(&object, node->expiry_ms);
     if (object.count == 0 || item->bucket.size == 0 || bucket_class_of(item->bucket)->is_reserved)
@@ -459,11 +466,11 @@ void census_list(struct node *node, const struct request *request, struct reply 
 
 // ---- current sizes ------------------------------------------------------------------------------
 
-static void stored_replace(struct pass *pass, const struct key *key, const struct object *old,
-                           const struct object *next)
+static void stored_replace(const struct node *node, struct pass *pass, const struct key *key,
+                           const struct object *old, const struct object *next)
 {
-    stored_add(pass, key->bucket, key->key, old, -1);
-    stored_add(pass, key->bucket, key->key, next, 1);
+    stored_add(node, pass, key, old, -1);
+    stored_add(node, pass, key, next, 1);
 }
 
 static void on_resize(void *data, const struct key *key, const uint8_t *tree_key,
@@ -475,10 +482,10 @@ static void on_resize(void *data, const struct key *key, const uint8_t *tree_key
     if (!node->topology || !node_serves(node, key_tree_shard(tree_key, node->topology->shards)))
         return;
     if (census->last.is_followed)
-        stored_replace(&census->last, key, old, next);
+        stored_replace(node, &census->last, key, old, next);
     if (census->is_running && census->has_after &&
         memcmp(tree_key, census->after, TREE_KEY_SIZE) <= 0)
-        stored_replace(&census->running, key, old, next);
+        stored_replace(node, &census->running, key, old, next);
 }
 
 static bool recount_is_due(struct node *node, const struct census *census)
@@ -491,13 +498,20 @@ static bool recount_is_due(struct node *node, const struct census *census)
            node->now_us - census->last.ended_us > STALE_US + RECOUNT_PAUSES * pause_us(census);
 }
 
+// The expired bytes that a quota ignores. It still limits those that a full disk could not release,
+// so that one bucket cannot fill the disk.
 static int64_t retained_bytes(const struct node *node, const struct pass *pass, struct slice bucket,
                               const struct usage *usage)
 {
-    uint64_t most = horizons_discount_max(node, bucket_last_known(node, bucket)->quota.max_bytes);
-    int64_t expired = deadline_histogram_sum(usage->strings, since_origin(pass, node->expiry_ms));
+    int64_t expired, most;
+    uint64_t releasable_ms;
 
-    return expired > 0 ? (int64_t)MIN((uint64_t)expired, most) : 0;
+    if (!usage->strings || !horizons_may_retain(node, &releasable_ms))
+        return 0;
+    expired = deadline_histogram_sum(usage->strings, since_origin(pass, node->expiry_ms));
+    most = deadline_histogram_sum(usage->strings, since_origin(pass, releasable_ms)) +
+           (int64_t)bucket_last_known(node, bucket)->quota.max_bytes;
+    return MIN(expired, most);
 }
 
 uint64_t census_stored_peek(const struct node *node, struct slice bucket)
@@ -513,7 +527,7 @@ uint64_t census_stored_peek(const struct node *node, struct slice bucket)
     usage = table_find(&pass->stored, hash_64(bucket));
     if (!usage)
         return 0;
-    bytes = usage->bytes - (usage->strings ? retained_bytes(node, pass, bucket, usage) : 0);
+    bytes = usage->bytes - retained_bytes(node, pass, bucket, usage);
     return bytes > 0 ? (uint64_t)bytes : 0;
 }
 

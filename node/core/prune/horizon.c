@@ -32,6 +32,7 @@
 enum {
     ROUND_US = 1000000,   // between the starts of rounds, at least
     SETTLE_US = 10000000, // for gossip to spread a change, and for fallback nodes to make offers
+    LOOKUP_US = 2000000,  // between lookups of the strict databases
     WARN_US = 600000000
 };
 
@@ -118,7 +119,8 @@ static bool members_review(struct node *node)
     return has_absent;
 }
 
-// Whether a member may hold writes that it has not yet offered to this node.
+// Whether a member may hold writes that it has not yet offered to this node. One that was
+// removed as dead counts too, because it can have formed a quorum with the others.
 static bool member_is_unheard(const struct node *node, uint64_t id)
 {
     const struct peer *peer = peer_find(node, id);
@@ -248,15 +250,17 @@ static void waiver_update(struct node *node, bool is_needed, strict_lookup *stri
 
     if (is_needed)
         retention->waived_until_us = node->now_us + SETTLE_US;
-    waiver->databases =
-        node->now_us < retention->waived_until_us ? strict_databases(node, before) : 0;
+    if (node->now_us >= retention->waived_until_us)
+        waiver->databases = 0;
+    else if (node_once_in(node, &retention->looked_up_us, LOOKUP_US))
+        waiver->databases = strict_databases(node, before);
     if (!waiver->databases)
         waiver->since_ms = 0;
     else if (waiver->databases & ~before || waiver->since_ms > node->expiry_ms)
         waiver->since_ms = node->expiry_ms; // in the second case, the time was set back
 }
 
-// Returns whether the shard has expired strings.
+// Returns whether the shard is stalled: even a nearly full disk cannot remove its expired strings.
 static bool shard_advance(struct node *node, struct own_copy *own, bool has_absent, bool is_tight)
 {
     struct retention *retention = &node->replicas->retention;
@@ -266,48 +270,45 @@ static bool shard_advance(struct node *node, struct own_copy *own, bool has_abse
     if (!retains && !store_has_expired(node->store, own->shard, EXPIRY_RENEWABLE, node->expiry_ms))
         return false;
     horizon_advance(node, own, has_absent);
-    if (horizon->reached_ms)
-        store_limit_sweep(
-            node->store, own->shard, EXPIRY_RETAINED,
-            MAX(is_tight ? horizon->sloppy_ms : horizon->heard_ms, retention->waiver.since_ms));
+    store_limit_sweep(node->store, own->shard, EXPIRY_RETAINED,
+                      is_tight ? horizon->sloppy_ms : horizon->heard_ms);
     // After a restart or a transfer, the store does not know which strings were retained.
-    if (retains || store_has_expired(node->store, own->shard, EXPIRY_RENEWABLE,
-                                     node->expiry_ms - SETTLE_US / 1000))
+    if (has_absent || retains ||
+        store_has_expired(node->store, own->shard, EXPIRY_RENEWABLE,
+                          node->expiry_ms - SETTLE_US / 1000))
         retention->active_until_us = node->now_us + SETTLE_US;
-    retention->is_stalled |=
-        horizon->lacks_quorum || (horizon->next_ms && node->now_us > horizon->begun_us + SETTLE_US);
-    return true;
+    return horizon->lacks_quorum ||
+           (horizon->next_ms && node->now_us > horizon->begun_us + SETTLE_US) ||
+           (is_tight && horizon->sloppy_ms + SETTLE_US / 1000 < horizon->reached_ms);
 }
 
 void horizons_advance(struct node *node, strict_lookup *strict_databases)
 {
     struct retention *retention = &node->replicas->retention;
-    bool is_ready = repair_ready(node), has_expired = false;
+    bool is_ready = repair_ready(node), is_stalled = false;
     bool has_absent = is_ready && members_review(node);
     bool is_tight =
         is_ready && node->now_us < retention->active_until_us && store_is_nearly_full(node->store);
 
     if (is_ready)
         waiver_update(node, is_tight && has_absent && guests_exist(node), strict_databases);
-    retention->is_stalled = false;
     for (uint32_t shard = 0; shard < store_shards(node->store); shard++) {
         struct own_copy *own = is_ready ? own_copy_find(node, shard) : NULL;
 
         store_limit_sweep(node->store, shard, EXPIRY_RENEWABLE, 0);
         store_limit_sweep(node->store, shard, EXPIRY_RETAINED, 0);
         if (own && own->owned)
-            has_expired |= shard_advance(node, own, has_absent, is_tight);
+            is_stalled |= shard_advance(node, own, has_absent, is_tight);
     }
-    if (has_absent && has_expired)
-        retention->active_until_us = node->now_us + SETTLE_US;
+    if (!is_stalled || !retention->releasable_ms || retention->releasable_ms > node->expiry_ms)
+        retention->releasable_ms = node->expiry_ms;
     if (has_absent && is_tight)
         shortage_warn(node);
     store_retain(node->store, last_contact_ms(node), retention->waiver);
 }
 
-uint64_t horizons_discount_max(const struct node *node, uint64_t quota_bytes)
+bool horizons_may_retain(const struct node *node, uint64_t *out_releasable_ms)
 {
-    if (node->now_us >= node->replicas->retention.active_until_us)
-        return 0;
-    return node->replicas->retention.is_stalled ? quota_bytes : UINT64_MAX;
+    *out_releasable_ms = node->replicas->retention.releasable_ms;
+    return node->now_us < node->replicas->retention.active_until_us;
 }

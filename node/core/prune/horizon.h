@@ -12,9 +12,9 @@ typedef uint32_t strict_lookup(struct node *node, uint32_t before);
 // Advances the horizons and passes them to the store. Call it before each round of the sweep.
 void horizons_advance(struct node *node, strict_lookup *strict_databases);
 
-// How many bytes of expired strings a quota ignores, because they may be retained. While a horizon
-// cannot advance, not even a full disk removes them, so the quota must still limit them.
-uint64_t horizons_discount_max(const struct node *node, uint64_t quota_bytes);
+// Whether the store may hold retained strings. Some of those that expired after the returned time
+// would stay even on a nearly full disk.
+bool horizons_may_retain(const struct node *node, uint64_t *out_releasable_ms);
 
 // No sweep of this replica's data has used a later horizon.
 uint64_t horizon_swept_ms(struct node *node, uint32_t shard);

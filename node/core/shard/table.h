@@ -43,8 +43,8 @@ struct replica_table {
         struct retention_waiver waiver;
         uint64_t waived_until_us;
         uint64_t active_until_us; // until when the store may hold retained strings
-        uint64_t warned_us;
-        bool is_stalled; // the horizon of some shard cannot advance
+        uint64_t releasable_ms;   // the last time at which no shard was stalled
+        uint64_t looked_up_us, warned_us;
     } retention;
 };
 

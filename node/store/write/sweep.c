@@ -76,6 +76,12 @@ static uint64_t due_time(const struct replica *replica, enum expiry_kind kind, u
                        kind == EXPIRY_PLAIN ? 0 : STORE_LOCKABLE_DELAY_MS);
 }
 
+// The sweep examines the retained strings up to this deadline again.
+static uint64_t waiver_time(const struct store *store)
+{
+    return time_before(store->writes->waiver.since_ms, STORE_LOCKABLE_DELAY_MS);
+}
+
 bool store_has_expired(const struct store *store, uint32_t shard, enum expiry_kind kind,
                        uint64_t wall_ms)
 {
@@ -247,11 +253,9 @@ static bool retention_check(struct store *store, const struct store_item *item, 
     const struct replica *replica = replica_of(store, item->tree_key);
     uint64_t due_ms = due_time(replica, EXPIRY_RENEWABLE, wall_ms), last_ms = 0;
     uint64_t heard_ms = due_time(replica, EXPIRY_RETAINED, wall_ms);
-    uint64_t waived_ms = time_before(store->writes->waiver.since_ms, STORE_LOCKABLE_DELAY_MS);
+    uint64_t waived_ms = waiver_time(store);
     bool is_old = false;
 
-    if (heard_ms <= waived_ms) // the limit was raised only for the waived databases
-        heard_ms = 0;
     if (heard_ms >= due_ms || !bucket_class_of(item->bucket)->has_kinds ||
         store->writes->waiver.databases & bucket_database_bit(item->bucket))
         return false;
@@ -355,10 +359,13 @@ static int record_sweep(struct store *store, struct step *step, struct walk_item
     return lapsed_check(store, &item, step->wall_ms) ? 0 : item_sweep(store, step, &item);
 }
 
-static void due_times(const struct replica *replica, uint64_t wall_ms, uint64_t out[EXPIRY_KINDS])
+static void due_times(const struct store *store, const struct replica *replica, uint64_t wall_ms,
+                      uint64_t out[EXPIRY_KINDS])
 {
     for (enum expiry_kind kind = 0; kind < EXPIRY_KINDS; kind++)
         out[kind] = due_time(replica, kind, wall_ms);
+    if (out[EXPIRY_RETAINED] < waiver_time(store))
+        out[EXPIRY_RETAINED] = waiver_time(store);
 }
 
 // Takes the next due run out of what is left of the shard. Doubling or erasing the shard discards
@@ -369,7 +376,7 @@ static bool run_find(struct store *store, const struct step *step, struct key_ra
     const struct replica *replica = &store->replicas[store->writes->sweep.shard];
     uint64_t due_ms[EXPIRY_KINDS];
 
-    due_times(replica, step->wall_ms, due_ms);
+    due_times(store, replica, step->wall_ms, due_ms);
     if (range_is_empty(left) || !replica->timetable.survey_ms ||
         !timetable_next(&replica->timetable, left->first, due_ms, out))
         return false;
@@ -463,7 +470,7 @@ static bool queue_advance(struct store *store, struct step *step)
     enum expiry_kind kind;
     struct walk_item walk;
 
-    due_times(replica, step->wall_ms, due_ms);
+    due_times(store, replica, step->wall_ms, due_ms);
     kind = timetable_due_queue(&replica->timetable, due_ms);
     if (kind == EXPIRY_KINDS)
         return false;
@@ -569,7 +576,7 @@ static bool shard_enter(struct store *store, struct step *step)
         timetable_refresh(&replica->timetable);
         return false;
     }
-    due_times(replica, step->wall_ms, due_ms);
+    due_times(store, replica, step->wall_ms, due_ms);
     is_due = timetable_is_due(&replica->timetable, due_ms);
     survey_advance(sweep, &replica->timetable.survey_ms, step->wall_ms);
     sweep->is_survey = survey_is_due(sweep, &replica->timetable, step->wall_ms) ||

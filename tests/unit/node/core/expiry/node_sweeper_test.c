@@ -16,6 +16,7 @@ enum { SECOND_US = 1000000, TTL_MS = 2000, HOUR_MS = 3600000 };
 enum shape { NATIVE, STRINGS, HASHES, ONE_HASH };
 
 static struct world *world;
+static const char typed_bucket[] = "$redis.app";
 
 static void cluster_begin(uint32_t nodes)
 {
@@ -57,6 +58,8 @@ static void put_many(enum shape shape, int count, uint32_t ttl_ms)
             put = query_put(name, "v");
         else
             put = typed_put(shape == ONE_HASH ? "one" : name, shape == STRINGS ? "" : name, "v");
+        if (shape != NATIVE)
+            put.bucket = slice_of_text(typed_bucket);
         put.write.ttl_ms = ttl_ms;
         assert_int_equal(query(world, 0, &put).err, 0);
     }
@@ -132,7 +135,7 @@ static void quota_set(uint64_t max_bytes)
     struct request request;
 
     request_init(&request, METHOD_BUCKET_SET);
-    request.bucket = typed_put("k", "", "v").bucket;
+    request.bucket = slice_of_text(typed_bucket);
     request.set = BUCKET_SET_MAX_BYTES;
     request.bucket_set.properties.quota.max_bytes = max_bytes;
     assert_int_equal(query(world, 0, &request).err, 0);
@@ -141,7 +144,7 @@ static void quota_set(uint64_t max_bytes)
 
 static uint64_t quota_used(void)
 {
-    return census_stored_peek(world_node(world, 0)->turn.node, typed_put("k", "", "v").bucket);
+    return census_stored_peek(world_node(world, 0)->turn.node, slice_of_text(typed_bucket));
 }
 
 static void older_strings_wait_without_being_examined_again(void **state)
@@ -179,6 +182,7 @@ static void retained_strings_do_not_count_towards_the_quota(void **state)
     assert_int_equal(quota_used(), 0);
     put_many(STRINGS, 50, HOUR_MS);
     put = typed_put("k", "", "v");
+    put.bucket = slice_of_text(typed_bucket);
     assert_int_equal(query(world, 0, &put).err, ERR_DISK_FULL);
     world_run(world, 70 * SECOND_US); // includes a recount
     assert_int_equal(status_of(0)->expiring_keys, 100);
@@ -199,9 +203,11 @@ static void the_quota_still_limits_strings_that_cannot_be_swept(void **state)
     quota_set(1 << 20);
     world_set_mute(world, MESSAGE_OFFER, true);
     put_many(STRINGS, 50, TTL_MS);
+    world_run(world, 15 * SECOND_US); // the horizons stall
+    put_many(STRINGS, 50, TTL_MS);
     bytes = quota_used();
+    assert_true(bytes > 0);
     quota_set(bytes / 2);
-    world_run(world, 10 * SECOND_US);
     assert_int_equal(quota_used(), bytes / 2);
 }
 
