@@ -9,6 +9,7 @@
 #include "node/data/hash.h"
 #include "node/resp/ahead.h"
 #include "node/resp/connection.h"
+#include "node/resp/filter.h"
 #include "node/resp/lock.h"
 #include "node/resp/locked/api.h"
 #include "node/resp/script/api.h"
@@ -54,35 +55,6 @@ uint64_t filter_add(struct filter *filter, struct slice key)
 
     filter->words[hash >> 6 & (SESSION_FILTER_WORDS - 1)] |= (uint64_t)1 << (hash & 63);
     return hash;
-}
-
-static struct filter filter_of(const struct command *command, const struct resp_args *args)
-{
-    struct key_positions keys = command_key_positions(command, args);
-    struct filter filter = {0};
-
-    if (command->flags & COMMAND_ALL)
-        memset(filter.words, 0xff, sizeof filter.words);
-    for (uint32_t i = keys.first; i < keys.end; i += keys.step)
-        filter.only = filter_add(&filter, args->items[i]);
-    if (keys.first + keys.step < keys.end)
-        filter.only = 0;
-    return filter;
-}
-
-static void filter_join(struct filter *into, const struct filter *from)
-{
-    for (int i = 0; i < SESSION_FILTER_WORDS; i++)
-        into->words[i] |= from->words[i];
-}
-
-static bool filters_meet(const struct filter *a, const struct filter *b)
-{
-    uint64_t both = 0;
-
-    for (int i = 0; i < SESSION_FILTER_WORDS; i++)
-        both |= a->words[i] & b->words[i];
-    return both != 0;
 }
 
 // Only plain reads of a key may overtake each other.
@@ -133,68 +105,6 @@ static bool fits(struct session *session, const struct command *command,
         has_conflict |= task_conflicts(task, command, filter);
     }
     return !has_conflict;
-}
-
-static bool is_wide(const struct filter *filter)
-{
-    enum { NARROW_BITS = 16 };
-    int bits = 0;
-
-    for (int i = 0; i < SESSION_FILTER_WORDS; i++)
-        bits += __builtin_popcountll(filter->words[i]);
-    return bits > NARROW_BITS;
-}
-
-bool session_is_writing(const struct session *session, const struct command *command,
-                        const struct filter *filter, bool counts_wide)
-{
-    if (session->multi == MULTI_RUNS && filters_meet(&session->queued_writes, filter) &&
-        (counts_wide || !is_wide(&session->queued_writes)))
-        return true;
-    for (uint32_t i = 0; i < session->count; i++) {
-        const struct task *task = task_nth(session, i);
-
-        if (!task->is_done && (counts_wide || !is_wide(&task->filter)) &&
-            (task->command->flags & (COMMAND_WRITES | COMMAND_ALL)) == COMMAND_WRITES &&
-            task_conflicts(task, command, filter))
-            return true;
-    }
-    return false;
-}
-
-void write_summary_add(struct write_summary *summary, const struct session *session)
-{
-    if (session->multi == MULTI_RUNS)
-        filter_join(&summary->several, &session->queued_writes);
-    for (uint32_t i = 0; i < session->count; i++) {
-        const struct task *task = task_nth(session, i);
-        uint64_t only = task->filter.only;
-
-        if (task->is_done || !(task->command->flags & COMMAND_WRITES))
-            continue;
-        filter_join(only ? &summary->all : &summary->several, &task->filter);
-        summary->only[only / 64 % WRITE_SUMMARY_WORDS] |= (uint64_t)1 << only % 64;
-    }
-    filter_join(&summary->all, &summary->several);
-}
-
-bool write_summary_meets(const struct write_summary *summary, const struct filter *filter)
-{
-    if (!filter->only)
-        return filters_meet(&summary->all, filter);
-    return filters_meet(&summary->several, filter) ||
-           summary->only[filter->only / 64 % WRITE_SUMMARY_WORDS] >> filter->only % 64 & 1;
-}
-
-bool session_has_write(const struct session *session)
-{
-    for (uint32_t i = 0; i < session->count; i++) {
-        const struct task *task = task_nth(session, i);
-
-        if (!task->is_done && task->command->flags & COMMAND_WRITES)
-            return true;
-    }
-    return session->multi == MULTI_RUNS;
 }
 
 // Who logs in is somebody else for what follows, and not for what went before.
