@@ -492,6 +492,18 @@ class OneProcess(Closed):
             begun = requests() - before - 1  # without the one for the metrics
         return has_failed(replies(link)) or begun != 1
 
+    @repeated
+    def test_a_half_closed_command_outlasts_the_timeout_of_an_abandoned_one(self):
+        answered("redis", b"GETSET outlasts first\r\n")
+        with paused(PEER, 0):
+            with send("redis", b"GETSET outlasts old\r\n"):
+                time.sleep(0.2)
+            link = send("redis", b"GETSET outlasts newer\r\n")
+            half_close([link])
+            heard = rest(link)
+        answered("redis", b"GET outlasts\r\n")  # waits until the nodes have recovered
+        return LATE in heard and heard
+
     def test_every_port_has_a_keepalive_timer(self):
         for port in "client", "redis", "http":
             link = send(port)
