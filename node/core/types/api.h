@@ -27,6 +27,16 @@ enum lingering { LINGERS_NOT, LINGERS_PERHAPS, LINGERS };
 enum lingering erased_lingering(struct node *node, const struct key *key, const struct clock *dots,
                                 const struct table *found);
 
+// The tree keys in (after, upto]. An empty bound is no limit.
+struct tree_span {
+    struct slice after, upto;
+};
+
+// Whether the dot log proves that no such record is in the span. This costs more lookups and reads
+// than erased_lingering, so it is for a removal that would otherwise be refused.
+bool erased_ruled_out(struct node *node, const struct key *key, const struct clock *dots,
+                      const struct table *found, struct tree_span span);
+
 // ---- kind.c -------------------------------------------------------------------------------------
 
 // Nothing was found under the key. When its group holds another kind of record the reply says that

@@ -8,7 +8,7 @@
 #include "node/core/runtime/owners.h"
 #include "node/core/shard/copies.h"
 
-enum { LOOKUPS_MAX = 4096 };
+enum { LOOKUPS_MAX = 4096, PROOF_LOOKUPS_MAX = 32768 };
 
 // Removes the dots that a majority of the owners has, according to one clock from each.
 static void majority_subtract(struct node *node, struct clock *dots, const struct clock *clocks,
@@ -104,4 +104,44 @@ enum lingering erased_lingering(struct node *node, const struct key *key, const 
         }
     }
     return result;
+}
+
+// The step's arena would keep a copy for each dot.
+static bool is_stored(struct node *node, const struct key *key)
+{
+    struct arena arena = {0};
+    struct store_view stored;
+    bool is_found = !store_read(node->store, key, &arena, &stored) && stored.object.count;
+
+    arena_done(&arena);
+    return is_found;
+}
+
+static bool span_contains(struct tree_span span, const uint8_t *tree_key)
+{
+    return (!span.after.size || memcmp(tree_key, span.after.data, TREE_KEY_SIZE) > 0) &&
+           (!span.upto.size || memcmp(tree_key, span.upto.data, TREE_KEY_SIZE) <= 0);
+}
+
+bool erased_ruled_out(struct node *node, const struct key *key, const struct clock *dots,
+                      const struct table *found, struct tree_span span)
+{
+    if (clock_size(dots) > PROOF_LOOKUPS_MAX)
+        return false;
+    for (uint32_t i = 0; i < dots->count; i++) {
+        const struct run *run = &dots->runs[i];
+
+        for (struct dot dot = {run->actor, run->first}; dot.counter <= run->last; dot.counter++) {
+            const uint8_t *tree_key = store_dot_key(node->store, key->shard, dot);
+            struct key written;
+
+            if (!tree_key)
+                return false;
+            written = key_locate_tree(node, tree_key);
+            if ((!key->key.size || written.low == key->low) && span_contains(span, tree_key) &&
+                !table_find(found, written.low ^ written.high) && !is_stored(node, &written))
+                return false;
+        }
+    }
+    return true;
 }
