@@ -76,9 +76,10 @@ struct get {
     struct internal_read internal;
     get_followed *follow;
     struct buffer saved;
-    bool is_removal;    // the client will delete the records that it finds
-    bool was_sloppy;    // the get that this one has taken over
-    bool has_asked_all; // owners, in this round of a removal
+    bool is_removal;        // the client will delete the records that it finds
+    bool was_sloppy;        // the get that this one has taken over
+    bool has_asked_all;     // owners, in this round of a removal
+    bool leader_has_failed; // to recover a proposal, for lack of a majority
     enum recovery recovery;
 };
 

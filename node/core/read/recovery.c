@@ -15,6 +15,7 @@
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/runtime/send.h"
+#include "node/core/shard/copies.h"
 #include "node/core/shard/first.h"
 
 enum {
@@ -32,10 +33,20 @@ enum recovery recovery_for(const struct request *request,
     return bucket_class_of(request->bucket)->has_kinds && !is_weak ? RECOVERY_ASKS : RECOVERY_OFF;
 }
 
+// In a partial partition, the leader may lack the majority that has just answered this node.
+static uint64_t leader_choose(const struct node *node, const struct get *get)
+{
+    uint32_t shard = get->poll.key.shard;
+
+    return get->leader_has_failed && node_serves(node, shard)
+               ? node->settings.self.id
+               : leader_among(node, shard, RANKS_ALL);
+}
+
 bool recovery_await(struct node *node, struct get *get)
 {
     struct poll *poll = &get->poll;
-    uint64_t leader = leader_among(node, poll->key.shard, RANKS_ALL);
+    uint64_t leader = leader_choose(node, get);
     uint64_t left_us = op_left_us(node, &poll->op),
              patience_us = op_time_us(&poll->op) / PATIENCE_SHARE;
     struct request *read;
@@ -77,10 +88,12 @@ void recovery_answered(struct node *node, struct get *get, const struct reply *r
 
     if (!reply || get->state != GET_AWAITING_TIME)
         return;
-    if ((reply->err == ERR_UNAVAILABLE && is_late) ||
+    if ((reply->err == ERR_UNAVAILABLE && is_late &&
+         (get->leader_has_failed || leader_is_self(node, poll->key.shard))) ||
         ((!reply->err || reply->err == ERR_KIND) &&
          (poll->key.key.size || !leftover_may_write(node, &poll->key, 0))))
         get->recovery = RECOVERY_DONE;
+    get->leader_has_failed |= reply->err == ERR_UNAVAILABLE;
     op_look_at(node, &poll->op,
                node->now_us + PAUSE_US_MIN + op_age_us(node, &poll->op) / PAUSE_SHARE);
 }
