@@ -83,6 +83,23 @@ struct program_levels program_levels(const struct node *node, const struct reque
 
 // ---- at the client's node -----------------------------------------------------------------------
 
+// Whether only fallback nodes can complete a quorum. A node in a region without replicas has none,
+// but its coordinator does. That owner may reach live owners that this node cannot.
+static bool needs_fallbacks(const struct node *node, uint32_t shard, uint32_t majority)
+{
+    uint32_t reachable = owners_reachable(node, shard), alive = 0;
+    uint64_t owners[REPLICAS_MAX];
+
+    if (reachable >= majority || guests_allowed(node, false))
+        return reachable < majority;
+    for (uint32_t rank = owners_list(node, shard, owners); rank-- > 0;) {
+        const struct peer *owner = peer_find(node, owners[rank]);
+
+        alive += owner && !owner->has_exited && !state_is_gone(owner->view.state);
+    }
+    return reachable && alive < majority;
+}
+
 bool leader_suits(const struct node *node, const struct request *request, uint32_t shard,
                   const struct bucket_properties *properties)
 {
@@ -99,8 +116,8 @@ bool leader_suits(const struct node *node, const struct request *request, uint32
         return false;
     if (program.need == NEED_IF_STRICT)
         return properties->strict;
-    return program.need == NEED_AT_QUORUM || !guests_allowed(node, properties->strict) ||
-           members_count(node) <= replicas || (int)owners_reachable(node, shard) >= majority;
+    return program.need == NEED_AT_QUORUM || properties->strict || !guests_exist(node) ||
+           !needs_fallbacks(node, shard, (uint32_t)majority);
 }
 
 // ---- at the leader ------------------------------------------------------------------------------
