@@ -18,6 +18,13 @@ enum batch_state {
     BATCH_APPLIES
 };
 
+// See region_relay_recheck.
+struct recheck {
+    uint64_t until_us; // 0: it has not begun
+    uint32_t current;  // the other owners that have since had no write that the leader lacks
+    bool has_passed;
+};
+
 struct batch {
     struct poll poll; // the current round
     enum batch_state state;
@@ -45,6 +52,7 @@ struct batch {
     bool region_lags;       // the client's region has missed one of the parts
     size_t region_at;       // where the first part begins that the region has not acknowledged
     uint64_t asked_us;      // when a batch with `awaits_region` last sent its question
+    struct recheck recheck;
 };
 
 #define TERM_LAST ((struct term){UINT64_MAX, UINT64_MAX}) // no owner has promised a later one

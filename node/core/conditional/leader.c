@@ -23,6 +23,7 @@
 #include "node/core/conditional/evaluate.h"
 #include "node/core/conditional/execute.h"
 #include "node/core/conditional/moved.h"
+#include "node/core/conditional/region_relay.h"
 #include "node/core/conditional/region_wait.h"
 #include "node/core/conditional/round.h"
 #include "node/core/conditional/state.h"
@@ -281,6 +282,7 @@ static void read_begin(struct node *node, struct batch *batch, enum batch_state 
     op_look_at(node, &batch->poll.op, round_hedge_us(node, queue_first(&batch->tasks)));
     clock_check_begin(node, batch);
     read_ask(node, batch, batch->poll.quorum.needed - batch->checks_clock);
+    batch->recheck = (struct recheck){0};
     if (!batch->dot.counter && !batch->runs_programs && batch_only_reads(batch))
         line_leave(node, batch); // later writes are concurrent with these
 }
@@ -425,7 +427,7 @@ static void diff_end(struct node *node, struct batch *batch)
         batch_shrunk(node, batch);
         return;
     }
-    if (missed_await(node, batch))
+    if (missed_await(node, batch) || (batch->poll.relayed && region_relay_recheck(node, batch)))
         return;
     stop = execute(node, batch);
     if (batch->dot.counter || !batch_first(batch) || !batch_first(batch)->held.size) {
@@ -636,6 +638,7 @@ static void batch_answered(struct node *node, struct op *op, uint64_t from,
 {
     struct batch *batch = (struct batch *)op;
     int rank = poll_rank(&batch->poll, from);
+    bool is_recheck = false;
 
     if (batch->state == BATCH_MOVED && moved_answered(node, batch, from, message)) {
         moved_finish(node, batch);
@@ -655,8 +658,9 @@ static void batch_answered(struct node *node, struct op *op, uint64_t from,
             return; // the owner is asked again
         if (batch->poll.answers[rank].state != ANSWER_OK)
             answer_keep(node, &batch->poll, (uint32_t)rank, message->payload);
+        is_recheck = region_relay_rechecked(node, batch, (uint32_t)rank, message->payload);
     }
-    if (round_answered(node, &batch->poll, from, message->err))
+    if (round_answered(node, &batch->poll, from, message->err) || is_recheck)
         batch_settle(node, op);
 }
 

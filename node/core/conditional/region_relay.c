@@ -128,6 +128,7 @@ static void owner_answered(struct node *node, struct batch *batch, uint32_t rank
             !memory_admits_answer(node, &round->op, payload.size))
             return; // the owner is asked again
         answer_keep(node, round, rank, payload);
+        batch->recheck = (struct recheck){0};
     }
     (void)round_answered(node, round, round->answers[rank].node, err);
     round->relayed |= (uint8_t)(!err << rank);
@@ -159,6 +160,59 @@ void region_relay_answered(struct node *node, uint64_t from, const struct messag
         owner_answered(node, batch, (uint32_t)rank, message->err,
                        reader_slice(&reader, reader_left(&reader)));
     op->form->settle(node, op);
+}
+
+// The answers so far remain valid. A new round number excludes late answers to earlier questions.
+static void recheck_begin(struct node *node, struct batch *batch)
+{
+    struct poll *round = &batch->poll;
+    struct message question = {.kind = MESSAGE_DIFF,
+                               .payload = execute_question(node, batch),
+                               .replica.bucket = arena_copy(&node->arena, round->key.bucket),
+                               .replica.key = arena_copy(&node->arena, round->key.key),
+                               .replica.generation = round->generation,
+                               .replica.term = batch->term};
+
+    round->op.round = (uint8_t)(round->op.round % UINT8_MAX + 1);
+    question.op = op_asking(&round->op);
+    for (uint32_t rank = 0; rank < round->owner_count; rank++) {
+        uint64_t owner = round->answers[rank].node;
+        uint64_t until_us = node->now_us + OWNER_ANSWER_US + peer_distance_us(node, owner);
+
+        if (owner != node->settings.self.id && node_reachable(node, owner))
+            node_send(node, owner, &question);
+        if (until_us > batch->recheck.until_us)
+            batch->recheck.until_us = until_us;
+    }
+}
+
+bool region_relay_recheck(struct node *node, struct batch *batch)
+{
+    const struct leading *leading = batch_term(node, batch);
+
+    if (!leading || node->now_us >= leading->recheck_end_us)
+        return false;
+    if (!batch->recheck.until_us)
+        recheck_begin(node, batch);
+    return !batch->recheck.has_passed && node->now_us < batch->recheck.until_us;
+}
+
+bool region_relay_rechecked(struct node *node, struct batch *batch, uint32_t rank,
+                            struct slice answer)
+{
+    struct recheck *recheck = &batch->recheck;
+    struct diff diff;
+
+    if (!recheck->until_us || batch->poll.answers[rank].node == node->settings.self.id)
+        return false;
+    check(diff_decode(answer, &node->arena, &diff) == 0);
+    if (!diff.is_ahead ||
+        clock_covers(store_clock(node->store, batch->poll.key.shard), &diff.clock))
+        recheck->current |= 1U << rank;
+    else
+        recheck->until_us = node->now_us; // the RENAME comes again
+    recheck->has_passed = 1 + __builtin_popcount(recheck->current) >= batch->poll.quorum.needed;
+    return true;
 }
 
 // ---- at the client's node -----------------------------------------------------------------------

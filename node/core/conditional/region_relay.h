@@ -22,6 +22,15 @@ bool region_relay_is_possible(const struct node *node, const struct task *task);
 void region_relay_ask(struct node *node, struct task *task, uint32_t ranks);
 void region_relay_answered(struct node *node, uint64_t from, const struct message *message);
 
+// A relayed diff can show the deletes of a RENAME whose journal is newer than the direct diffs. If
+// that doubt has lately stopped a program, a read round with relayed diffs asks a majority once
+// more whether the leader lacks a write of the slot. Returns true while the batch must wait.
+bool region_relay_recheck(struct node *node, struct batch *batch);
+
+// Takes a valid direct diff. Returns whether it answers a recheck.
+bool region_relay_rechecked(struct node *node, struct batch *batch, uint32_t rank,
+                            struct slice answer);
+
 // ---- at the client's node
 
 void region_relay_asked(struct node *node, uint64_t from, const struct message *message);

@@ -40,6 +40,7 @@ struct leading {
     struct wait_queue open;    // batches with a proposal
     bool wanted;               // somebody waits for it since it last asked
     bool expects_no_diff;      // its last batch of programs wrote, and had only empty diffs
+    uint64_t recheck_end_us;   // see region_relay_recheck
     uint64_t used_us;          // when it last had something to do
     uint64_t asked_us;         // when it last asked for promises
     uint64_t led_us;           // when it last began to lead

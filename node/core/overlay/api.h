@@ -32,6 +32,7 @@ struct diff {
     bool is_full;        // the owner's disk, so it would refuse a proposal
     bool is_partial;     // the leader lacks too much of some key for one answer
     bool is_relayed;     // set by a leader that cannot expect to sync with this owner
+    bool is_baseline;    // set on the leader's own diff after region_relay_recheck has succeeded
     struct slice groups; // encoded
 };
 
@@ -65,8 +66,9 @@ struct overlay_run {
     // After an error, the program must be rolled back. ERR_TOO_LARGE: it does not fit this overlay.
     // ERR_STALE: the diffs are incomplete. Otherwise the local replica cannot answer yet.
     int err;
-    bool is_counting; // the error is an unfinished count or scan; other programs can still run
-    bool needs_purge; // the error is that it has passed too many expired members
+    bool is_counting;   // the error is an unfinished count or scan; other programs can still run
+    bool needs_purge;   // the error is that it has passed too many expired members
+    bool needs_recheck; // the error is that a RENAME may have missed a journal
     bool has_written;
     int64_t growth;        // bytes of keys and values
     uint64_t deadline_ms;  // the earliest one that it has given to a value; 0: none
