@@ -12,7 +12,7 @@ cd "$(dirname "$0")/../.." || exit 1
 need clang-tidy shellcheck
 
 mapfile -t files < <(
-    if [ $# = 0 ]; then all_files | only_chosen; else printf '%s\n' "$@"; fi |
+    if [ $# = 0 ]; then all_files | only_chosen with_users; else printf '%s\n' "$@"; fi |
         grep -v '^tests/released/' | grep -vxFf tests/check/lint_exempt.txt
 )
 set -- "${files[@]}"

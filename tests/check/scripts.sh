@@ -9,9 +9,11 @@ cd "$(dirname "$0")/../.." || exit 1
 . tests/check/files.sh
 
 bad=0 missing=''
+chosen=$(all_files | only_chosen)
 
-# part PROGRAM: whether it is there.
+# part PROGRAM ENDINGS: whether a file with one of these endings needs checking, and the program is installed.
 part() {
+    grep -qE "\.($2)\$" <<<"$chosen" || return 1
     command -v "$1" >/dev/null && return
     missing+=" $1"
     return 1
@@ -44,23 +46,23 @@ END
 }
 
 # Debian's eslint looks for its parts where only Debian's Node.js does by itself.
-if part eslint; then
+if part eslint js; then
     script_files js | xargs -d '\n' env NODE_PATH=/usr/share/nodejs \
         eslint --env browser --format unix --no-eslintrc --config tests/check/eslint.json || bad=1
 fi
-if part tsc; then
+if part tsc 'ts|json'; then
     check_types || bad=1
 fi
-if part flake8; then
+if part flake8 py; then
     script_files py | xargs -d '\n' flake8 --max-line-length 100 || bad=1
 fi
-if part gofmt; then
+if part gofmt go; then
     script_files go | grep -v '/gossip_member\.go$' | xargs -d '\n' gofmt -d | grep . && bad=1
 fi
-if part checkstyle; then
+if part checkstyle java; then
     script_files java | xargs -d '\n' checkstyle -c tests/check/checkstyle.xml || bad=1
 fi
-if part mypy; then
+if part mypy 'py|pyi'; then
     MYPYPATH=client/python mypy --strict --cache-dir build/mypy --no-error-summary \
         client/python/quorate examples/python client/python/setup.py || bad=1
 fi
