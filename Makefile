@@ -61,22 +61,26 @@ programs = $(call pick,$(patsubst %.c,build/$1/%,$(call below,tests/$2,*_test.c)
 LONG     := $(filter true,$(CI))$(T)
 # The tests in SIZED repeat random rounds. They run all of them when picked, and in `make release-check`.
 BRIEF    := $(if $(T),,ROUNDS=15 PLACES=8 QUORATE_APART=10 SYNC_SEEDS=50 STORE_SEEDS=50 FEWER_SEEDS=yes)
+# Every file of this commit has passed the linters, so CI checks only those that later changes affect.
+BRIEF    += $(if $(T),,$(if $(filter true,$(CI)),CHECK_SINCE=49fc39b3))
 SIZED    := $(addprefix build/release/tests/,system/kv/kill_test system/repair/damage_test \
             unit/node/store/store_history_test unit/node/store/wal/store_sync_test unit/node/core/node_fault_test \
             unit/node/core/repair/node_repair_seeds_test unit/sim/faults/check/sim_check_test \
             unit/node/core/quorum/node_guest_seeds_test unit/sim/faults/checker/checker_order_test) \
             tests/system/client/client_node_test.sh tests/system/sim/sim_swarm_test.sh \
-            tests/system/kv/partition_test.sh $(patsubst %,tests/campaign/sim_%_test.sh,asserts dynamo redis)
+            tests/system/kv/partition_test.sh $(patsubst %,tests/campaign/sim_%_test.sh,asserts campaign dynamo redis) \
+            $(patsubst %,tests/check/%.sh,format lint scripts)
 units    = $(strip $(call programs,$1,unit) $(call programs,$1,scenario) \
            $(call pick,$(patsubst %.c,build/$1/%,$(wildcard tests/fuzz/*_fuzz.c))))
 UNIT     := $(call units,asan)
 # Outside CI, `make test` runs the unit tests on the release build, which `make demo` has already made.
 TEST_CFG := $(if $(filter true,$(CI)),asan,release)
-# These tests compute statistics of large samples, which takes many times as long with sanitizers. A whole
+# These tests process large samples, which takes many times as long with sanitizers. A whole
 # `make test` runs their release build, and `make release-check` their sanitized build.
-SAMPLING := $(if $(T),,$(foreach t,grid hedge keyed latency ring scheme split static,%/sim_$t_test))
+SAMPLING := $(if $(T),,$(foreach t,grid hedge keyed latency ring scheme split static \
+            chart check output question workload,%/sim_$t_test) \
+            %/checker_random_test %/forecast_test %/node_program_test)
 SAMPLING_release := $(filter $(SAMPLING),$(call units,release))
-SAMPLING_asan    := $(filter $(SAMPLING),$(UNIT))
 SYSTEM   := $(strip $(call programs,release,system) $(call pick,$(call below,tests/system,*_test.sh) \
             $(if $(LONG),$(wildcard tests/campaign/*_test.sh))))
 # sim_campaign_test.sh runs the same swarm with more seeds.
@@ -107,7 +111,8 @@ with_units     = $(if $(UNIT),--meanwhile '$1 build of the unit tests' \
     '$(if $(T),$(call only,$1,$(call source_of,$1,$(call units,$1)),$(call units,$1)),$(MAKE) CFG=$1 cfg-tests)')
 with_asserts   = $(if $(filter %sim_asserts_test.sh,$1),\
     --meanwhile 'asan build of the simulator' '$(MAKE) CFG=asan cfg-simulator')
-with_sampling  = $(if $(SAMPLING),--meanwhile '$1 build of the statistical tests' '$(MAKE) CFG=$1 $(SAMPLING_$1)')
+with_sampling  = $(if $(SAMPLING),--meanwhile 'release build of the statistical tests' \
+    '$(MAKE) CFG=release $(SAMPLING_release)')
 with_plants    = $(if $(filter %plants_test.sh,$(SYSTEM)),\
     --meanwhile 'build with planted bugs' '$(MAKE) CFG=plant cfg-simulator')
 
@@ -134,7 +139,7 @@ test: deps ## run tests and static checks; T=word selects by name, CI=true adds 
 	$(if $(LONG),,@echo 'sanitizers and campaigns are skipped: make test CI=true runs them')
 	@tests/deps.sh --tests
 	+$(Q)$(BRIEF) tests/run.sh $(before_tools) $(before_release) $(call with_units,$(TEST_CFG)) \
-	    $(call with_asserts,$(SYSTEM)) $(with_plants) $(call with_sampling,release) \
+	    $(call with_asserts,$(SYSTEM)) $(with_plants) $(with_sampling) \
 	    $(CHECKS) $(filter-out $(SAMPLING),$(call units,$(TEST_CFG))) $(SAMPLING_release) $(SYSTEM)
 
 test-unit: deps ## run unit and scenario tests and fuzz replay, with sanitizers
@@ -147,8 +152,8 @@ release-check: deps ## before a release: old upgrades, packages, outside clients
 	@tests/deps.sh --release
 	+$(Q)PATH=$$PATH:$(CURDIR)/build/tools/bin NO_SKIP=yes THOROUGH=yes TEST_TIMEOUT=3600 SYSTEM_JOBS=2 \
 	    tests/run.sh --before 'release build' '$(MAKE) CFG=release cfg-programs cfg-library cfg-helpers \
-	    $(filter build/%,$(RELEASE))' $(call with_asserts,$(RELEASE)) $(call with_sampling,asan) \
-	    $(RELEASE) $(SAMPLING_asan)
+	    $(filter build/%,$(RELEASE))' $(call with_asserts,$(RELEASE)) $(if $(T),,$(call with_units,asan)) \
+	    $(RELEASE) $(if $(T),,$(UNIT))
 
 check: deps check-static ## before a commit: static checks, gcc and clang builds, unit tests
 	$(Q)$(MAKE) CFG=release cfg-everything
@@ -295,6 +300,8 @@ SANITIZE_fuzz := -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recov
 # compiler and the start of every test. The warnings that depend on inlining are left to the release build.
 ifeq ($(CI)$(GCC),trueyes)
 FLAGS_asan += -fsanitize-undefined-trap-on-error -Wno-maybe-uninitialized -Wno-format-truncation -Wno-format-overflow
+# CI replays one seed for each planted bug, so optimizing the planted sources takes longer than it saves.
+FLAGS_plant += -Og -Wno-maybe-uninitialized -Wno-format-truncation -Wno-format-overflow
 endif
 
 ifeq ($(CC_$(CFG)),)

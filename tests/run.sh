@@ -26,9 +26,9 @@ export CMOCKA_MESSAGE_OUTPUT=stdout
 unset NOTIFY_SOCKET # of a service manager that runs the tests: no node under test speaks for them
 # With handle_segv=2 and handle_sigill=2, a crash prints the sanitizer's stack instead of cmocka's one line.
 asan_options=detect_stack_use_after_return=1:strict_string_checks=1:handle_segv=2:handle_sigill=2
-# CI saves time with short allocation stacks, and reuses freed memory after 64 MiB instead of 256.
+# CI saves time with short allocation stacks, and reuses freed memory after 16 MiB instead of 256.
 # It also reuses the frames of returned functions after 64 KiB per size class, so that they stay in the cache.
-[ "${CI:-}" != true ] || asan_options+=:malloc_context_size=4:quarantine_size_mb=64:max_uar_stack_size_log=16
+[ "${CI:-}:${THOROUGH:-}" != true: ] || asan_options+=:malloc_context_size=4:quarantine_size_mb=16:max_uar_stack_size_log=16
 export ASAN_OPTIONS=${ASAN_OPTIONS:-$asan_options}
 export UBSAN_OPTIONS=${UBSAN_OPTIONS:-print_stacktrace=1}
 
@@ -127,6 +127,11 @@ run_one() {
     TMPDIR=$(mktemp -d "${TMPDIR:-/tmp}/quorate-test.XXXXXX") || exit 1
     export TMPDIR
     case $label in fuzz/*) arguments=("tests/fuzz/corpus/$(basename "$label" _fuzz)") ;; esac
+    # Detecting the use of a returned function's stack takes a fifth of a test's time. For these folders,
+    # CI leaves that to the scenarios and to sim_asserts_test.sh.
+    if [[ ${CI:-}:${THOROUGH:-} == true: && $label =~ ^unit/(sim|node/(core|data|store))/ ]]; then
+        ASAN_OPTIONS+=:detect_stack_use_after_return=0
+    fi
 
     run_limited "./$program" "${arguments[@]}"
     case $program in

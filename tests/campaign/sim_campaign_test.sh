@@ -1,14 +1,17 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# The campaign of every build: hundreds of seeds of `quorate-sim check`, whole clusters under all
+# The main campaign: hundreds of seeds of `quorate-sim check`, whole clusters under all
 # faults, no promise broken, at least ten simulated hours, and nothing that a campaign is for left
 # out (the probes). Each checker must notice 95% of the errors that are planted in its results.
+# A whole `make test` sets FEWER_SEEDS, which leaves the rare events and the hours to `make release-check`.
 set -u
 sim=${QUORATE_BIN:?}/quorate-sim
 cd "${TMPDIR:?}" || exit 1
 
-"$sim" check --seeds 230 --failures 16 --no-shrink --no-progress \
+seeds=230
+[ -z "${FEWER_SEEDS:-}" ] || seeds=100
+"$sim" check --seeds $seeds --failures 16 --no-shrink --no-progress \
     --min-sensitivity 95 >campaign.txt
 status=$?
 sed -n 's/.*%$/note: errors noticed: &/p' campaign.txt
@@ -17,7 +20,12 @@ if [ $status != 0 ]; then
     head -n 60 campaign.txt
     exit 1
 fi
-if grep '^never happened' campaign.txt; then
+if grep -Ew '0 (strict reads|requests linearized|replicas moved|clock compactions)' campaign.txt; then
+    echo 'one of these counters is 0, so the campaign proves too little'
+    exit 1
+fi
+[ -z "${FEWER_SEEDS:-}" ] || exit 0
+if grep -Ew '^never happened|0 (doublings|declared dead)' campaign.txt; then
     echo 'mend the knobs (sim/faults/check/knobs.c) so that it happens, or delete the probe'
     exit 1
 fi
@@ -25,7 +33,3 @@ awk '/simulated hours/ { hours = $3 } END { exit !(hours >= 10) }' campaign.txt 
     echo 'less than ten simulated hours'
     exit 1
 }
-if grep -Ew '0 (strict reads|requests linearized|replicas moved|doublings|declared dead|clock compactions)' campaign.txt; then
-    echo 'one of these counters is 0, so the campaign proves too little'
-    exit 1
-fi

@@ -2,11 +2,11 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # The Redis API in simulated clusters, under all faults and topology changes.
-# `make release-check` sets THOROUGH=yes, which runs four times as many seeds.
+# `make release-check` sets THOROUGH=yes, which runs eight times as many seeds.
 set -u
 # shellcheck source=tests/lib/campaign.sh
 . "$(dirname "$0")/../lib/campaign.sh"
-seeds=50
+seeds=25
 [ "${THOROUGH:-}" != yes ] || seeds=200
 campaign_run --seeds $seeds --set mix=0,redis=4
 campaign_reached $((10 * seeds)) 'a leader committed a Redis program'

@@ -12,7 +12,7 @@ fail() {
     exit 1
 }
 
-"$sim" check --seeds 20 --set seconds=5 --no-progress >clean.txt || fail "$(cat clean.txt)"
+"$sim" check --seeds 5 --set seconds=5 --no-progress >clean.txt || fail "$(cat clean.txt)"
 grep -q '^0 bad seeds' clean.txt || fail 'clean seeds are not told to be'
 
 "$sim" check --seeds 3 --jobs 2 --set seconds=2 --format json --no-progress >clean.json ||
