@@ -14,6 +14,7 @@ enum event_kind {
     EVENT_REQUEST,     // a client asks
     EVENT_GETS,        // a client sends a batch of gets (node/data/quick_get.h)
     EVENT_CLIENT_GONE, // the client of a ticket is gone: its replies go nowhere
+    EVENT_REVOKE,      // the write of a ticket must not start any more, but it still gets a reply
     EVENT_MESSAGE,     // a peer says
     EVENT_RECEIVING,   // another part of a long message has arrived from a peer
     EVENT_LINK,        // a link to a peer came up or went down

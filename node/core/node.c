@@ -491,6 +491,9 @@ const struct actions *node_step(struct node *node, const struct event *event)
         hold_client_gone(node);
         region_lock_client_gone(node, event->ticket);
         break;
+    case EVENT_REVOKE:
+        op_revoke(node, 0, event->ticket);
+        break;
     case EVENT_MESSAGE:
         message_arrived(node, event->from, event->message);
         break;
@@ -522,8 +525,8 @@ const struct actions *node_step(struct node *node, const struct event *event)
         succession_topology(node);
     }
     ops_renew(node);
-    if (event->kind != EVENT_CLIENT_GONE) // a connection's requests are cancelled one by one
-        held_resume(node);
+    if (event->kind != EVENT_CLIENT_GONE && event->kind != EVENT_REVOKE)
+        held_resume(node); // but not between the cancellations of one connection's requests
     leader_step(node);
     for (uint64_t low; leader_take_corrupt(node, &low);)
         damaged_rebuild_group(node, low, false);

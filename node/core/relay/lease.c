@@ -34,7 +34,8 @@ enum {
     PATIENCE_DECAY = 8        // it loses one part in so many at each upkeep
 };
 
-// An entry of MESSAGE_EXTEND, which holds two varints for each.
+// An entry of MESSAGE_EXTEND, which holds two varints for each. An end of 0 revokes the lease, and
+// is the only entry of its message.
 struct extension {
     uint64_t op;
     uint64_t end_us;
@@ -131,6 +132,22 @@ static void extensions_send(struct node *node, const struct peer *peer, const ui
     node_send(node, peer->id, &message);
 }
 
+void lease_revoke(struct node *node, struct forward *forward, uint64_t coordinator)
+{
+    struct message message = {.kind = MESSAGE_EXTEND};
+
+    forward->is_revoked = true;
+    if (!peer_has(node, coordinator, FEATURE_0_8)) {
+        forward_cancel(node, forward); // the request then gets no reply before its timeout
+        return;
+    }
+    node->scratch.size = 0;
+    buffer_add_varint(&node->scratch, op_asking(&forward->poll.op));
+    buffer_add_varint(&node->scratch, 0);
+    message.payload = arena_copy(&node->arena, buffer_slice(&node->scratch));
+    node_send(node, coordinator, &message);
+}
+
 void leases_upkeep(struct node *node)
 {
     size_t count = 0;
@@ -205,14 +222,18 @@ void leases_extended(struct node *node, uint64_t from, struct slice payload)
         all[count].op = reader_varint(&reader);
         all[count].end_us = reader_varint(&reader);
     }
+    if (count == 1 && !reader.failed && !all->end_us) {
+        op_revoke(node, from, all->op);
+        return;
+    }
     qsort(all, count, sizeof *all, extension_compare);
     for (size_t at = 0; !reader.failed && (op = table_next(&node->ops, &at));) {
         struct origin *origin = &op->origin;
-        const struct extension *found =
-            origin->kind == ORIGIN_PEER && origin->peer == from && origin->lease_end_us
-                ? bsearch(&(struct extension){.op = origin->id}, all, count, sizeof *all,
-                          extension_compare)
-                : NULL;
+        const struct extension *found = origin->kind == ORIGIN_PEER && origin->peer == from &&
+                                                origin->lease_end_us > LEASE_REVOKED
+                                            ? bsearch(&(struct extension){.op = origin->id}, all,
+                                                      count, sizeof *all, extension_compare)
+                                            : NULL;
 
         if (found && found->end_us > origin->lease_end_us)
             origin->lease_end_us = found->end_us;

@@ -184,7 +184,8 @@ static void index_update(struct node *node)
 }
 
 // `peer` is 0 for a client of this node.
-static void origin_cancel(struct node *node, uint64_t peer, uint64_t id)
+static void origin_visit(struct node *node, uint64_t peer, uint64_t id,
+                         void (*visit)(struct node *node, struct op *op))
 {
     const void *found;
 
@@ -195,13 +196,24 @@ static void origin_cancel(struct node *node, uint64_t peer, uint64_t id)
 
         if (op && op->origin.kind == (peer ? ORIGIN_PEER : ORIGIN_CLIENT) &&
             origin_peer(&op->origin) == peer && op->origin.id == id)
-            origin_left(node, op);
+            visit(node, op);
     }
 }
 
 void op_client_gone(struct node *node, uint64_t ticket)
 {
-    origin_cancel(node, 0, ticket);
+    origin_visit(node, 0, ticket, origin_left);
+}
+
+static void origin_revoke(struct node *node, struct op *op)
+{
+    (void)node;
+    op->origin.lease_end_us = LEASE_REVOKED;
+}
+
+void op_revoke(struct node *node, uint64_t peer, uint64_t id)
+{
+    origin_visit(node, peer, id, origin_revoke);
 }
 
 void op_cancelled(struct node *node, uint64_t peer, uint64_t id)
@@ -209,7 +221,7 @@ void op_cancelled(struct node *node, uint64_t peer, uint64_t id)
     struct op *op;
 
     if (id) {
-        origin_cancel(node, peer, id);
+        origin_visit(node, peer, id, origin_left);
         return;
     }
     for (size_t at = 0; (op = table_next(&node->ops, &at));) {

@@ -99,6 +99,11 @@ struct request request_again(struct node *node, const struct op *op, const struc
 void op_origin_done(struct node *node, struct op *op); // it has its reply, or is gone
 void op_client_gone(struct node *node, uint64_t ticket);
 
+// Ends the lease of a request, so that its write is refused unless it has started. `peer` is 0 for
+// a client of this node.
+enum { LEASE_REVOKED = 1 }; // as origin.lease_end_us
+void op_revoke(struct node *node, uint64_t peer, uint64_t id);
+
 // The local replica has applied a write under a lock, so the next holder will see it.
 void origin_applied(struct node *node, struct origin *origin);
 

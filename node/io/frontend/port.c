@@ -566,6 +566,20 @@ void port_conn_cancel(struct port_conn *conn)
     }
 }
 
+void port_conn_revoke(struct port_conn *conn)
+{
+    struct buffer names = {0}; // any step can answer and remove other tickets
+
+    tickets_name(conn->port->tickets, &conn->tickets, &names);
+    for (size_t at = 0; at < names.size; at += sizeof(uint64_t)) {
+        struct event event = {.kind = EVENT_REVOKE};
+
+        memcpy(&event.ticket, names.data + at, sizeof event.ticket);
+        loop_step(conn->port->loop, &event);
+    }
+    buffer_done(&names);
+}
+
 void port_conn_free(struct port_conn *conn)
 {
     struct port *port = conn->port;

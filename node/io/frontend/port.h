@@ -186,6 +186,9 @@ bool port_conn_ask(struct port_conn *conn, struct event *event, uint32_t id, boo
 // Cancels the requests in flight, whose replies are then dropped. Not within a step of the node.
 void port_conn_cancel(struct port_conn *conn);
 
+// Likewise keeps their writes from starting, but their replies still arrive.
+void port_conn_revoke(struct port_conn *conn);
+
 // Passes a batch of gets to the state machine. Those that it holds keep a ticket with their id.
 void port_conn_get(struct port_conn *conn, struct quick_get *gets, uint32_t count);
 

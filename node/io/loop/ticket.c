@@ -99,6 +99,12 @@ void tickets_remove(struct tickets *tickets, struct ticket_list *list, struct ti
     tickets->count--;
 }
 
+void tickets_name(const struct tickets *tickets, const struct ticket_list *list, struct buffer *out)
+{
+    for (uint32_t at = list->first; at; at = tickets->places[at - 1].next)
+        buffer_add(out, &tickets->places[at - 1].name, sizeof(uint64_t));
+}
+
 uint64_t tickets_first(const struct tickets *tickets, const struct ticket_list *list)
 {
     return list->first ? tickets->places[list->first - 1].name : 0;

@@ -6,6 +6,8 @@
 #ifndef NODE_IO_LOOP_TICKET_H
 #define NODE_IO_LOOP_TICKET_H
 
+#include "base/buffer.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -56,6 +58,10 @@ void tickets_answer(const struct tickets *tickets, uint64_t name, const struct r
 
 // Ends a ticket that tickets_find found.
 void tickets_remove(struct tickets *tickets, struct ticket_list *list, struct ticket *ticket);
+
+// Appends the names of the list's tickets, as uint64_t.
+void tickets_name(const struct tickets *tickets, const struct ticket_list *list,
+                  struct buffer *out);
 
 // The name of some ticket of the list, 0 when it is empty.
 uint64_t tickets_first(const struct tickets *tickets, const struct ticket_list *list);

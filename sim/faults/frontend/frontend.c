@@ -147,7 +147,8 @@ void frontend_get(struct frontend *frontend, uint32_t node, struct quick_get *ge
 
 void frontend_abandon(struct frontend *frontend, uint32_t node, uint64_t ticket)
 {
-    struct event event = {.kind = EVENT_CLIENT_GONE, .ticket = ticket};
+    // A real port revokes the request, and cancels it if no reply follows.
+    struct event event = {.kind = ticket % 2 ? EVENT_REVOKE : EVENT_CLIENT_GONE, .ticket = ticket};
     struct pending pending;
 
     if (pending_take(frontend, ticket & ~SIM_TICKET_LOCAL, &pending) &&

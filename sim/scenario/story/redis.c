@@ -167,7 +167,7 @@ static void client_finish(struct stage_client *self)
     client_close(self);
     for (size_t at = 0; cancels && at < self->ids.size; at += sizeof(uint32_t))
         host_step(self->stage->sim, self->node,
-                  &(struct event){.kind = EVENT_CLIENT_GONE, .ticket = ticket_of(self, at)});
+                  &(struct event){.kind = EVENT_REVOKE, .ticket = ticket_of(self, at)});
 }
 
 static void on_arrival(void *data, uint64_t number)

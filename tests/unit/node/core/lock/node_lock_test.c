@@ -179,6 +179,33 @@ static uint64_t put_and_cancel(struct world *world)
     return ticket;
 }
 
+// The second owner forwards a put, and revokes it a moment later. Returns the put's ticket.
+static uint64_t put_and_revoke(struct world *world)
+{
+    struct host *second = world_node(world, owner(world, 1));
+    struct request put = typed_put("k", "", "v");
+    uint64_t ticket = world_request(world, owner(world, 1), &put);
+
+    world_run(world, MOMENT_US);
+    host_event(second->sim, second,
+               &(struct event){.kind = EVENT_REVOKE, .ticket = ticket | SIM_TICKET_LOCAL});
+    world_run(world, MOMENT_US);
+    return ticket;
+}
+
+static void test_revoked_put_is_refused_when_its_turn_comes(void **state)
+{
+    struct world *world = *state;
+    uint64_t ticket;
+
+    ask_ok(world, owner(world, 1), typed_put("k", "", "first"));
+    ask_ok(world, owner(world, 0), locked(typed_request(METHOD_GET, "k", ""), 7, false));
+    ticket = put_and_revoke(world);
+    ask_ok(world, owner(world, 0), locked(typed_request(METHOD_GET, "k", ""), 7, true));
+    world_run(world, MOMENT_US);
+    assert_int_equal(world_reply(world, ticket).err, ERR_UNAVAILABLE);
+}
+
 static void test_cancelled_put_follows_a_later_delete(void **state)
 {
     struct world *world = *state;
@@ -781,6 +808,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_cancelled_requests_release, begin, end),
         cmocka_unit_test_setup_teardown(test_plain_writes_do_not_wait_for_a_term, begin, end),
         cmocka_unit_test_setup_teardown(test_lock_moves_to_the_next_leader, begin, end),
+        cmocka_unit_test_setup_teardown(test_revoked_put_is_refused_when_its_turn_comes, begin,
+                                        end),
         cmocka_unit_test_setup_teardown(test_cancelled_put_follows_a_later_delete, begin, end),
         cmocka_unit_test_setup_teardown(test_cancelled_put_is_not_forwarded_again, begin, end),
         cmocka_unit_test_setup_teardown(test_owner_without_a_link_back_is_passed_over, begin, end),
