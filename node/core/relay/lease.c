@@ -104,7 +104,7 @@ bool lease_was_too_short(struct node *node, const struct forward *forward,
     uint64_t took_us = node->now_us - answer->asked_us;
     bool was_too_short = reply->err == ERR_STALE && forward->lease_end_us;
 
-    if (took_us >= FORWARD_LOOK_US)
+    if (took_us >= FORWARD_LOOK_US && forward->poll.op.origin.lease_end_us != LEASE_REVOKED)
         peer_was_slow(node, answer->node,
                       was_too_short || took_us < PATIENCE_US_MAX ? took_us : PATIENCE_US_MAX);
     return was_too_short;
@@ -141,6 +141,7 @@ void lease_revoke(struct node *node, struct forward *forward, uint64_t coordinat
         forward_cancel(node, forward); // the request then gets no reply before its timeout
         return;
     }
+    peer_find(node, coordinator)->cancelled = true; // see forward_linked
     node->scratch.size = 0;
     buffer_add_varint(&node->scratch, op_asking(&forward->poll.op));
     buffer_add_varint(&node->scratch, 0);

@@ -146,6 +146,26 @@ static void output_say(struct stage_client *self, struct buffer *out)
     buffer_add_slice(out, buffer_slice(&self->notes));
 }
 
+static void call_after(struct stage_client *self, uint64_t us, void (*run)(void *, uint64_t))
+{
+    struct sim *sim = self->stage->sim;
+
+    host_call(sim, self->node, sim_now_us(sim) + us, (struct host_call){run, self, self->ticket});
+}
+
+static void tickets_notify(struct stage_client *self, enum event_kind kind)
+{
+    for (size_t at = 0; at < self->ids.size; at += sizeof(uint32_t))
+        host_step(self->stage->sim, self->node,
+                  &(struct event){.kind = kind, .ticket = ticket_of(self, at)});
+}
+
+static void on_linger_end(void *data, uint64_t number)
+{
+    (void)number;
+    tickets_notify(data, EVENT_CLIENT_GONE);
+}
+
 static void client_close(struct stage_client *self)
 {
     if (self->state == CLIENT_OPEN) {
@@ -157,6 +177,7 @@ static void client_close(struct stage_client *self)
 
 static void client_finish(struct stage_client *self)
 {
+    enum { LINGER_US = 1200000 }; // as in node/io/frontend/redis.c
     struct asked *asked = stage_asked(self->stage, self->ticket);
     bool cancels = !session_is_idle(&self->session);
 
@@ -165,9 +186,10 @@ static void client_finish(struct stage_client *self)
         asked->answered = true;
     }
     client_close(self);
-    for (size_t at = 0; cancels && at < self->ids.size; at += sizeof(uint32_t))
-        host_step(self->stage->sim, self->node,
-                  &(struct event){.kind = EVENT_REVOKE, .ticket = ticket_of(self, at)});
+    if (!cancels)
+        return;
+    tickets_notify(self, EVENT_REVOKE);
+    call_after(self, LINGER_US, on_linger_end);
 }
 
 static void on_arrival(void *data, uint64_t number)
@@ -204,13 +226,6 @@ static void on_pause_end(void *data, uint64_t number)
     (void)number;
     self->is_pausing = false;
     session_resume(&self->session);
-}
-
-static void call_after(struct stage_client *self, uint64_t us, void (*run)(void *, uint64_t))
-{
-    struct sim *sim = self->stage->sim;
-
-    host_call(sim, self->node, sim_now_us(sim) + us, (struct host_call){run, self, self->ticket});
 }
 
 // Returns whether it did anything.
