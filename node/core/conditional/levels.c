@@ -84,7 +84,8 @@ struct program_levels program_levels(const struct node *node, const struct reque
 // ---- at the client's node -----------------------------------------------------------------------
 
 // Whether only fallback nodes can complete a quorum. A node in a region without replicas has none,
-// but its coordinator does. That owner may reach live owners that this node cannot.
+// but its coordinator does. That owner may reach live owners that this node cannot, so only gossip
+// can tell that they are down.
 static bool needs_fallbacks(const struct node *node, uint32_t shard, uint32_t majority)
 {
     uint32_t reachable = owners_reachable(node, shard), alive = 0;
@@ -95,7 +96,7 @@ static bool needs_fallbacks(const struct node *node, uint32_t shard, uint32_t ma
     for (uint32_t rank = owners_list(node, shard, owners); rank-- > 0;) {
         const struct peer *owner = peer_find(node, owners[rank]);
 
-        alive += owner && !owner->has_exited && !state_is_gone(owner->view.state);
+        alive += !owner || !state_is_gone(owner->view.state);
     }
     return reachable && alive < majority;
 }
