@@ -82,6 +82,61 @@ void departures_watch(struct port_conn *conn)
         (void)epoll_ctl(conn->port->ends_fd, EPOLL_CTL_ADD, fd, &event);
 }
 
+void port_conn_enqueue(struct port_conn *conn, struct port_conns *queue)
+{
+    struct port_conn *earlier;
+
+    if (conn->queue)
+        TAILQ_REMOVE(conn->queue, conn, queued);
+    conn->queue = queue;
+    if (!queue)
+        return;
+    TAILQ_FOREACH_REVERSE(earlier, queue, port_conns, queued) {
+        if (earlier->stream.wait.arrived_ms <= conn->stream.wait.arrived_ms) {
+            TAILQ_INSERT_AFTER(queue, earlier, conn, queued);
+            return;
+        }
+    }
+    TAILQ_INSERT_HEAD(queue, conn, queued);
+}
+
+// Followers that have departed too run one at a time, so a long chain of them would make the live
+// clients behind it time out and extend it. Beyond the limits, each follower therefore resumes when
+// its own pause ends, and may overtake the others.
+void port_conn_wake_followers(struct port_conn *conn)
+{
+    enum { FOLLOWERS_MAX = 16, CHAIN_MS_MAX = 100 };
+    uint64_t now_ms = conn->stream.hub->running_ms;
+    uint64_t chain_ms = conn->chain_ms ? conn->chain_ms : now_ms;
+    struct port_conn *next;
+    size_t count = 0;
+    bool wakes;
+
+    TAILQ_FOREACH(next, &conn->followers, queued) {
+        count++;
+    }
+    wakes = count <= FOLLOWERS_MAX && now_ms < chain_ms + CHAIN_MS_MAX && !conn->port->is_closed;
+    while ((next = TAILQ_FIRST(&conn->followers))) {
+        next->chain_ms = next->departed_ms ? chain_ms : 0;
+        port_conn_enqueue(next, wakes ? &conn->port->woken : NULL);
+        if (wakes)
+            port_conn_resume(next);
+    }
+}
+
+bool port_conn_yields(struct port_conn *conn)
+{
+    struct port_conn *first;
+
+    while ((first = TAILQ_FIRST(&conn->port->woken)) && first != conn && !first->stream.is_again)
+        port_conn_enqueue(first, NULL); // it cannot take input now
+    if (!first || first == conn || port_conn_is_last_offer(conn))
+        return false;
+    stream_pause(&conn->stream);
+    stream_resume(&conn->stream); // later in this loop iteration
+    return true;
+}
+
 bool port_conn_must_follow(struct port_conn *conn, void *write)
 {
     struct port_conn *other;
@@ -94,6 +149,7 @@ bool port_conn_must_follow(struct port_conn *conn, void *write)
 
         if (other != conn && !listens && conn->port->protocol->is_writing(other, write)) {
             port_conn_follow(conn);
+            port_conn_enqueue(conn, &other->followers);
             return true;
         }
     }

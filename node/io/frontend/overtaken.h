@@ -61,6 +61,8 @@ static inline void port_conn_settle(struct port_conn *conn)
 {
     if (conn->claimed_ms && !conn->port->protocol->has_write(conn))
         port_conn_unclaim(conn);
+    if (!TAILQ_EMPTY(&conn->followers) && !conn->port->protocol->has_write(conn))
+        port_conn_wake_followers(conn);
 }
 
 #endif

@@ -247,6 +247,12 @@ static void cooling_end(struct port_conn *conn)
     conn->cool_until_ms = 0;
 }
 
+void port_conn_resume(struct port_conn *conn)
+{
+    cooling_end(conn);
+    conn->port->protocol->cooled(conn);
+}
+
 static void on_cooling_timer(uv_timer_t *timer);
 
 static void cooling_arm(struct port *port)
@@ -273,8 +279,7 @@ static void on_cooling_timer(uv_timer_t *timer)
     for (int resumed = 0; (conn = TAILQ_FIRST(&port->cooling)); resumed++) {
         if (now_ms < conn->cool_until_ms + (resumed < RESUMED_MAX ? 0 : OVERDUE_MS_MAX))
             break;
-        cooling_end(conn);
-        port->protocol->cooled(conn);
+        port_conn_resume(conn);
     }
     cooling_arm(port);
 }
@@ -431,10 +436,13 @@ static size_t on_input(struct stream *stream, struct slice bytes)
     struct port_conn *conn = (struct port_conn *)stream;
     size_t taken;
 
+    if (!TAILQ_EMPTY(&conn->port->woken) && port_conn_yields(conn))
+        return 0;
     if (stream->wait.ms < PORT_CLOSE_GRACE_MS && !conn->was_held && !conn->is_following &&
         !conn->followed_ms && !conn->end &&
         !(hub_has_stalled(stream->hub) && conn->port->listener.is_shared))
         return input_take(conn, bytes);
+    port_conn_enqueue(conn, NULL);
     taken = delayed_input_admit(conn) ? input_take(conn, bytes) : 0;
     if (stream->finishing)
         port_conn_release(conn);
@@ -509,6 +517,7 @@ static void conn_open(struct port *port, int fd)
     struct port_conn *conn = memory_new(protocol->size);
 
     conn->port = port;
+    TAILQ_INIT(&conn->followers);
     while (!conn->number)
         conn->number = ++port->loop->order.last_number;
     conn->tickets.answer = on_answer;
@@ -587,6 +596,8 @@ void port_conn_free(struct port_conn *conn)
     if (conn->claimed_ms)
         port_conn_unclaim(conn);
     port_conn_cancel(conn);
+    port_conn_enqueue(conn, NULL);
+    port_conn_wake_followers(conn);
     port->protocol->done(conn);
     login_forget(conn->login);
     loop_forget(port->loop, &conn->turn);
@@ -627,6 +638,7 @@ int port_open(struct port *port, const struct protocol *protocol, const struct s
     TAILQ_INIT(&port->all);
     TAILQ_INIT(&port->cooling);
     TAILQ_INIT(&port->departed);
+    TAILQ_INIT(&port->woken);
     uv_timer_init(&port->loop->uv, &port->cooling_timer);
     port->cooling_timer.data = port;
     port->listener.what = protocol->clients;

@@ -37,6 +37,8 @@ struct port_probes {
     bool is_silent;             // the waiting write is a notification, which gets no reply
 };
 
+TAILQ_HEAD(port_conns, port_conn);
+
 struct port_conn {
     struct stream stream;
     struct port *port;
@@ -73,8 +75,11 @@ struct port_conn {
     TAILQ_ENTRY(port_conn) entry;
     TAILQ_ENTRY(port_conn) cooling;
     TAILQ_ENTRY(port_conn) departure;
+    TAILQ_ENTRY(port_conn) queued;
+    struct port_conns *queue; // another's `followers` or port->woken, until its next offer; or NULL
+    struct port_conns followers; // the connections that wait for its write, in arrival order
+    uint64_t chain_ms; // when the series of wake-ups began that reached it after it had departed
 };
-TAILQ_HEAD(port_conns, port_conn);
 
 struct protocol {
     const char *name;    // of the port, in the audit trail
@@ -116,7 +121,7 @@ struct protocol {
     // Whether the connection is still writing a key of `write`, from port_conn_must_follow.
     // NULL: the protocol's clients state their timeouts.
     bool (*is_writing)(struct port_conn *departed, void *write);
-    // Whether a write is in flight. It is called only while the connection has claims.
+    // Whether a write is in flight. It is called only while the connection has claims or followers.
     bool (*has_write)(const struct port_conn *conn);
 };
 
@@ -135,7 +140,8 @@ struct port {
     struct port_conns cooling; // in the order in which their pauses end
     uv_timer_t cooling_timer;
     struct port_conns departed;
-    uv_poll_t ends; // of ends_fd, an epoll set; its data is NULL unless that is open
+    struct port_conns woken; // followers whose input is offered before any other
+    uv_poll_t ends;          // of ends_fd, an epoll set; its data is NULL unless that is open
     int ends_fd;
     struct log_limit log;
     bool is_stopping;
@@ -196,6 +202,9 @@ void port_conn_get(struct port_conn *conn, struct quick_get *gets, uint32_t coun
 // as much as one that is served, so at ten times the capacity no time would be left for replies.
 // The queue of admitted requests is longer than the pause and does not run dry.
 void port_conn_cool(struct port_conn *conn);
+
+// Ends the pause early.
+void port_conn_resume(struct port_conn *conn);
 
 // After an OVERLOADED reply: starts the pause and stops reading. Requests that have already arrived
 // are still taken, so a running `take` must call stream_pause itself when it ends. Within a backlog
@@ -278,6 +287,15 @@ bool port_conn_must_follow(struct port_conn *conn, void *write);
 
 // For a connection whose writes outlive its stream.
 void port_conn_depart(struct port_conn *conn);
+
+// The connection's writes have ended, so its followers may proceed.
+void port_conn_wake_followers(struct port_conn *conn);
+
+// Moves the connection to its place in `queue`, or with NULL removes it from its queue.
+void port_conn_enqueue(struct port_conn *conn, struct port_conns *queue);
+
+// Before an offer: whether it has been postponed until the woken followers have had theirs.
+bool port_conn_yields(struct port_conn *conn);
 
 // For port.c. The first returns a libuv error.
 int departures_open(struct port *port);

@@ -493,6 +493,20 @@ class OneProcess(Closed):
         return has_failed(replies(link)) or begun != 1
 
     @repeated
+    def test_waiting_writes_keep_their_order(self):
+        def write(key, value):
+            time.sleep(0.007)  # spreads the ends of the connections' pauses
+            return send("redis", f"GETSET queue{key} {value}\r\n".encode())
+
+        for key in range(8):
+            answered("redis", b"GETSET queue%d first\r\n" % key)
+        with paused(PEER, 0.05):
+            half_close(old := [write(key, "old") for key in range(8)])
+            half_close(second := [write(key, "second") for key in range(8)])
+            third = [write(key, "third") for key in range(8) for _ in range(3)]
+        return list(filter(has_failed, [*map(rest, old + second), *map(replies, third)]))
+
+    @repeated
     def test_a_half_closed_command_outlasts_the_timeout_of_an_abandoned_one(self):
         answered("redis", b"GETSET outlasts first\r\n")
         with paused(PEER, 0):
