@@ -10,6 +10,8 @@
 #include <sys/epoll.h>
 #include <unistd.h>
 
+enum { FOLLOWERS_MAX = 16, CHAIN_MS_MAX = 100 }; // see port_conn_wake_followers
+
 void port_conn_depart(struct port_conn *conn)
 {
     if (conn->departed_ms)
@@ -85,6 +87,7 @@ void departures_watch(struct port_conn *conn)
 void port_conn_enqueue(struct port_conn *conn, struct port_conns *queue)
 {
     struct port_conn *earlier;
+    size_t passed = 0;
 
     if (conn->queue)
         TAILQ_REMOVE(conn->queue, conn, queued);
@@ -92,7 +95,8 @@ void port_conn_enqueue(struct port_conn *conn, struct port_conns *queue)
     if (!queue)
         return;
     TAILQ_FOREACH_REVERSE(earlier, queue, port_conns, queued) {
-        if (earlier->stream.wait.arrived_ms <= conn->stream.wait.arrived_ms) {
+        if (earlier->stream.wait.arrived_ms <= conn->stream.wait.arrived_ms ||
+            ++passed > FOLLOWERS_MAX) {
             TAILQ_INSERT_AFTER(queue, earlier, conn, queued);
             return;
         }
@@ -102,10 +106,10 @@ void port_conn_enqueue(struct port_conn *conn, struct port_conns *queue)
 
 // Followers that have departed too run one at a time, so a long chain of them would make the live
 // clients behind it time out and extend it. Beyond the limits, each follower therefore resumes when
-// its own pause ends, and may overtake the others.
+// its own pause ends, and may overtake the others. Other connections are never postponed for the
+// followers, because a stalled process must read its sockets in arrival order.
 void port_conn_wake_followers(struct port_conn *conn)
 {
-    enum { FOLLOWERS_MAX = 16, CHAIN_MS_MAX = 100 };
     uint64_t now_ms = conn->stream.hub->running_ms;
     uint64_t chain_ms = conn->chain_ms ? conn->chain_ms : now_ms;
     struct port_conn *next;
@@ -118,23 +122,10 @@ void port_conn_wake_followers(struct port_conn *conn)
     wakes = count <= FOLLOWERS_MAX && now_ms < chain_ms + CHAIN_MS_MAX && !conn->port->is_closed;
     while ((next = TAILQ_FIRST(&conn->followers))) {
         next->chain_ms = next->departed_ms ? chain_ms : 0;
-        port_conn_enqueue(next, wakes ? &conn->port->woken : NULL);
+        port_conn_enqueue(next, NULL);
         if (wakes)
             port_conn_resume(next);
     }
-}
-
-bool port_conn_yields(struct port_conn *conn)
-{
-    struct port_conn *first;
-
-    while ((first = TAILQ_FIRST(&conn->port->woken)) && first != conn && !first->stream.is_again)
-        port_conn_enqueue(first, NULL); // it cannot take input now
-    if (!first || first == conn || port_conn_is_last_offer(conn))
-        return false;
-    stream_pause(&conn->stream);
-    stream_resume(&conn->stream); // later in this loop iteration
-    return true;
 }
 
 bool port_conn_must_follow(struct port_conn *conn, void *write)

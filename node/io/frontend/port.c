@@ -436,8 +436,6 @@ static size_t on_input(struct stream *stream, struct slice bytes)
     struct port_conn *conn = (struct port_conn *)stream;
     size_t taken;
 
-    if (!TAILQ_EMPTY(&conn->port->woken) && port_conn_yields(conn))
-        return 0;
     if (stream->wait.ms < PORT_CLOSE_GRACE_MS && !conn->was_held && !conn->is_following &&
         !conn->followed_ms && !conn->end &&
         !(hub_has_stalled(stream->hub) && conn->port->listener.is_shared))
@@ -638,7 +636,6 @@ int port_open(struct port *port, const struct protocol *protocol, const struct s
     TAILQ_INIT(&port->all);
     TAILQ_INIT(&port->cooling);
     TAILQ_INIT(&port->departed);
-    TAILQ_INIT(&port->woken);
     uv_timer_init(&port->loop->uv, &port->cooling_timer);
     port->cooling_timer.data = port;
     port->listener.what = protocol->clients;

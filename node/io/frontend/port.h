@@ -76,7 +76,7 @@ struct port_conn {
     TAILQ_ENTRY(port_conn) cooling;
     TAILQ_ENTRY(port_conn) departure;
     TAILQ_ENTRY(port_conn) queued;
-    struct port_conns *queue; // another's `followers` or port->woken, until its next offer; or NULL
+    struct port_conns *queue;    // another's `followers`, until its next offer; or NULL
     struct port_conns followers; // the connections that wait for its write, in arrival order
     uint64_t chain_ms; // when the series of wake-ups began that reached it after it had departed
 };
@@ -140,8 +140,7 @@ struct port {
     struct port_conns cooling; // in the order in which their pauses end
     uv_timer_t cooling_timer;
     struct port_conns departed;
-    struct port_conns woken; // followers whose input is offered before any other
-    uv_poll_t ends;          // of ends_fd, an epoll set; its data is NULL unless that is open
+    uv_poll_t ends; // of ends_fd, an epoll set; its data is NULL unless that is open
     int ends_fd;
     struct log_limit log;
     bool is_stopping;
@@ -293,9 +292,6 @@ void port_conn_wake_followers(struct port_conn *conn);
 
 // Moves the connection to its place in `queue`, or with NULL removes it from its queue.
 void port_conn_enqueue(struct port_conn *conn, struct port_conns *queue);
-
-// Before an offer: whether it has been postponed until the woken followers have had theirs.
-bool port_conn_yields(struct port_conn *conn);
 
 // For port.c. The first returns a libuv error.
 int departures_open(struct port *port);
