@@ -14,7 +14,8 @@ all_files() {
 # Prints the files that differ from the commit $1. Fails if it is missing or the linters' rules have changed.
 changed_since() {
     changed=$(git diff --name-only --no-renames "$1" -- 2>/dev/null && git ls-files -o --exclude-standard) &&
-        [ -e .git ] && ! echo "$changed" | grep -qE '\.clang-|^tests/check/.*\.(txt|json|xml)$' && echo "$changed"
+        [ -e .git ] && ! echo "$changed" |
+        grep -qE '\.clang-|^tests/check/(.*\.(txt|json|xml)|(files|format|lint|scripts)\.sh)$' && echo "$changed"
 }
 
 # Adds to a list of files those that include or source them, even indirectly.
