@@ -132,21 +132,20 @@ static void extensions_send(struct node *node, const struct peer *peer, const ui
     node_send(node, peer->id, &message);
 }
 
-void lease_revoke(struct node *node, struct forward *forward, uint64_t coordinator)
+bool lease_revoke(struct node *node, struct forward *forward, uint64_t coordinator)
 {
     struct message message = {.kind = MESSAGE_EXTEND};
 
     forward->is_revoked = true;
-    if (!peer_has(node, coordinator, FEATURE_0_8)) {
-        forward_cancel(node, forward); // the request then gets no reply before its timeout
-        return;
-    }
+    if (!peer_has(node, coordinator, FEATURE_0_8))
+        return false;
     peer_find(node, coordinator)->cancelled = true; // see forward_linked
     node->scratch.size = 0;
     buffer_add_varint(&node->scratch, op_asking(&forward->poll.op));
     buffer_add_varint(&node->scratch, 0);
     message.payload = arena_copy(&node->arena, buffer_slice(&node->scratch));
     node_send(node, coordinator, &message);
+    return true;
 }
 
 void leases_upkeep(struct node *node)

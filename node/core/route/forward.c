@@ -501,8 +501,9 @@ static void forward_look(struct node *node, struct op *op)
         forward_cancel(node, forward); // its client is gone
         poll_end(node, &forward->poll);
     } else if (method_writes(op->method)) {
-        if (op->origin.lease_end_us == LEASE_REVOKED && !forward->is_revoked)
-            lease_revoke(node, forward, answer->node);
+        if (op->origin.lease_end_us == LEASE_REVOKED && !forward->is_revoked &&
+            !lease_revoke(node, forward, answer->node))
+            forward_cancel(node, forward); // it then gets no reply before its timeout
         if ((forward->is_cut || is_stuck) && forward->lease_end_us &&
             lease_is_over(node, forward, answer->node))
             forward_abandon(node, forward, forward->is_cut ? ERR_CLOSED : ERR_TIMEOUT);
