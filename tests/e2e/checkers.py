@@ -93,9 +93,11 @@ def late_write(history, key, early, last):
     is_ordered &= not history.is_mixed
     if last.command == "remove":
         rule = "an unknown write outlived a later delete"
-        # "Partial results" in redis-limits.md: a partition can hide the commit from the delete.
-        is_cut_off = any(fault.kind == "partition" and early.start < fault.start < early.end
-                         for fault in faults)
+        # "Partial results" in redis-limits.md: a partition, or a crash of several nodes at once,
+        # can leave the commit with a minority that the delete does not read.
+        is_cut_off = any(
+            (fault.kind == "partition" or fault.kind == "kill" and len(fault.nodes) > 1)
+            and early.start < fault.start < early.end for fault in faults)
         is_ordered &= early.style not in ("block", "script") or (
             key.level in ("default", "strict") and not is_cut_off)
         is_ordered &= not any(fault.kind == "kill" for fault in own)
