@@ -95,6 +95,7 @@ def late_write(history, key, early, last):
         rule = "an unknown write outlived a later delete"
         # "Partial results" in redis-limits.md: a partition, or a crash of several nodes at once,
         # can leave the commit with a minority that the delete does not read.
+        # A history lacks the votes, so the scenarios recovered-after-* check the majority case.
         is_cut_off = any(
             (fault.kind == "partition" or fault.kind == "kill" and len(fault.nodes) > 1)
             and early.start < fault.start < early.end for fault in faults)

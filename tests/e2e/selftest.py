@@ -78,7 +78,7 @@ for mild in ("pipeline default block", "pairs a unknown, final . ok a-"), (
 for style, kind, n in ("block", "partition", 0), ("block", "kill", 1), ("plain", "partition", 1):
     outlived = f"register strict {style}", "write a unknown, remove . ok, final . ok a"
     assert len(broken(history_of(*outlived, [Fault(kind, [2], 0.2, 9)]))) == n
-for style, start, n in ("block", 0.2, 0), ("block", 0.7, 1), ("plain", 0.2, 1):
+for style, start, n in ("block", 0.2, 0), ("block", -0.2, 1), ("plain", 0.2, 1):
     outlived = f"register strict {style}", outlived[1]
     assert len(broken(history_of(*outlived, [Fault("kill", [2, 3], start, 9)]))) == n
 
