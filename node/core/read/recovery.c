@@ -5,7 +5,8 @@
 // An owner that has such a proposal therefore refuses a removal's read with ERR_CONFLICT, and is
 // asked again without the flag (ask.c). Once a majority has answered, the coordinator sends the
 // leader a linearizable read. That begins a term, and returns only when the slot's proposals are
-// applied or void. The removal then reads again.
+// applied or void. The removal then reads again. If the leader lacks a majority, a coordinator with
+// a complete replica sends that read to itself.
 #include "node/core/read/recovery.h"
 
 #include "node/core/conditional/api.h"

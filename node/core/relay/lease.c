@@ -10,7 +10,8 @@
 //
 // The coordinator checks the lease in the step that fixes the write's timestamp and causal context.
 // A pause after the check therefore only delays a write that is older than all that follow the
-// report, and that covers none of them. A lost or late message can only shorten a lease.
+// report, and that covers none of them. A lost or late extension can only shorten a lease. The
+// forwarding node can also revoke a lease, but relies on that only once the coordinator replies.
 //
 // The end of a lease is stated on the coordinator's monotonic clock, of which each clock_get brings
 // a reading. That clock has advanced at least as far as ours since the reading arrived, less the

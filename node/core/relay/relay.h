@@ -15,7 +15,7 @@ struct forward {
     int refusal;           // why this owner does not coordinate itself; 0: it is none
     bool was_sent;         // to at least one owner
     bool is_cut;           // the coordinator of a write has become unreachable
-    bool is_revoked;       // lease_revoke has told the coordinator
+    bool is_revoked;       // lease_revoke has been called
     uint64_t lease_end_us; // on this node's clock; 0: the coordinator has no lease (lease.c)
     uint64_t life;         // the process that has the lease
 };
