@@ -117,6 +117,8 @@ struct quorate_status {
     uint64_t scrub_period_ms; /* between two scrubs, at the current pace */
     /* A line for each faulty link: the peer's id, a space, and flags for cluster status. */
     const char *link_symptoms;
+    /* Releases before 0.9 report 0. */
+    uint64_t retained_strings; /* expired Redis strings kept for an absent member, estimated */
 };
 
 #endif

@@ -713,6 +713,7 @@ struct store_totals {
     uint64_t actor; // of this life
     uint64_t keys;
     uint64_t expiring;     // keys with a deadline
+    uint64_t retained;     // an estimate of those that wait as EXPIRY_RETAINED
     uint64_t bytes;        // of buckets, keys, values
     uint64_t disk_bytes;   // log segments and tree file
     uint64_t log_bytes;    // not yet checkpointed

@@ -106,7 +106,8 @@
     X(slow_verdicts, TOTAL, "", NONE, "times that the node has become much slower than its peers") \
     X(scrub_percent, U32, "", NONE, "progress of the running scrub; 100 between scrubs")           \
     X(scrub_period_ms, U64, "ms", NONE, "between two scrubs, at the current pace")                 \
-    X(link_symptoms, TEXT, "", NONE, "a line for each faulty link: the peer's id, a space, flags")
+    X(link_symptoms, TEXT, "", NONE, "a line for each faulty link: the peer's id, a space, flags") \
+    X(retained_strings, U64, "", NONE, "expired Redis strings kept for an absent member, estimated")
 
 enum { STATUS_PING = 7 };
 

@@ -57,6 +57,7 @@ static void status_store(struct node *node, struct status *status)
     status->actor = totals.actor;
     status->keys = totals.keys;
     status->expiring_keys = totals.expiring;
+    status->retained_strings = totals.retained;
     status->bytes = totals.bytes;
     status->disk_bytes = totals.disk_bytes;
     status->log_bytes = totals.log_bytes;

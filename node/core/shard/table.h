@@ -44,7 +44,8 @@ struct replica_table {
         uint64_t waived_until_us;
         uint64_t active_until_us; // until when the store may hold retained strings
         uint64_t releasable_ms;   // the last time at which no shard was stalled
-        uint64_t looked_up_us, warned_us;
+        uint64_t began_us;        // since when strings have been retained; 0: none are
+        uint64_t looked_up_us, warned_us, reported_us;
     } retention;
 };
 

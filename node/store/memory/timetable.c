@@ -53,6 +53,9 @@ void timetable_reset(struct timetable *timetable, uint32_t shards, uint8_t bits)
         timetable->latest_ms[kind] = 0;
         expiry_queue_done(&timetable->queues[kind]);
     }
+    free(timetable->retained_by_cell);
+    timetable->retained_by_cell = NULL;
+    timetable->retained = 0;
     timetable->bits = bits;
     timetable->prefix_bits = (uint8_t)(__builtin_ctz(shards) + bits);
     check(timetable->prefix_bits < 64);
@@ -73,6 +76,14 @@ void timetable_add(struct timetable *timetable, const uint8_t tree_key[TREE_KEY_
     bound_lower(&timetable->earliest_ms[kind], deadline_ms);
     if (deadline_ms > timetable->latest_ms[kind])
         timetable->latest_ms[kind] = deadline_ms;
+}
+
+void timetable_count_retained(struct timetable *timetable, const uint8_t tree_key[TREE_KEY_SIZE])
+{
+    if (!timetable->retained_by_cell)
+        timetable->retained_by_cell = memory_new(cell_count(timetable) * sizeof(uint32_t));
+    timetable->retained_by_cell[cell_of(timetable, tree_key)] += 1;
+    timetable->retained += 1;
 }
 
 static enum expiry_kind kind_of(const struct key *key, const struct version *version)
@@ -111,12 +122,32 @@ static bool is_repeated(const struct object *old, const struct object *object, u
            (old && old->count == object->count && has_deadline(old, i, deadline_ms));
 }
 
+// An overwritten string was probably counted if its deadline is among those of the retained ones.
+static void retained_discount(struct timetable *timetable, const struct key *key,
+                              const struct object *old)
+{
+    uint64_t deadline_ms = deadline_at(old, 0);
+    uint8_t tree_key[TREE_KEY_SIZE];
+    size_t cell;
+
+    key_tree(key, tree_key);
+    cell = cell_of(timetable, tree_key);
+    if (timetable->retained_by_cell[cell] && kind_of(key, old->versions) == EXPIRY_RENEWABLE &&
+        deadline_ms >= timetable->cells[EXPIRY_RETAINED][cell] &&
+        deadline_ms <= timetable->latest_ms[EXPIRY_RETAINED]) {
+        timetable->retained_by_cell[cell] -= 1;
+        timetable->retained -= 1;
+    }
+}
+
 bool timetable_add_object(struct timetable *timetable, const struct key *key,
                           const struct object *old, const struct object *object,
                           struct expiry_budget *budget)
 {
     bool may_expire = false;
 
+    if (timetable->retained && old && old->count && object->count)
+        retained_discount(timetable, key, old);
     for (uint32_t i = 0; i < object->count; i++) {
         struct expiry_entry entry = {.deadline_ms = deadline_at(object, i)};
         enum expiry_kind kind = kind_of(key, &object->versions[i]);
@@ -235,6 +266,10 @@ void timetable_clear(struct timetable *timetable, const struct key_range *run)
     size_t size = cell_count(timetable) < GROUP_CELLS ? cell_count(timetable) : GROUP_CELLS;
 
     check(first <= last);
+    for (size_t cell = first; timetable->retained && cell <= last; cell++) {
+        timetable->retained -= timetable->retained_by_cell[cell];
+        timetable->retained_by_cell[cell] = 0;
+    }
     for (int kind = 0; kind < EXPIRY_KINDS; kind++) {
         uint64_t *cells = timetable->cells[kind];
 

@@ -24,6 +24,8 @@ struct timetable {
     uint64_t *cells[EXPIRY_KINDS];      // NULL: all are empty
     uint64_t earliest_ms[EXPIRY_KINDS]; // at most the lowest bound; 0: there is none
     uint64_t latest_ms[EXPIRY_KINDS];   // no later deadline has been added to a cell
+    uint32_t *retained_by_cell;         // counts of retained strings; NULL: all are 0
+    uint64_t retained;                  // their sum
     uint64_t survey_ms;                 // when the next survey is due; 0: at once
     uint8_t bits;                       // there are 2^bits cells
     uint8_t prefix_bits;                // that the keys of one cell have in common
@@ -39,6 +41,9 @@ void timetable_reset(struct timetable *timetable, uint32_t shards, uint8_t bits)
 // Adds a deadline to the key's cell.
 void timetable_add(struct timetable *timetable, const uint8_t tree_key[TREE_KEY_SIZE],
                    enum expiry_kind kind, uint64_t deadline_ms);
+
+// Counts a string of EXPIRY_RETAINED, until it is overwritten or its cell is cleared.
+void timetable_count_retained(struct timetable *timetable, const uint8_t tree_key[TREE_KEY_SIZE]);
 
 // Adds the deadlines of a record, whose previous state `old` may be NULL. Returns whether the sweep
 // may have to remove the record.

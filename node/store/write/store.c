@@ -411,6 +411,7 @@ void store_totals(const struct store *store, struct store_totals *out)
     for (uint32_t shard = 0; shard < store->shards; shard++) {
         totals.keys += store->replicas[shard].keys;
         totals.expiring += store->replicas[shard].expiring;
+        totals.retained += store->replicas[shard].timetable.retained;
         totals.bytes += store->replicas[shard].bytes;
         totals.unknown += store->replicas[shard].unlisted;
     }

@@ -34,6 +34,14 @@ enum {
     LAPSED_RECORDS_MAX = 256
 };
 
+// One call of store_sweep.
+struct step {
+    uint64_t wall_ms;
+    int64_t items; // that it may still examine
+    uint32_t dropped;
+    uint64_t retained_ms; // the deadline of the last examined record, if that was retained; or 0
+};
+
 uint32_t expire_apply(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE], uint64_t wall_ms,
                       uint64_t position)
 {
@@ -248,11 +256,11 @@ static bool counter_check(struct store *store, struct store_lapsed record,
 }
 
 // Postpones an expired string that an unreachable member may have renewed (core/prune/horizon.c).
-static bool retention_check(struct store *store, const struct store_item *item, uint64_t wall_ms)
+static bool retention_check(struct store *store, const struct store_item *item, struct step *step)
 {
     const struct replica *replica = replica_of(store, item->tree_key);
-    uint64_t due_ms = due_time(replica, EXPIRY_RENEWABLE, wall_ms), last_ms = 0;
-    uint64_t heard_ms = due_time(replica, EXPIRY_RETAINED, wall_ms);
+    uint64_t due_ms = due_time(replica, EXPIRY_RENEWABLE, step->wall_ms), last_ms = 0;
+    uint64_t heard_ms = due_time(replica, EXPIRY_RETAINED, step->wall_ms);
     uint64_t waived_ms = waiver_time(store);
     bool is_old = false;
 
@@ -271,15 +279,16 @@ static bool retention_check(struct store *store, const struct store_item *item, 
         return false;
     // It must be due after the waiver, or every round would examine it again.
     revisit(store, item->tree_key, EXPIRY_RETAINED, last_ms > waived_ms ? last_ms : waived_ms + 1);
+    step->retained_ms = last_ms;
     return true;
 }
 
 // Returns false for a record that this replica may drop by itself.
-static bool lapsed_check(struct store *store, const struct store_item *item, uint64_t wall_ms)
+static bool lapsed_check(struct store *store, const struct store_item *item, struct step *step)
 {
     struct replica *replica = replica_of(store, item->tree_key);
     struct store_lapsed record = {.key = key_of_item(store, item), .records = 1};
-    uint64_t due_ms = time_before(wall_ms, STORE_LOCKABLE_DELAY_MS);
+    uint64_t wall_ms = step->wall_ms, due_ms = time_before(wall_ms, STORE_LOCKABLE_DELAY_MS);
     struct lifetime lifetime;
 
     resets_check(store, item, wall_ms);
@@ -287,7 +296,7 @@ static bool lapsed_check(struct store *store, const struct store_item *item, uin
         record.deadline_ms =
             item->object.count && register_is_unused(store, item, wall_ms) ? due_ms : 0;
     } else if (!record_is_member(item->bucket, item->key)) {
-        return retention_check(store, item, wall_ms) || counter_check(store, record, item, wall_ms);
+        return retention_check(store, item, step) || counter_check(store, record, item, wall_ms);
     } else if (lifetime_load(store, &record.key, &store->arena, &lifetime) == 0) {
         if (!replica->sweep_limit_ms[EXPIRY_RENEWABLE] && !lifetime.count)
             return false; // no node has taken over the reaping yet
@@ -307,13 +316,6 @@ const struct store_lapsed *store_lapsed(const struct store *store)
 }
 
 // ---- runs ---------------------------------------------------------------------------------------
-
-// One call of store_sweep.
-struct step {
-    uint64_t wall_ms;
-    int64_t items; // that it may still examine
-    uint32_t dropped;
-};
 
 // Removes the record's expired versions, and schedules the others. Fails if the log has no room.
 static int item_sweep(struct store *store, struct step *step, const struct store_item *item)
@@ -349,6 +351,7 @@ static int record_sweep(struct store *store, struct step *step, struct walk_item
 {
     struct store_item item;
 
+    step->retained_ms = 0;
     if (!walk->damaged && !walk->found.body.size)
         return 0;
     arena_reset(&store->arena);
@@ -356,7 +359,7 @@ static int record_sweep(struct store *store, struct step *step, struct walk_item
         revisit(store, walk->tree_key, EXPIRY_PLAIN, step->wall_ms + RECHECK_MS);
         return 0;
     }
-    return lapsed_check(store, &item, step->wall_ms) ? 0 : item_sweep(store, step, &item);
+    return lapsed_check(store, &item, step) ? 0 : item_sweep(store, step, &item);
 }
 
 static void due_times(const struct store *store, const struct replica *replica, uint64_t wall_ms,
@@ -416,6 +419,14 @@ static bool run_is_cached(struct store *store, const struct step *step)
     return false;
 }
 
+// Whether the queue has yet to report a string with this deadline, and will count it then.
+static bool is_still_queued(const struct timetable *timetable, uint64_t deadline_ms)
+{
+    return deadline_ms > timetable->latest_ms[EXPIRY_RENEWABLE] &&
+           !deadline_outlasts(expiry_queue_first_ms(&timetable->queues[EXPIRY_RENEWABLE]),
+                              deadline_ms);
+}
+
 // Examines the next records of the run. Returns false if it has to wait.
 static bool run_continue(struct store *store, struct step *step)
 {
@@ -436,6 +447,9 @@ static bool run_continue(struct store *store, struct step *step)
             range_clear(&left);
         else if (record_sweep(store, step, &walk))
             return false;
+        else if (step->retained_ms &&
+                 (sweep->is_survey || !is_still_queued(timetable, step->retained_ms)))
+            timetable_count_retained(timetable, walk.tree_key);
         sweep->run = left;
         sweep->status.examined += !err;
         sweep->status.surveyed += !err && sweep->is_survey;
@@ -484,6 +498,8 @@ static bool queue_advance(struct store *store, struct step *step)
     memcpy(walk.tree_key, entry.tree_key, TREE_KEY_SIZE);
     walk.damaged = object_find(store, entry.tree_key, &walk.found) != 0;
     if (record_sweep(store, step, &walk) == 0) {
+        if (step->retained_ms == entry.deadline_ms)
+            timetable_count_retained(&replica->timetable, entry.tree_key);
         sweep->status.examined += 1;
         return true;
     }
