@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // A Bloom filter for the keys of one block. With 12 keys, 1.3% of other keys are false positives.
 // One thread may add keys while others test for them.
+//
+// The hash, the choice of bits and the order of the words are part of the stored format, and no
+// digest covers them. A change needs a new record name (wal/record.h), or old filters hide keys.
 #ifndef NODE_STORE_COMMON_KEY_FILTER_H
 #define NODE_STORE_COMMON_KEY_FILTER_H
 

@@ -82,7 +82,7 @@
 //                   whose name has that key after the digits
 //                   "sums-filters": u64 serial and u64 position as in "sums", u64 generation
 //                   "filters:" + the first tree key of a "sums:" record: u64 digest (filters.h),
-//                   and for each block u8 1 + its keys (0: unknown), 5 u16 of its filter
+//                   and for each block u8 1 + its keys (0: unknown), 7 u16 of its filter
 //                   "scrub": the tree key at which the scrub resumes
 //                   "terms:" + eight hex digits of a shard: acceptor (data/term.h)
 //                   "index": u64 position, u64 id of the index that belongs to it, u64 its last run
