@@ -118,7 +118,9 @@ struct quorate_status {
     /* A line for each faulty link: the peer's id, a space, and flags for cluster status. */
     const char *link_symptoms;
     /* Releases before 0.9 report 0. */
-    uint64_t retained_strings; /* expired Redis strings kept for an absent member, estimated */
+    uint64_t retained_strings;  /* expired Redis strings kept for an absent member, estimated */
+    uint64_t disk_free_bytes;   /* on the data directory's disk; 0: not known */
+    const char *gossip_address; /* "host:port", for quorate-members; "": not known */
 };
 
 #endif

@@ -342,6 +342,7 @@ static void page_make(struct keys *keys)
                         .at = arena_new(arena, members * sizeof *roll.at)};
     struct quorate_bytes bucket = bytes_of_slice(arena_copy(arena, keys->request.bucket));
     size_t count = 0, at = 0, most = 0;
+    bool is_readable = !bucket_class_of(keys->request.bucket)->is_reserved;
     struct roll_name name;
     struct found *found;
 
@@ -349,8 +350,9 @@ static void page_make(struct keys *keys)
         most += keys->tellers[i].names.count;
     found = memory_new((most + 1) * sizeof *found);
     while (count < keys->items_max && roll_next(&roll, &name))
-        found[count++] = (struct found){
-            .key = {bucket, bytes_of_slice(arena_copy(arena, name.key))}, .doubted = !name.agreed};
+        found[count++] =
+            (struct found){.key = {bucket, bytes_of_slice(arena_copy(arena, name.key))},
+                           .doubted = !name.agreed && is_readable};
     while (at < count && doubts_read(keys, found, count, &at) == 0)
         ;
     if (!keys->out->result.err)
@@ -414,6 +416,14 @@ int quorate_keys(struct quorate_client *client, struct quorate_bytes bucket,
 {
     static const struct quorate_keys_options defaults;
 
+    if (slice_is(slice_of_bytes(bucket), BUCKET_PROPERTIES)) {
+        struct result_box *box = memory_new(sizeof *box);
+
+        result_box_reset(box);
+        box->result.err = ERR_INVALID;
+        box->result.message = "keys: bucket names that begin with '$' are reserved";
+        return result_hand_over(&box->result, out);
+    }
     if (!bucket_is_redis(slice_of_bytes(bucket)))
         return keys_list(client, bucket, options, out);
     return keys_list_typed(client, bucket, options ? options : &defaults, out);

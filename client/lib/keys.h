@@ -7,6 +7,7 @@
 #include "client/quorate_keys.h"
 
 // A page of the keys of a bucket as they are stored: in a bucket of types those of records.
+// The keys of BUCKET_PROPERTIES include those about which the owners disagree.
 int keys_list(struct quorate_client *client, struct quorate_bytes bucket,
               const struct quorate_keys_options *options, struct quorate_result **out);
 

@@ -61,11 +61,12 @@ struct node_settings {
     // Keeps what the change feed relies on: every repair has a dot, and departures are remembered.
     // Only tests and simulations without a feed turn it off.
     bool feeds;
-    bool probes_disk;       // writes to an idle disk every few seconds, to notice a hang
-    bool finalizes;         // false: it leaves its cluster unfinalized, to simulate old data
-    uint32_t features;      // FEATURE_* that this node has; all, unless it is told otherwise
-    const char *build;      // kept by reference
-    const char *durability; // "sync", "interval=1000"; kept by reference
+    bool probes_disk;           // writes to an idle disk every few seconds, to notice a hang
+    bool finalizes;             // false: it leaves its cluster unfinalized, to simulate old data
+    uint32_t features;          // FEATURE_* that this node has; all, unless it is told otherwise
+    const char *build;          // kept by reference
+    const char *durability;     // "sync", "interval=1000"; kept by reference
+    const char *gossip_address; // kept by reference
     struct bootstrap bootstrap;
     // For checkers: sees each write that a leader adds to a proposal. May be NULL.
     void (*watch)(void *data, const struct key *key, const struct delta *delta);

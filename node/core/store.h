@@ -732,6 +732,9 @@ struct store_totals {
 
 void store_totals(const struct store *store, struct store_totals *out);
 
+// Asks the file system for its free bytes. Returns 0 if they are not known, and 1 for a full disk.
+uint64_t store_disk_free(const struct store *store);
+
 // Bytes of memory besides the memtables.
 struct store_buffers {
     uint64_t spare; // kept from earlier memtables for the next ones

@@ -107,7 +107,10 @@
     X(scrub_percent, U32, "", NONE, "progress of the running scrub; 100 between scrubs")           \
     X(scrub_period_ms, U64, "ms", NONE, "between two scrubs, at the current pace")                 \
     X(link_symptoms, TEXT, "", NONE, "a line for each faulty link: the peer's id, a space, flags") \
-    X(retained_strings, U64, "", NONE, "expired Redis strings kept for an absent member, estimated")
+    X(retained_strings, U64, "", NONE,                                                             \
+      "expired Redis strings kept for an absent member, estimated")                                \
+    X(disk_free_bytes, U64, "bytes", NODE, "free on the data directory's disk; 0: not known")      \
+    X(gossip_address, TEXT, "", NONE, "HOST:PORT that the node advertises for gossip")
 
 enum { STATUS_PING = 7 };
 

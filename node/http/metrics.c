@@ -34,6 +34,8 @@ static const bool left_out[STATUS_ROWS] = {
 
     [STATUS_ROW_certificate_end_ms] = true, // only with TLS: metrics_write_process
     [STATUS_ROW_link_symptoms] = true,      // a line for each faulty link
+    [STATUS_ROW_disk_free_bytes] = true,    // with the disk's size: metrics_write_process
+    [STATUS_ROW_gossip_address] = true,     // a new label would start a new series
 };
 
 // ---- parts of a line ----------------------------------------------------------------------------

@@ -597,6 +597,7 @@ static int start_machine(struct service *service)
     wanted.probes_disk = true;
     wanted.cpu_us = thread_cpu_us;
     wanted.build = version_text();
+    wanted.gossip_address = service->places.gossip.text;
     wanted.bootstrap = admin_bootstrap(&service->admin, settings);
     wanted.durability = settings->durability.text;
     service->loop.turn.store = service->store;

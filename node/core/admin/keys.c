@@ -193,7 +193,8 @@ static const char *keys_refusal(struct node *node, const struct request *request
     if (request->bucket.size == 0 || request->bucket.size > BUCKET_SIZE_MAX)
         return arena_text(&node->arena, "a bucket name has 1..%d bytes, but this one has %zu",
                           BUCKET_SIZE_MAX, request->bucket.size);
-    if (bucket_class_of(request->bucket)->is_reserved)
+    if (bucket_class_of(request->bucket)->is_reserved &&
+        !slice_is(request->bucket, BUCKET_PROPERTIES))
         return "bucket names that begin with '$' are reserved";
     if (request->list.prefix.size > KEY_SIZE_MAX || request->list.behind.size > KEY_SIZE_MAX)
         return arena_text(&node->arena,

@@ -60,6 +60,8 @@ static void status_store(struct node *node, struct status *status)
     status->retained_strings = totals.retained;
     status->bytes = totals.bytes;
     status->disk_bytes = totals.disk_bytes;
+    // The status must not wait for a hung disk.
+    status->disk_free_bytes = status->disk_stalled ? 0 : store_disk_free(node->store);
     status->log_bytes = totals.log_bytes;
     status->memory_bytes = totals.memory_bytes;
     status->checkpoints = totals.checkpoints;
@@ -143,6 +145,7 @@ void status_request(struct node *node, const struct origin *origin, const struct
         repair_status(node, status);
         clocks_status(node, status);
         users_status(node, status);
+        status->gossip_address = slice_of_text(node->settings.gossip_address);
         status->oldest_release = node->release;
         status_links(node, status);
         status_round_trips(node, status);

@@ -70,6 +70,13 @@ uint64_t room_copied(const struct store *store, const struct memtable *table)
     return keys * pages / (keys + pages) * page_bytes;
 }
 
+uint64_t store_disk_free(const struct store *store)
+{
+    uint64_t bytes = store->tree->calls->disk_free(store->tree);
+
+    return bytes == UINT64_MAX ? 0 : bytes + !bytes;
+}
+
 // The next memtable then comes on top of two, which the reserve for a full disk does not cover.
 bool room_may_postpone(const struct store *store, uint64_t copied, uint64_t bytes)
 {

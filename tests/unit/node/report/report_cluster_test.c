@@ -83,7 +83,7 @@ static const char member_1[] =
     "\"put_p99_us\":0,\"links_down\":0,"
     "\"access_bypassable\":0,\"client_requests\":0,\"disk_stalled\":0,"
     "\"expiring_keys\":0,\"expiry_lag_ms\":0,\"expiry_lag_cause\":\"\","
-    "\"pass_lag_ms\":0,\"lagging_pass\":\"\",\"slow_cause\":\"\","
+    "\"pass_lag_ms\":0,\"lagging_pass\":\"\",\"slow_cause\":\"\",\"disk_free_bytes\":0,"
     "\"clock_by\":\"\",\"clock_ahead_ms\":0,\"clock_behind_ms\":0,\"repair\":{"
     "\"state\":\"\",\"age_ms\":0,\"missing\":0,\"owed\":0,\"bytes\":0,\"shards_filling\":0,"
     "\"shards_waiting\":0,\"waits_for\":\"\",\"guest_shards\":0,\"guest_keys\":0,\"dots\":0,"

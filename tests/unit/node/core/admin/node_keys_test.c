@@ -147,7 +147,7 @@ static void nonsense_is_refused(void **state)
     request = keys_of("", "");
     request.bucket = slice_of_text("");
     refused(world, request, "1..255 bytes");
-    request.bucket = slice_of_text("$buckets");
+    request.bucket = slice_of_text("$other");
     refused(world, request, "are reserved");
     world_free(world);
 }
