@@ -24,7 +24,7 @@ FUZZ_SECONDS ?= 60
 below = $(sort $(shell find $1 -name '$2' ! -path '*/node_modules/*'))
 # Each folder with C sources becomes an archive; tests/check/layers.awk says which may use which.
 FOLDERS := $(sort $(patsubst %/,%,$(dir $(call below,base net gossip node client sim,*.c))))
-LIBRARY_FOLDERS := $(filter base net node/data% node/wire client/lib,$(FOLDERS))
+LIBRARY_FOLDERS := $(filter base net node/data% node/wire client/lib%,$(FOLDERS))
 # program:main file
 PROGRAMS := quorate-node:node/node_main.c quorate:client/quorate_main.c \
             quorate-members:gossip/cli/members_main.c quorate-sim:sim/sim_main.c

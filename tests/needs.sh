@@ -8,10 +8,10 @@ grep -rH --include='*.[ch]' '^#include ".*/' base net gossip node client sim tes
     awk -F ':#include "|"' -v roots="$*" '
     function unit(path) {
         if (path ~ /^client\/quorate.*\.h$/)
-            return "client/lib"
+            return "client/lib%"
         if (path ~ /^tests\/lib\//)
             sub(/[_.].*/, "%", path)
-        else if (match(path, /^(node\/(core|data|store)|client\/cli)\//)) # with their subfolders
+        else if (match(path, /^(node\/(core|data|store)|client\/(cli|lib))\//)) # with their subfolders
             return substr(path, 1, RLENGTH - 1) "%"
         else if (path !~ /^tests\/|_main\.c$/)
             sub(/\/[^\/]*$/, "", path)

@@ -7,7 +7,7 @@
 #include "client/bench/report.h"
 #include "client/bench/slots.h"
 #include "client/cli/cli_password.h"
-#include "client/lib/result.h"
+#include "client/lib/machine/result.h"
 #include "net/secret.h"
 #include "node/data/region.h"
 

@@ -3,7 +3,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
-#include "client/lib/retry.h"
+#include "client/lib/machine/retry.h"
 
 #include <sys/timerfd.h>
 

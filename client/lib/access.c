@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/err.h"
 #include "base/text.h"
-#include "client/lib/client.h"
+#include "client/lib/machine/client.h"
 #include "client/quorate_access.h"
 #include "net/secret.h"
 

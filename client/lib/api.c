@@ -3,8 +3,8 @@
 #include "client/lib/api.h"
 #include "base/check.h"
 #include "base/err.h"
-#include "client/lib/calls.h"
 #include "client/lib/loop.h"
+#include "client/lib/machine/calls.h"
 #include "client/quorate_plan.h"
 #include "node/data/planner/step.h"
 

@@ -3,8 +3,8 @@
 #ifndef CLIENT_LIB_API_H
 #define CLIENT_LIB_API_H
 
-#include "client/lib/ask.h"
-#include "client/lib/result.h"
+#include "client/lib/machine/ask.h"
+#include "client/lib/machine/result.h"
 
 struct operation;
 

@@ -14,7 +14,7 @@
 #include "base/err.h"
 #include "client/lib/api.h"
 #include "client/lib/loop.h"
-#include "client/lib/operation.h"
+#include "client/lib/machine/operation.h"
 #include "node/data/listed.h"
 
 #include <stdlib.h>

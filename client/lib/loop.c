@@ -3,7 +3,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
-#include "client/lib/calls.h"
+#include "client/lib/machine/calls.h"
 #include "client/quorate_location.h"
 #include "net/secret.h"
 

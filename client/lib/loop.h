@@ -3,7 +3,7 @@
 #ifndef CLIENT_LIB_LOOP_H
 #define CLIENT_LIB_LOOP_H
 
-#include "client/lib/client.h"
+#include "client/lib/machine/client.h"
 #include "client/lib/turn.h"
 
 struct client_loop {

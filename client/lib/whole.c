@@ -3,7 +3,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "client/lib/api.h"
-#include "client/lib/operation.h"
+#include "client/lib/machine/operation.h"
 
 #include <stdlib.h>
 

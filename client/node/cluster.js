@@ -2,7 +2,7 @@
 //
 // Requests, from their start to their one result: which node is asked, whether and when another is.
 // Any node takes any request, but directory.js prefers an owner of the key. What failed is
-// repeated by the rules of client/lib/retry.c, which docs/internals/decisions.md explains ("The
+// repeated by the rules of libquorate's retry.c, which docs/internals/decisions.md explains ("The
 // client library").
 'use strict';
 

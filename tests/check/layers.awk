@@ -52,7 +52,7 @@ BEGIN {
     subsystems("sim/cluster", "swarm world experiment", "")
     subsystems("sim/scenario", "story explore", "")
     subsystems("sim/faults", "frontend native redis dynamo check campaign", "")
-    subsystems("client", ". lib cli cli/data cli/security cli/cluster cli/transfer cli/backup cli/observe", "")
+    subsystems("client", ". lib/machine lib cli cli/data cli/security cli/cluster cli/transfer cli/backup cli/observe", "")
 
     # public(SUBSYSTEM, HEADERS): no other header of that subsystem may be included from outside.
     split("time auth topology types overlay conditional repair corruption observe feed admin fetch",
@@ -69,7 +69,7 @@ BEGIN {
     public("node/core/expiry", "expire")
     public("node/core/route", "forward")
     # The dispatcher also calls the event handlers that the other headers declare.
-    is_dispatcher["node/core"] = 1
+    is_dispatcher["node/core"] = is_dispatcher["client/lib"] = 1
 
     # A state.h in node/core is for the .c files of its own folder. These are the other headers
     # that define state, with the folders that may include them.
@@ -97,7 +97,8 @@ BEGIN {
     public("node/dynamo/expressions", "expression judge legacy lexer read")
     public("node/dynamo/operations", "alter capacity catalog deadline engine fence item lease marks operations params sweep write")
     public("node/dynamo/transactions", "api")
-    public("client/lib", "api calls keys result retry turn types")
+    public("client/lib", "api keys turn")
+    public("client/lib/machine", "calls result retry types")
     public("client/cli/data", "")
     public("client/cli/security", "cli_cert cli_exposure cli_secrets cli_user")
     public("client/cli/cluster", "cli_key_merge cli_verify")

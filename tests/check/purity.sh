@@ -9,14 +9,10 @@ set -u
 cd "$(dirname "$0")/../.." || exit 1
 
 objects=build/release/obj
-# The state machine of the C library.
-machine=$(printf 'client/lib/%s.c ' ask calls choose client handle levels link operation overdue \
-    owner_survey region result result_record retry route site timer types why)
-# shellcheck disable=SC2086
 sources=$(find base gossip/*.c node/data node/wire node/http node/dynamo node/core node/observe node/report \
     sim/common/number sim/common/workload sim/study/scheme sim/study/question sim/common/output \
     sim/faults/checker client/bench/latency.c client/bench/mix.c client/bench/schedule.c \
-    client/bench/speak_*.c client/bench/tally.c client/bench/value.c $machine -name '*.c' |
+    client/bench/speak_*.c client/bench/tally.c client/bench/value.c client/lib/machine -name '*.c' |
     grep -v -e '_main\.c$' -e '^base/.*file\.c$')
 [ -n "$sources" ] || exit 0
 files=

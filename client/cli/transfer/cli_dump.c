@@ -20,7 +20,7 @@
 #include "client/cli/transfer/cli_listing.h"
 #include "client/cli/transfer/cli_marks.h"
 #include "client/lib/api.h"
-#include "client/lib/types.h"
+#include "client/lib/machine/types.h"
 #include "client/quorate_access.h"
 #include "node/data/item_mark.h"
 #include "node/data/key.h"

@@ -8,7 +8,7 @@
 #include "client/cli/transfer/cli_definition.h"
 #include "client/cli/transfer/cli_export.h"
 #include "client/cli/transfer/cli_redis.h"
-#include "client/lib/result.h"
+#include "client/lib/machine/result.h"
 #include "node/data/hash.h"
 
 #include <inttypes.h>

@@ -7,7 +7,7 @@
 #include "client/cli/transfer/cli_committed.h"
 #include "client/cli/transfer/cli_import.h"
 #include "client/lib/api.h"
-#include "client/lib/retry.h"
+#include "client/lib/machine/retry.h"
 #include "node/data/hash.h"
 
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What went wrong, and what that means: the rules of client/lib/retry.c."""
+"""What went wrong, and what that means: the rules of client/lib/machine/retry.c."""
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any

@@ -2,14 +2,14 @@
 // Operations under way, in slots that are used again; a slot's generation is in the ticket, so what
 // comes late for an earlier attempt meets nobody.
 //
-// What has failed is tried again by the rules of the client library (client/lib/retry.h): at
+// What has failed is tried again by the rules of the client library (retry.h): at
 // another owner, after a pause, if it can do no harm. A node that cannot be connected to is left
 // out for half a second.
 #include "sim/cluster/experiment/acts.h"
 
 #include "base/check.h"
 #include "base/err.h"
-#include "client/lib/retry.h"
+#include "client/lib/machine/retry.h"
 #include "node/data/message.h"
 #include "sim/cluster/world/host.h"
 #include "sim/study/scheme/pick.h"

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Drives the C library's state machine (client/lib/driver.h) over simulated TCP connections.
+// Drives the C library's state machine (machine/driver.h) over simulated TCP connections.
 #ifndef SIM_FAULTS_NATIVE_SOCKETS_H
 #define SIM_FAULTS_NATIVE_SOCKETS_H
 
-#include "client/lib/calls.h"
+#include "client/lib/machine/calls.h"
 #include "sim/faults/frontend/frontend.h"
 
 struct sockets {

@@ -705,7 +705,7 @@ class Use(unittest.TestCase):
 
 class Rules(unittest.TestCase):
     def test_judge(self) -> None:
-        """(is_read, code, acks, sent): (unknown, is_repeatable), as client/lib/retry.c has it."""
+        """(is_read, code, acks, sent): (unknown, is_repeatable), as libquorate's retry.c has it."""
         for given, wanted in {
             (False, "TIMEOUT", 1, None): (True, False), (True, "TIMEOUT", 0, None): (False, False),
             (False, "UNAVAILABLE", 0, None): (False, True),

@@ -5,7 +5,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "client/lib/api.h"
-#include "client/lib/client.h"
+#include "client/lib/machine/client.h"
 #include "node/data/status.h"
 #include "tests/lib/asker.h"
 

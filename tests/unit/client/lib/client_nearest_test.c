@@ -3,7 +3,7 @@
 // finished starting. Puts are not timed, so nothing here depends on the speed of the machine.
 #include "client/lib/api.h"
 #include "client/lib/loop.h"
-#include "client/lib/operation.h"
+#include "client/lib/machine/operation.h"
 #include "client/quorate_location.h"
 #include "node/data/status.h"
 #include "tests/lib/asker.h"

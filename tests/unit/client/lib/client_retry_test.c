@@ -3,8 +3,8 @@
 // is never repeated, what was refused or never left may be. And the budget, the pauses, the choice
 // of nodes.
 #include "base/err.h"
-#include "client/lib/retry.h"
-#include "client/lib/route.h"
+#include "client/lib/machine/retry.h"
+#include "client/lib/machine/route.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

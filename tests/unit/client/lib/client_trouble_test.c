@@ -2,7 +2,7 @@
 // The library where the way to a node fails: nobody listens, nobody answers, something else does,
 // the connection ends or dies without a word.
 #include "base/err.h"
-#include "client/lib/link.h"
+#include "client/lib/machine/link.h"
 #include "client/quorate.h"
 #include "client/quorate_changes.h"
 #include "tests/lib/asker.h"
