@@ -5,13 +5,13 @@
 
 #include "node/core/runtime/machine.h"
 
-// By a client: refused at once when he may not.
+// Takes a client's request. Checks its permissions and causal context, and calls request_step.
 void request_asked(struct node *node, const struct origin *origin, const struct event *event);
 
-// By a client who may, or forwarded by a peer who has looked.
+// Takes an authorized request, such as one that a peer has forwarded.
 void request_step(struct node *node, const struct origin *origin, const struct request *request);
 
-// At the end of each step: what was parked and has been woken begins anew.
+// Restarts the parked requests that this step has woken.
 void requests_resume(struct node *node);
 
 #endif
