@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// An owner as its shard's leaders see it (leader.c). It promises a term: from then on it accepts
+// An owner as its shard's leaders see it (propose.c). It promises a term: from then on it accepts
 // nothing of older ones, and answers no reads of theirs. It accepts the beginning of a term, which
 // is a list of open writes that takes the place of the list before, and then one write after the
 // other. All that it says is durable before it says it, or a crash would break a promise.

@@ -33,7 +33,7 @@ void clock_check_end(struct node *node, uint64_t id, uint64_t equal_owner);
 // The name of some Redis string in the key's bucket and shard, found by trial. It is in the arena.
 struct slice name_in_shard(struct node *node, const struct key *key);
 
-// ---- leader.c -----------------------------------------------------------------------------------
+// ---- leader.c and term_change.c -----------------------------------------------------------------
 
 // As the leader; an owner that serves.
 void leader_start(struct node *node, const struct origin *origin, const struct request *request,

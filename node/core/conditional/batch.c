@@ -15,33 +15,15 @@
 
 enum { TASKS_MAX = 128 }; // bounds the work of one step
 
-struct batch *batch_new(struct node *node, const struct op_form *form, const struct key *key)
+struct batch *batch_new(struct node *node, const struct op_form *form,
+                        const struct batch_steps *steps, const struct key *key)
 {
     struct poll *poll = poll_new(node, form, NULL, METHOD_PUT, TIMEOUT_MS_MAX);
 
     poll->key = op_copy_key(node, &poll->op, key);
     poll_set_owners(node, poll);
+    ((struct batch *)poll)->steps = steps;
     return (struct batch *)poll;
-}
-
-struct batch *batch_new_recovered(struct node *node, const struct op_form *form,
-                                  const struct open_write *write)
-{
-    struct reader commit = reader_of(write->bytes);
-    struct written written;
-    struct batch *batch;
-    struct key key;
-
-    check(written_next(&commit, &node->arena, &written));
-    check(key_locate(node, written.bucket, written.key, &key) == 0);
-    key.low = write->low; // with more shards than slots, the first record can be in another shard
-    key.shard = key_shard(&key, node->topology->shards);
-    batch = batch_new(node, form, &key);
-    batch->is_recovered = true;
-    batch->number = write->number;
-    buffer_add_slice(&batch->proposal, write->bytes);
-    op_account(node, &batch->poll.op, write->bytes.size);
-    return batch;
 }
 
 // The batch continues at the end of the step, so that a long line causes no deep recursion.
@@ -65,6 +47,28 @@ void batch_end(struct node *node, struct batch *batch)
     poll_end(node, &batch->poll);
 }
 
+void batch_fail(struct node *node, struct batch *batch, int err, const char *text)
+{
+    while (batch_first(batch))
+        task_reply_error(node, batch_first(batch), err, text);
+    batch_end(node, batch);
+}
+
+void batch_lacks_majority(struct node *node, struct batch *batch)
+{
+    batch_fail(node, batch, ERR_UNAVAILABLE, term_shortfall(node, batch->poll.key.shard));
+}
+
+void batch_renew(struct node *node, struct batch *batch)
+{
+    batch->poll.generation = owners_generation(node, batch->poll.key.shard);
+    node->conditional->terms_changed = true;
+    for (struct task *task = batch_first(batch); task; task = task_next(task)) {
+        task->relay = (struct relaying){0}; // the ranks have changed
+        task->late = 0;
+    }
+}
+
 void batch_shrunk(struct node *node, struct batch *batch)
 {
     if (!batch_first(batch) && batch->state < BATCH_ACCEPTS) {
@@ -86,7 +90,7 @@ void batch_prolong(struct node *node, struct op *op)
 // acknowledged in between.
 static bool is_open(const struct batch *batch)
 {
-    return batch->state < BATCH_READS && !batch->dot.counter;
+    return batch->state < BATCH_READS && !batch_has_proposal(batch);
 }
 
 static uint64_t line_name(const struct key *key, bool is_program)
@@ -130,7 +134,7 @@ bool batch_only_reads(const struct batch *batch)
 
 void batch_withdraw(struct node *node, struct batch *batch)
 {
-    if (batch->dot.counter || term_leads(node, batch->poll.key.shard))
+    if (batch_has_proposal(batch) || term_leads(node, batch->poll.key.shard))
         return;
     for (struct task *task = batch_first(batch); task; task = task_next(task))
         task_withdraw(node, task);
@@ -211,7 +215,8 @@ uint64_t line_last(struct node *node, const struct key *key)
     const struct wait_queue *line = table_find(&node->conditional->lines, line_of(key));
     const struct batch *first = line ? (struct batch *)queue_first(line) : NULL;
 
-    if (!first || !(first->dot.counter || first->is_recovered || term_leads(node, key->shard)))
+    if (!first ||
+        !(batch_has_proposal(first) || first->is_recovered || term_leads(node, key->shard)))
         return 0;
     return queue_last(line)->id;
 }
@@ -291,7 +296,7 @@ void batch_commit(struct node *node, struct batch *batch)
 {
     struct task *task;
 
-    check(batch->dot.counter || batch->is_recovered || batch->runs_programs);
+    check(batch_has_proposal(batch) || batch->is_recovered || batch->runs_programs);
     while ((task = batch_first(batch)) && task->held.size) {
         if (task->dot.counter && !batch_meets_levels(node, batch, task))
             task_reply_short(node, task);
@@ -346,7 +351,7 @@ bool batches_have_old_write(struct node *node)
         const struct batch *batch = (const struct batch *)op_find(node, ids[i]);
 
         if (batch->is_recovered ||
-            (batch->dot.counter && era_of(batch->dot.actor) < node->topology->era))
+            (batch_has_proposal(batch) && era_of(batch->dot.actor) < node->topology->era))
             return true;
     }
     return false;

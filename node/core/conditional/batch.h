@@ -8,6 +8,7 @@
 #include "node/core/conditional/task.h"
 #include "node/core/conditional/term.h"
 
+// propose.c has the diagram. Code compares states by this order.
 enum batch_state {
     BATCH_QUEUED, // behind another batch
     BATCH_MOVED,  // it asks another leader for the outcome of its proposal (moved.h)
@@ -26,7 +27,8 @@ struct recheck {
 };
 
 struct batch {
-    struct poll poll; // the current round
+    struct poll poll;                // the current round
+    const struct batch_steps *steps; // propose.h
     enum batch_state state;
     struct term term;         // in which it reads or proposes
     struct wait_queue tasks;  // in the order of arrival
@@ -40,7 +42,6 @@ struct batch {
     bool has_lost_task;       // since it made its proposal
     bool checks_clock;        // in place of a diff (clock_check.h)
     bool runs_programs;
-    bool is_termless;  // it has one program with RETRY_WITHOUT_TERM, and is in no line
     bool is_recovered; // it applies a proposal of an earlier term, and has no tasks
     // The proposal. It outlives its term until a later term shows whether it was decided.
     struct buffer proposal; // a commit (node/data/term.h)
@@ -48,14 +49,23 @@ struct batch {
     uint64_t number;        // in `term`; 0: it is not open there
     struct buffer parts;    // of a program that needs several proposals (overlay_seal_parts)
     size_t parts_at;        // where the next of them begins
-    bool awaits_region;     // see region_wait.c; it is termless, but can have several programs
     bool region_lags;       // the client's region has missed one of the parts
     size_t region_at;       // where the first part begins that the region has not acknowledged
-    uint64_t asked_us;      // when a batch with `awaits_region` last sent its question
     struct recheck recheck;
 };
 
 #define TERM_LAST ((struct term){UINT64_MAX, UINT64_MAX}) // no owner has promised a later one
+
+static inline bool batch_is_termless(const struct batch *batch)
+{
+    return batch->term.number == TERM_LAST.number;
+}
+
+// Whether its tasks have made a proposal that is not known to be void.
+static inline bool batch_has_proposal(const struct batch *batch)
+{
+    return batch->dot.counter != 0;
+}
 
 static inline struct task *batch_first(const struct batch *batch)
 {
@@ -63,10 +73,16 @@ static inline struct task *batch_first(const struct batch *batch)
 }
 
 // A new batch is in no line yet.
-struct batch *batch_new(struct node *node, const struct op_form *form, const struct key *key);
-struct batch *batch_new_recovered(struct node *node, const struct op_form *form,
-                                  const struct open_write *write);
+struct batch *batch_new(struct node *node, const struct op_form *form,
+                        const struct batch_steps *steps, const struct key *key);
 void batch_end(struct node *node, struct batch *batch); // it must have no tasks
+
+// Each ends the batch, and its tasks with task_reply_error.
+void batch_fail(struct node *node, struct batch *batch, int err, const char *text);
+void batch_lacks_majority(struct node *node, struct batch *batch);
+
+// The shard has other owners now. Every `renewed` handler calls this first.
+void batch_renew(struct node *node, struct batch *batch);
 
 // Tasks have ended. Unless a proposal is open, the batch ends with its last task.
 void batch_shrunk(struct node *node, struct batch *batch);

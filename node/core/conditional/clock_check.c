@@ -17,7 +17,7 @@ void clock_check_begin(struct node *node, struct batch *batch)
     batch->checks_clock = batch->runs_programs && batch->state == BATCH_READS && leading &&
                           leading->expects_no_diff && batch->poll.quorum.needed == 2 &&
                           batch->poll.answers->node == node->settings.self.id &&
-                          !batch->dot.counter && !batch_only_reads(batch);
+                          !batch_has_proposal(batch) && !batch_only_reads(batch);
     if (batch->checks_clock)
         buffer_add_u64(&node->conditional->clock_checks, op_asking(&batch->poll.op));
 }

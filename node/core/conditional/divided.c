@@ -60,7 +60,7 @@ bool divided_proposal(struct node *node, const struct batch *batch)
     struct written written;
     struct key key;
 
-    if (!batch->dot.counter || node->topology->shards <= SLOTS)
+    if (!batch_has_proposal(batch) || node->topology->shards <= SLOTS)
         return false;
     while (written_next(&commit, &node->arena, &written)) {
         check(key_locate(node, written.bucket, written.key, &key) == 0);

@@ -397,7 +397,7 @@ enum evaluation_stop evaluate(struct node *node, struct batch *batch, const stru
     struct evaluation run = {batch, &batch->poll.key, *basis, clock_in(&node->arena), 0};
     enum evaluation_stop stop = STOP_NONE;
 
-    check(!batch->dot.counter && batch_term(node, batch)->phase == TERM_LEADS);
+    check(!batch_has_proposal(batch) && batch_term(node, batch)->phase == TERM_LEADS);
     for (struct task *task = batch_first(batch), *next; task && !stop; task = next) {
         next = task_next(task);
         stop = task_evaluate(node, &run, task);

@@ -3,12 +3,14 @@
 
 #include "node/core/conditional/round.h"
 #include "node/core/runtime/operation.h"
+#include "node/core/runtime/owners.h"
 #include "node/core/runtime/park.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/reply.h"
 #include "node/core/runtime/send.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/first.h"
+#include "node/core/shard/lag.h"
 #include "node/core/shard/reports.h"
 
 enum {
@@ -36,7 +38,8 @@ bool moved_back(const struct node *node, uint32_t shard)
     return leading && leading->phase == TERM_YIELDS && first_has_returned(node, shard);
 }
 
-bool moved_back_earlier(const struct node *node, const struct batch *batch)
+// The same for a batch that has waited so long for its outcome that the yielded term is gone.
+static bool moved_back_earlier(const struct node *node, const struct batch *batch)
 {
     uint32_t shard = batch->poll.key.shard;
 
@@ -90,6 +93,44 @@ void moved_begin(struct node *node, struct batch *batch)
     batch->state = BATCH_MOVED;
     round_begin(node, &batch->poll);
     moved_ask(node, batch);
+}
+
+void moved_send_back(struct node *node, const struct origin *origin, enum method method)
+{
+    reply_error(node, origin, method, ERR_NOT_SERVING,
+                "another owner leads the shard again: nothing was done; retry");
+}
+
+bool moved_for_lag(const struct node *node, uint32_t shard)
+{
+    return owner_lags(node, shard, node->settings.self.id) &&
+           leader_is_another(node, shard, RANKS_ALL);
+}
+
+void moved_hand_over(struct node *node, struct batch *batch)
+{
+    const struct leading *leading = batch_term(node, batch);
+
+    for (struct task *task = batch_first(batch), *next; task; task = next) {
+        next = task_next(task);
+        if (task->dot.counter)
+            continue;
+        if (task->poll.op.origin.kind == ORIGIN_PEER &&
+            (moved_back_earlier(node, batch) || moved_for_lag(node, batch->poll.key.shard))) {
+            moved_send_back(node, &task->poll.op.origin, task->poll.op.method);
+            task_end(node, task);
+        } else {
+            task_restart(node, task);
+        }
+    }
+    if (!batch_first(batch)) {
+        batch_end(node, batch);
+    } else if (leading && leading->phase != TERM_YIELDS) {
+        batch_fail(node, batch, ERR_TIMEOUT, NULL); // this term could still decide the proposal
+    } else {
+        line_leave(node, batch);
+        moved_begin(node, batch);
+    }
 }
 
 bool moved_answered(struct node *node, struct batch *batch, uint64_t from,

@@ -25,8 +25,12 @@ bool moved_answered(struct node *node, struct batch *batch, uint64_t from,
 // Whether this node has yielded the shard, and its first owner has just returned. Forwarded
 // requests then go there too. Otherwise the two could keep deposing each other.
 bool moved_back(const struct node *node, uint32_t shard);
+void moved_send_back(struct node *node, const struct origin *origin, enum method method);
 
-// The same for a batch that has waited so long for its outcome that the yielded term is gone.
-bool moved_back_earlier(const struct node *node, const struct batch *batch);
+// Whether this node has left the shard to a current owner, because its replica is behind.
+bool moved_for_lag(const struct node *node, uint32_t shard);
+
+// Another owner leads. Tasks restart there, except those whose writes may have been accepted.
+void moved_hand_over(struct node *node, struct batch *batch);
 
 #endif

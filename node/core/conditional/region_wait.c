@@ -15,9 +15,12 @@
 // reach is down only if the client's node cannot reach it either (region_relay.c).
 #include "node/core/conditional/region_wait.h"
 
+#include "node/core/conditional/moved.h"
+#include "node/core/conditional/propose.h"
 #include "node/core/conditional/region_relay.h"
 #include "node/core/conditional/round.h"
 #include "node/core/overlay/api.h"
+#include "node/core/runtime/action.h"
 #include "node/core/runtime/disk_watch.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
@@ -31,7 +34,13 @@ enum {
     RELINK_US = 3000000, // within which a broken link returns, if the peer can be reached
     REREAD_US = 500000,  // that a round waits for a relay, or for writes that the leader lacks
     REREADS_MAX = 3,     // that wait grows with each of so many restarts
+    ASK_US = 500000,     // between the questions to a region that has been slow for so long
     LEFT_US = 1600000    // that a waiting task keeps for its remaining rounds
+};
+
+struct region_wait {
+    struct batch batch; // in BATCH_READS or BATCH_APPLIES
+    uint64_t asked_us;
 };
 
 // After a partition the links return one by one, so that of the client's node may be the first.
@@ -55,9 +64,8 @@ static bool seems_cut_off(const struct node *node, uint64_t owner)
 static bool is_late(const struct node *node, uint32_t rank, const struct task *task)
 {
     const struct poll *round = task->rounds;
-    uint64_t waited_us = ((const struct batch *)round)->awaits_region
-                             ? node->now_us - round->begun_us
-                             : round_silence_us(node, round);
+    uint64_t waited_us = round->op.form == &region_wait_form ? node->now_us - round->begun_us
+                                                             : round_silence_us(node, round);
 
     return task->late >> rank & 1 ||
            waited_us >= OWNER_ANSWER_US + peer_distance_us(node, round->answers[rank].node);
@@ -178,7 +186,7 @@ static bool must_wait(struct node *node, const struct batch *batch, const struct
 
     if (!levels->is_regional && !levels->awaits_first)
         return false;
-    if (batch->dot.counter)
+    if (batch_has_proposal(batch))
         return task->dot.counter && batch_meets_levels(node, batch, task) &&
                (batch->state != BATCH_APPLIES || batch->region_lags || awaited_by(node, task));
     return !task->poll.op.origin.has_read && awaited_by(node, task) &&
@@ -249,10 +257,10 @@ static void part_load(struct node *node, struct batch *batch)
 
 static struct batch *waiting_new(struct node *node, struct batch *from)
 {
-    struct batch *batch = batch_new(node, from->poll.op.form, &from->poll.key);
+    struct batch *batch = batch_new(node, &region_wait_form, from->steps, &from->poll.key);
 
-    batch->awaits_region = batch->is_termless = batch->runs_programs = true;
-    batch->asked_us = node->now_us;
+    batch->runs_programs = true;
+    ((struct region_wait *)batch)->asked_us = node->now_us;
     batch->dot = from->dot;
     if (from->region_lags) {
         buffer_done(&batch->parts);
@@ -260,7 +268,7 @@ static struct batch *waiting_new(struct node *node, struct batch *from)
         batch->parts_at = from->region_at;
         from->parts = (struct buffer){0};
         part_load(node, batch);
-    } else if (batch->dot.counter) {
+    } else if (batch_has_proposal(batch)) {
         buffer_add_slice(&batch->proposal, buffer_slice(&from->proposal));
     } else {
         batch->term = TERM_LAST;
@@ -279,7 +287,7 @@ static void late_note(const struct node *node, struct task *task)
         task->late |= ranks & (uint32_t)is_late(node, rank, task) << rank;
 }
 
-struct batch *region_wait_split(struct node *node, struct batch *batch)
+bool region_wait_split(struct node *node, struct batch *batch)
 {
     struct batch *waiting = NULL;
 
@@ -300,7 +308,13 @@ struct batch *region_wait_split(struct node *node, struct batch *batch)
             task_withdraw(node, task);
         task_prolong(node, task);
     }
-    return waiting;
+    if (waiting && batch_has_proposal(waiting)) {
+        propose_apply(node, waiting);
+    } else if (waiting) {
+        propose_read(node, waiting, BATCH_READS);
+        propose_ask(node, waiting);
+    }
+    return waiting != NULL;
 }
 
 // ---- waiting ------------------------------------------------------------------------------------
@@ -328,13 +342,15 @@ static bool region_has_answered(const struct node *node, const struct task *task
     return task->rounds->quorum.ok & region_ranks(node, task) & ~(self < 0 ? 0 : 1U << self);
 }
 
-bool region_wait_settle(struct node *node, struct batch *batch)
+// Restarts or answers the tasks that need not wait any more. The batch ends with the last.
+static void wait_settle(struct node *node, struct op *op)
 {
+    struct batch *batch = (struct batch *)op;
     struct poll *round = &batch->poll;
-    bool is_current = !batch->dot.counter && has_their_writes(node, round);
+    bool is_current = !batch_has_proposal(batch) && has_their_writes(node, round);
     uint32_t awaited = 0;
 
-    check(batch->awaits_region);
+    check(batch->state == (batch_has_proposal(batch) ? BATCH_APPLIES : BATCH_READS));
     for (struct task *task = batch_first(batch), *next; task; task = next) {
         uint32_t ranks = awaited_by(node, task);
 
@@ -346,7 +362,8 @@ bool region_wait_settle(struct node *node, struct batch *batch)
         } else if (batch->parts_at < batch->parts.size && region_has_answered(node, task)) {
             task_prolong(node, task); // a commit in parts has no other task
             part_load(node, batch);
-            return true;
+            propose_apply(node, batch);
+            return;
         } else if (task->dot.counter) {
             task_reply_held(node, task);
         } else {
@@ -363,5 +380,37 @@ bool region_wait_settle(struct node *node, struct batch *batch)
         batch_end(node, batch);
     else if (!round->op.look.item.place)
         op_look_at(node, &round->op, node->now_us + ROUND_SILENT_US);
-    return false;
 }
+
+static void wait_timer(struct node *node, struct op *op)
+{
+    struct region_wait *wait = (struct region_wait *)op;
+
+    if (op_age_us(node, op) < ASK_US || node_once_in(node, &wait->asked_us, ASK_US))
+        propose_ask(node, &wait->batch);
+    wait_settle(node, op);
+}
+
+static void wait_owners_changed(struct node *node, struct op *op)
+{
+    struct batch *batch = (struct batch *)op;
+
+    batch_renew(node, batch);
+    if (batch->state == BATCH_APPLIES)
+        propose_apply(node, batch);
+    else
+        moved_hand_over(node, batch);
+}
+
+const struct op_form region_wait_form = {
+    .kind = OP_BATCH,
+    .size = sizeof(struct region_wait),
+    .buffers = {offsetof(struct batch, proposal), offsetof(struct batch, parts)},
+    .answers = {MESSAGE_DIFFED, MESSAGE_APPLIED},
+    .answered = propose_answered,
+    .peer_gone = poll_peer_gone,
+    .settle = wait_settle,
+    .look = wait_timer,
+    .timed_out = batch_prolong,
+    .renewed = wait_owners_changed,
+};

@@ -13,11 +13,8 @@ bool region_wait_in_round(struct node *node, struct batch *batch);
 void region_wait_note_part(const struct node *node, struct batch *batch);
 
 // For a batch that is about to run its programs, or to report its commit. Moves the tasks that
-// still need their region to a new batch, whose round the caller begins. NULL if there are none.
-struct batch *region_wait_split(struct node *node, struct batch *batch);
-
-// Restarts or answers the tasks of such a batch that need not wait any more. It ends with the last.
-// Returns true if the caller must begin an apply round, for the next part of a commit.
-bool region_wait_settle(struct node *node, struct batch *batch);
+// still need their region to a new batch of this form, and returns whether there were any.
+bool region_wait_split(struct node *node, struct batch *batch);
+extern const struct op_form region_wait_form;
 
 #endif

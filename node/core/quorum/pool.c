@@ -104,14 +104,15 @@ struct poll *poll_new(struct node *node, const struct op_form *form, const struc
 {
     struct poll **polls = node->pool->polls[form->kind];
     uint32_t *count = &node->pool->counts[form->kind];
-    struct poll *poll;
+    struct poll *poll = *count ? polls[--*count] : NULL;
 
-    if (*count) {
-        poll = polls[--*count];
+    if (poll && poll->op.form == form) {
         buffers_expect(poll);
         if (*count)
             op_expect(&polls[*count - 1]->op, form);
     } else {
+        if (poll) // another form of the same kind
+            poll_free(poll);
         poll = memory_new(form->size);
         poll->op.form = form;
     }
