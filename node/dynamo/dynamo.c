@@ -5,6 +5,7 @@
 #include "base/err.h"
 #include "base/text.h"
 #include "node/data/hash.h"
+#include "node/data/written_key.h"
 #include "node/dynamo/expressions/lexer.h"
 #include "node/dynamo/operations/catalog.h"
 #include "node/dynamo/operations/deadline.h"

@@ -450,6 +450,12 @@ void connection_exec(struct task *task)
     } else if (session->multi == MULTI_REFUSES) {
         session_end_multi(session);
         say_error(task, "EXECABORT Transaction discarded because of previous errors.");
+    } else if (session->multi == MULTI_STALE) {
+        session_end_multi(session);
+        say_error(task,
+                  "%s the transaction waited too long while this node was paused, busy or "
+                  "checking a password: nothing was written; retry",
+                  session->has_given_up ? "TRYAGAIN" : "EXECABORT");
     } else {
         say_error(task, "ERR EXEC without MULTI");
     }

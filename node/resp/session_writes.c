@@ -1,67 +1,83 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reports which keys a session is still writing, so that the driver can order the writes of other
-// connections after them. The declarations are in session.h.
-#include "node/resp/filter.h"
+#include "node/resp/session_writes.h"
+
+#include "base/check.h"
+#include "node/data/hash.h"
+#include "node/data/written_key.h"
+#include "node/resp/connection.h"
+#include "node/resp/own.h"
+#include "node/resp/script/api.h"
 #include "node/resp/task.h"
 
-static bool is_wide(const struct filter *filter)
+static void key_add(uint64_t hash, struct buffer *out)
 {
-    enum { NARROW_BITS = 16 };
-    int bits = 0;
-
-    for (int i = 0; i < SESSION_FILTER_WORDS; i++)
-        bits += __builtin_popcountll(filter->words[i]);
-    return bits > NARROW_BITS;
+    buffer_add(out, &(struct written_key){.item = hash}, sizeof(struct written_key));
 }
 
-bool session_is_writing(const struct session *session, const struct command *command,
-                        const struct filter *filter, bool counts_wide)
+// A running flush names no key, because it would block all writes for a long time.
+static bool command_writes(const struct command *command, const struct resp_args *args,
+                           bool is_running, struct buffer *out)
 {
-    if (session->multi == MULTI_RUNS && filters_meet(&session->queued_writes, filter) &&
-        (counts_wide || !is_wide(&session->queued_writes)))
-        return true;
-    for (uint32_t i = 0; i < session->count; i++) {
-        const struct task *task = task_nth(session, i);
+    struct key_positions keys = command_key_positions(command, args);
 
-        if (!task->is_done && (counts_wide || !is_wide(&task->filter)) &&
-            (task->command->flags & (COMMAND_WRITES | COMMAND_ALL)) == COMMAND_WRITES &&
-            task_conflicts(task, command, filter))
-            return true;
+    if (!(command->flags & COMMAND_WRITES) ||
+        (command->start == own_command && !word_is(args->items[1], "put") &&
+         !word_is(args->items[1], "del")))
+        return false;
+    if (command->flags & COMMAND_ALL && !is_running)
+        key_add(0, out);
+    for (uint32_t i = keys.first; i < keys.end; i += keys.step)
+        key_add(hash_64(args->items[i]), out);
+    return true;
+}
+
+static bool block_writes(struct slice queued, bool is_running, struct buffer *out)
+{
+    struct resp_scan scan = {.bulk_max = SIZE_MAX, .size_max = SIZE_MAX};
+    struct resp_args args = {0};
+    bool writes = false;
+
+    for (size_t at = 0, size = 0; at < queued.size; at += size) {
+        check(
+            !resp_command_read(&scan, slice_of(queued.data + at, queued.size - at), &args, &size));
+        writes |= command_writes(command_for(&args), &args, is_running, out);
     }
-    return false;
+    resp_args_done(&args);
+    return writes;
 }
 
-void write_summary_add(struct write_summary *summary, const struct session *session)
+bool session_next_writes(const struct session *session, const struct command *command,
+                         struct buffer *out)
+{
+    if (session->multi == MULTI_NONE)
+        return command_writes(command, &session->all->args, false, out);
+    return session->multi == MULTI_QUEUES && command->start == connection_exec &&
+           block_writes(buffer_slice(&session->queued), false, out);
+}
+
+void session_running_writes(const struct session *session, struct buffer *out)
 {
     if (session->multi == MULTI_RUNS)
-        filter_join(&summary->several, &session->queued_writes);
+        (void)block_writes(buffer_slice(&session->queued), true, out);
+    if (session->outer && session->outer->multi == MULTI_RUNS)
+        (void)block_writes(buffer_slice(&session->outer->queued), true, out);
     for (uint32_t i = 0; i < session->count; i++) {
         const struct task *task = task_nth(session, i);
-        uint64_t only = task->filter.only;
 
         if (task->is_done || !(task->command->flags & COMMAND_WRITES))
             continue;
-        filter_join(only ? &summary->all : &summary->several, &task->filter);
-        summary->only[only / 64 % WRITE_SUMMARY_WORDS] |= (uint64_t)1 << only % 64;
+        if (task->filter.only)
+            key_add(task->filter.only, out);
+        buffer_add_slice(out, task->written);
+        (void)block_writes(pipeline_queued(task), true, out);
     }
-    filter_join(&summary->all, &summary->several);
 }
 
-bool write_summary_meets(const struct write_summary *summary, const struct filter *filter)
+void task_keep_written(struct task *task)
 {
-    if (!filter->only)
-        return filters_meet(&summary->all, filter);
-    return filters_meet(&summary->several, filter) ||
-           summary->only[filter->only / 64 % WRITE_SUMMARY_WORDS] >> filter->only % 64 & 1;
-}
+    struct buffer keys = {0};
 
-bool session_has_write(const struct session *session)
-{
-    for (uint32_t i = 0; i < session->count; i++) {
-        const struct task *task = task_nth(session, i);
-
-        if (!task->is_done && task->command->flags & COMMAND_WRITES)
-            return true;
-    }
-    return session->multi == MULTI_RUNS;
+    (void)command_writes(task->command, &task->session->all->args, true, &keys);
+    task->written = arena_copy(&task->arena, buffer_slice(&keys));
+    buffer_done(&keys);
 }

@@ -47,6 +47,9 @@ bool pipeline_hold_block(struct task *task);
 // The number of commands in the oldest block of a session that has tasks.
 uint32_t pipeline_queued_count(const struct session *session);
 
+// The commands of a block that is held or in a chain. Empty for any other task.
+struct slice pipeline_queued(const struct task *task);
+
 // Starts the held tasks whose turn has come.
 void pipeline_advance(struct session *session);
 

@@ -4,6 +4,9 @@
 #include "tests/lib/typed_store.h"
 
 #include "base/err.h"
+#include "node/data/hash.h"
+#include "node/data/written_key.h"
+#include "node/resp/session_writes.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -69,24 +72,64 @@ static void test_long_command_yields(void **state)
                      strlen("*3000\r\n") + 3000 * strlen("$-1\r\n"));
 }
 
-static void test_summary_of_writes(void **state)
+// Each letter is a key.
+static bool keys_are(struct slice keys, const char *letters)
 {
+    const struct written_key *key = (const void *)keys.data;
+    bool are_equal = keys.size == strlen(letters) * sizeof *key;
+
+    for (size_t i = 0; are_equal && letters[i]; i++)
+        are_equal = key[i].item == hash_64(slice_of(&letters[i], 1));
+    return are_equal;
+}
+
+static bool may_write_unless_xy(void *client, struct slice keys)
+{
+    (void)client;
+    return !keys_are(keys, "xy");
+}
+
+static void test_written_keys_are_exact(void **state)
+{
+    static const char block[] = "MULTI\r\nSET x 1\r\nGET d\r\nDEL y\r\nEXEC\r\n";
+    static struct session_calls calls;
     struct typed_store *store = *state;
-    static struct write_summary summary;
+    struct buffer keys = {0};
 
-    store->holds = true;
+    calls = *store->all.calls;
+    calls.may_write = may_write_unless_xy;
+    store->all.calls = &calls;
+    store->holds = store->session.checks_writes = true;
     expect(store, "SET a 1\r\nMSET b 1 c 1\r\nGET d\r\n", "");
-    write_summary_add(&summary, &store->session);
-    for (const char *key = "abcde"; *key; key++) {
-        struct filter filter = {0};
-        uint64_t hash = filter_add(&filter, slice_of(key, 1));
-
-        assert_int_equal(write_summary_meets(&summary, &filter), *key < 'd'); // as one of several
-        filter.only = hash;
-        assert_int_equal(write_summary_meets(&summary, &filter), *key < 'd');
-    }
+    assert_int_equal(session_take(&store->session, slice_of_text("DEL x y\r\n")), 0);
+    assert_int_equal(session_take(&store->session, slice_of_text(block)),
+                     strlen(block) - strlen("EXEC\r\n"));
+    session_running_writes(&store->session, &keys);
+    assert_true(keys_are(buffer_slice(&keys), "abc"));
+    store->session.checks_writes = false;
+    expect(store, "EXEC\r\n", "");
+    keys.size = 0;
+    session_running_writes(&store->session, &keys);
+    assert_true(keys_are(buffer_slice(&keys), "xyabc"));
+    buffer_done(&keys);
     while (store->held_count)
         typed_store_release(store, 0);
+}
+
+static void test_client_that_gave_up_only_reads(void **state)
+{
+    static const char *const writes[] = {"SET a 1\r\n", "EVAL return 0\r\n",
+                                         "MULTI\r\nGET a\r\nSET a 1\r\nEXEC\r\n"};
+    struct typed_store *store = *state;
+
+    store->session.checks_writes = store->session.has_given_up = true;
+    for (size_t i = 0; i < sizeof writes / sizeof *writes; i++) {
+        const char *reply = typed_store_say(store, writes[i]);
+
+        assert_true(strstr(reply, "-TRYAGAIN") && strstr(reply, "nothing was written"));
+    }
+    assert_int_equal(store->asked, 0);
+    expect(store, "MULTI\r\nGET a\r\nEXEC\r\n", "+OK\r\n+QUEUED\r\n*1\r\n$-1\r\n");
 }
 
 static void test_same_key_waits(void **state)
@@ -554,7 +597,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_order_of_answers, begin, end),
-        cmocka_unit_test_setup_teardown(test_summary_of_writes, begin, end),
+        cmocka_unit_test_setup_teardown(test_written_keys_are_exact, begin, end),
+        cmocka_unit_test_setup_teardown(test_client_that_gave_up_only_reads, begin, end),
         cmocka_unit_test_setup_teardown(test_same_key_waits, begin, end),
         cmocka_unit_test_setup_teardown(test_long_command_yields, begin, end),
         cmocka_unit_test_setup_teardown(test_reads_go_together, begin, end),

@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+// Identifies a key that a client's request writes, so that a port can order writes of that key.
+#ifndef NODE_DATA_WRITTEN_KEY_H
+#define NODE_DATA_WRITTEN_KEY_H
+
+#include <stdint.h>
+
+struct written_key {
+    uint64_t table; // the hash of a bucket or DynamoDB table; 0 for all Redis databases
+    uint64_t item;  // the hash of the key; 0: any key of the table
+};
+
+#endif

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/io/frontend/delayed.h"
+
+enum {
+    TIMEOUT_MS_MIN = DELAYED_MS - BATCH_END_MS, // allows for the ticks of the kernel's clock
+    BRIEF_MS = 100                              // a younger connection cannot have timed out
+};
+
+enum delayed_verdict delayed_judge(const struct delayed_write *write)
+{
+    bool was_held = write->delay != DELAY_INPUT;
+    bool has_waited = write->silent_ms >= BATCH_END_MS;
+    // The last byte can be a later request of a multiplexing client, or the TLS close.
+    bool has_given_up =
+        has_waited || write->unanswered_ms >= (write->is_tls ? BATCH_END_MS : TIMEOUT_MS_MIN);
+
+    // After a stall, the kernel knows only when that last byte arrived. A single process reads its
+    // sockets in arrival order, so the doubt matters only if others can have overtaken the write.
+    if (write->has_stalled && !write->has_advanced) {
+        bool may_be_overtaken = (was_held || write->is_shared) && write->age_ms >= BRIEF_MS;
+
+        return has_given_up || write->is_tls || may_be_overtaken ? DELAYED_IS_REFUSED
+                                                                 : DELAYED_RUNS;
+    }
+    if (write->delay == DELAY_HOLD ||
+        (!was_held && !write->has_advanced && write->waited_ms >= DELAYED_MS))
+        return has_given_up ? DELAYED_IS_REFUSED : DELAYED_RUNS;
+    // Logins and pipelines also delay writes on a healthy node, which must serve a client that
+    // still listens. In the other APIs, the request's timeout limits that delay.
+    if (!write->is_redis || !(was_held ? has_given_up : has_waited))
+        return DELAYED_RUNS;
+    if (!was_held && write->unanswered_ms >= TIMEOUT_MS_MIN) // disks or peers have stalled
+        return DELAYED_IS_REFUSED;
+    return was_held || write->has_advanced ? DELAYED_NEEDS_PROBES : DELAYED_RUNS;
+}

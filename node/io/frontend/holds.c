@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+// Rule 2 of docs/internals/abandoned-writes.md: a write waits for a running write of its key whose
+// client has left. That client may be the one that now writes again, while its first write still
+// waits for a silent owner.
+#include "base/check.h"
+#include "node/data/written_key.h"
+#include "node/io/frontend/port_private.h"
+
+#include <stdlib.h>
+
+enum { LISTED_PER_MS = 100 }; // limits how often the keys of a large write are listed again
+
+struct hold {
+    struct written_key key;
+    struct port_conn *conn;
+    struct hold *previous, *next; // of the same key
+};
+
+static uint64_t id_of(struct written_key key)
+{
+    return key.table * 3 + key.item;
+}
+
+static void hold_remove(struct table *table, const struct hold *hold)
+{
+    if (hold->next)
+        hold->next->previous = hold->previous;
+    if (hold->previous)
+        hold->previous->next = hold->next;
+    else if (hold->next)
+        table_set(table, id_of(hold->key), hold->next);
+    else
+        (void)table_remove(table, id_of(hold->key));
+}
+
+static void holds_set(struct port_conn *conn, const struct written_key *keys, size_t count)
+{
+    struct table *table = &conn->port->holds;
+
+    for (size_t i = 0; i < conn->hold_count; i++)
+        hold_remove(table, &conn->holds[i]);
+    free(conn->holds);
+    conn->holds = count ? memory_new(count * sizeof *conn->holds) : NULL;
+    conn->hold_count = count;
+    conn->holds_ms = conn->stream.hub->running_ms;
+    for (size_t i = 0; i < count; i++) {
+        struct hold *hold = &conn->holds[i];
+
+        *hold = (struct hold){keys[i], conn, NULL, table_find(table, id_of(keys[i]))};
+        if (hold->next)
+            hold->next->previous = hold;
+        table_set(table, id_of(keys[i]), hold);
+    }
+    if (!table->count)
+        table_done(table);
+}
+
+// A client that listens holds nothing, or its pipeline could keep a key from all others.
+static void holds_update(struct port_conn *conn)
+{
+    bool listens = conn->client == CLIENT_ACKNOWLEDGED || conn->client == CLIENT_CONFIRMED ||
+                   (conn->is_batch && conn->client < CLIENT_DOUBTED);
+    struct buffer keys = {0};
+
+    if (!listens || conn->stream.closing)
+        conn->port->protocol->writes(conn, &keys);
+    holds_set(conn, (const void *)keys.data, keys.size / sizeof(struct written_key));
+    buffer_done(&keys);
+}
+
+static void enqueue(struct port_conn *conn, struct port_conns *queue)
+{
+    if (conn->queue == queue) // it keeps its place
+        return;
+    if (conn->queue)
+        TAILQ_REMOVE(conn->queue, conn, queued);
+    conn->queue = queue;
+    if (queue)
+        TAILQ_INSERT_TAIL(queue, conn, queued);
+}
+
+// Rule 1 refuses the followers whose clients have left meanwhile, so they cannot form a convoy.
+static void followers_wake(struct port_conn *conn)
+{
+    struct port_conn *next;
+
+    while ((next = TAILQ_FIRST(&conn->followers))) {
+        enqueue(next, NULL);
+        if (next->is_following && !next->is_taking && !conn->port->is_closed)
+            port_conn_resume(next);
+    }
+}
+
+void port_conn_depart(struct port_conn *conn)
+{
+    conn->has_departed = true;
+    holds_update(conn);
+    if (!conn->hold_count)
+        followers_wake(conn);
+}
+
+void port_conn_settle(struct port_conn *conn)
+{
+    if (conn->has_departed && !conn->port->protocol->is_busy(conn))
+        port_conn_depart(conn);
+}
+
+void holds_forget(struct port_conn *conn)
+{
+    holds_set(conn, NULL, 0);
+    enqueue(conn, NULL);
+    followers_wake(conn);
+}
+
+static struct port_conn *other_in(const struct hold *hold, const struct port_conn *conn)
+{
+    while (hold && hold->conn == conn)
+        hold = hold->next;
+    return hold ? hold->conn : NULL;
+}
+
+static struct port_conn *holder_of(struct written_key key, const struct port_conn *conn)
+{
+    const struct table *table = &conn->port->holds;
+    struct port_conn *other = other_in(table_find(table, id_of(key)), conn);
+    const struct hold *hold;
+
+    if (!other)
+        other = other_in(table_find(table, id_of((struct written_key){key.table, 0})), conn);
+    for (size_t at = 0; !other && !key.item && (hold = table_next(table, &at));)
+        other = hold->key.table == key.table ? other_in(hold, conn) : NULL;
+    return other;
+}
+
+bool holds_admit(struct port_conn *conn, struct slice keys)
+{
+    const struct written_key *key = (const void *)keys.data;
+    uint64_t now_ms = conn->stream.hub->running_ms;
+    struct port_conn *other = NULL;
+
+    if (!conn->port->holds.count || port_conn_is_last_offer(conn))
+        return true;
+    for (size_t i = 0; !other && i < keys.size / sizeof *key; i++) {
+        // That write may have ended while others of its pipeline still run.
+        while ((other = holder_of(key[i], conn)) &&
+               now_ms > other->holds_ms + other->hold_count / LISTED_PER_MS)
+            holds_update(other);
+    }
+    enqueue(conn, other ? &other->followers : NULL);
+    conn->is_following = other;
+    return !other;
+}
