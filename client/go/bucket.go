@@ -33,9 +33,12 @@ func (b *Bucket) Get(ctx context.Context, key string, options *ReadOptions) (*En
 
 // get also returns the node that answered.
 func (b *Bucket) get(ctx context.Context, key string, options *ReadOptions) (*Entry, *node, error) {
-	req := options.request(b.path(key))
+	return b.client.read(ctx, options.request(b.path(key)))
+}
+
+func (c *Client) read(ctx context.Context, req request) (*Entry, *node, error) {
 	req.isKeyRead = true
-	res, err := b.client.do(ctx, req)
+	res, err := c.do(ctx, req)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -155,6 +155,66 @@ func TestAnyBytesAndListing(t *testing.T) {
 }
 
 // The user app may use only the bucket app.
+func TestSets(t *testing.T) {
+	sets := cluster(t).Sets(t.Name())
+	is := func(want bool) func(bool, error) {
+		return func(got bool, err error) {
+			t.Helper()
+			expect(t, err, nil)
+			equal(t, got, want)
+		}
+	}
+	members := func(options *RangeOptions) (all []string) {
+		expect(t, sets.Members(ctx, "a/b", options, func(member string) bool {
+			all = append(all, member)
+			return true
+		}), nil)
+		return all
+	}
+	names := []string{"", "a &+=%", "b", "c", "\xff\x00"}
+	for _, name := range names {
+		is(true)(sets.Add(ctx, "a/b", name, nil))
+		is(false)(sets.Add(ctx, "a/b", name, nil))
+		is(true)(sets.Has(ctx, "a/b", name, nil))
+	}
+	equal(t, len(members(&RangeOptions{PageSize: 2})), len(names))
+	equal(t, members(&RangeOptions{Ordered: true, PageSize: 2}), names)
+	equal(t, members(&RangeOptions{From: "b", To: "d", Reverse: true, PageSize: 1}), []string{"c", "b"})
+	is(true)(sets.Remove(ctx, "a/b", "b", nil))
+	is(false)(sets.Remove(ctx, "a/b", "b", nil))
+	is(false)(sets.Has(ctx, "a/b", "b", nil))
+	_, err := sets.Add(ctx, "a/b", "b", &WriteOptions{If: Absent})
+	expect(t, err, ErrInvalid)
+	expect(t, sets.Delete(ctx, "a/b", nil), nil)
+	equal(t, members(nil), nil)
+}
+
+func TestHashes(t *testing.T) {
+	client := cluster(t)
+	hashes, fields := client.Hashes(t.Name()), map[string]string{}
+	_, err := hashes.Get(ctx, "k", "name", nil)
+	expect(t, err, ErrNotFound)
+	for i, value := range []string{"Ann", "\xff"} {
+		isNew, err := hashes.Put(ctx, "k", "name", []byte(value), nil)
+		expect(t, err, nil)
+		equal(t, isNew, i == 0)
+		got, err := hashes.Get(ctx, "k", "name", nil)
+		expect(t, err, nil)
+		equal(t, string(got), value)
+		total, err := hashes.Add(ctx, "k", "debt", -2, nil)
+		expect(t, err, nil)
+		equal(t, total, int64(-2-2*i))
+	}
+	expect(t, hashes.Fields(ctx, "k", nil, func(field string, value []byte) bool {
+		fields[field] = string(value)
+		return true
+	}), nil)
+	equal(t, fields, map[string]string{"name": "\xff", "debt": "-4"})
+	_, err = client.Sets(t.Name()).Add(ctx, "k", "member", nil)
+	expect(t, err, &Error{Code: "KIND"})
+	expect(t, client.Sets(t.Name()).Delete(ctx, "k", nil), &Error{Code: "KIND"})
+}
+
 func TestSecure(t *testing.T) {
 	nodes := endpoints(t, "QUORATE_TEST_HTTPS")
 	authority, err := os.ReadFile(os.Getenv("QUORATE_TEST_CA"))

@@ -27,8 +27,12 @@ func (c *Counters) Add(ctx context.Context, key string, amount int64,
 	if err != nil {
 		return 0, err
 	}
+	return c.bucket.client.add(ctx, req, amount)
+}
+
+func (c *Client) add(ctx context.Context, req request, amount int64) (int64, error) {
 	req.query.Set("add", strconv.FormatInt(amount, 10))
-	res, err := c.bucket.client.do(ctx, req)
+	res, err := c.do(ctx, req)
 	if err != nil {
 		return 0, err
 	}

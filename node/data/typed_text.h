@@ -14,4 +14,8 @@ bool typed_text_of(const struct version *versions, uint32_t count, struct arena 
 // The same for all versions of a reply to a get, or beside a refusal.
 void typed_text_reply(struct reply *reply, struct arena *arena);
 
+// Reduces a page of a group to its members or fields of one kind (enum group_kind), each with its
+// name as the key. A first page that has only other kinds becomes ERR_KIND.
+void typed_text_page(struct reply *reply, uint8_t kind, bool is_first, struct arena *arena);
+
 #endif

@@ -15,8 +15,9 @@
 
 // ---- parameters ---------------------------------------------------------------------------------
 
-enum { GETS = 1, PUTS = 2, DELETES = 4, ADDS = 8, LISTS = 16, SHOWS = 32 };
-enum { WRITES = PUTS | DELETES, KEYED = GETS | WRITES | ADDS };
+enum { GETS = 1, PUTS = 2, DELETES = 4, ADDS = 8, LISTS = 16, SHOWS = 32, PAGES = 64 };
+enum { MEMBERS = 128, FIELDS = 256 }; // further parameters of a set's or hash's path
+enum { WRITES = PUTS | DELETES, KEYED = GETS | WRITES | ADDS | PAGES };
 
 // What the parameters are read into.
 struct reading {
@@ -24,6 +25,8 @@ struct reading {
     bool collapse, has_tags, has_amount;
     uint32_t fields; // in the body of an increment
     int method;
+    enum group_kind kind;
+    struct slice part; // the member or field
     struct arena *arena;
     const char **why;
 };
@@ -131,6 +134,17 @@ static int read_add(const char *text, void *out)
     return amount_read(out, slice_of_text(text), false);
 }
 
+static int read_cursor(const char *text, void *out)
+{
+    struct reading *reading = out;
+    struct buffer cursor = {0};
+    int err = text_read_base64(slice_of_text(text), &cursor);
+
+    reading->request.list.after = arena_copy(reading->arena, buffer_slice(&cursor));
+    buffer_done(&cursor);
+    return err;
+}
+
 // post_method has already chosen the method, so this only rejects a contradiction.
 static int read_method(const char *text, void *out)
 {
@@ -146,8 +160,8 @@ static const char key_wants[] = "at most 2048 bytes, percent-encoded";
 #define AT(member) offsetof(struct reading, member)
 
 static const struct param params[] = {
-    {"r", GETS | LISTS, read_level, level_wants, AT(request.r)},
-    {"pr", GETS, read_level, level_wants, AT(request.pr)},
+    {"r", GETS | LISTS | PAGES, read_level, level_wants, AT(request.r)},
+    {"pr", GETS | PAGES, read_level, level_wants, AT(request.pr)},
     {"add", ADDS, read_add, "an integer, such as 5 or -5", 0},
     {"w", WRITES | ADDS, read_level, level_wants, AT(request.w)},
     {"pw", WRITES | ADDS, read_level, level_wants, AT(request.pw)},
@@ -159,7 +173,13 @@ static const struct param params[] = {
     {"blind", WRITES, read_blind, "siblings or overwrite", AT(request.write.blind)},
     {"prefix", LISTS, NULL, key_wants, AT(request.list.prefix)},
     {"after", LISTS, NULL, key_wants, AT(request.list.behind)},
-    {"limit", LISTS, read_limit, "a number from 1 to 1024", AT(request.list.items_max)},
+    {"member", MEMBERS, NULL, key_wants, AT(part)},
+    {"field", FIELDS, NULL, key_wants, AT(part)},
+    {"after", PAGES, read_cursor, "the after of the previous page", 0},
+    {"from", PAGES, NULL, key_wants, AT(request.list.from)},
+    {"to", PAGES, NULL, key_wants, AT(request.list.to)},
+    {"reverse", PAGES, read_flag, "true or false", AT(request.list.reverse)},
+    {"limit", LISTS | PAGES, read_limit, "a number from 1 to 1024", AT(request.list.items_max)},
     {"strict", KEYED, read_flag, "true or false", AT(request.strict)},
     {"timeout", KEYED | LISTS | SHOWS, read_timeout,
      "a duration with a unit, up to 60s, such as 500ms", AT(request.timeout_ms)},
@@ -220,14 +240,17 @@ static int value_read(struct reading *reading, const struct param *param, struct
 
 static int param_read(struct reading *reading, struct slice name, struct slice value)
 {
+    int methods = reading->method | (!reading->kind               ? 0
+                                     : reading->kind == GROUP_SET ? MEMBERS
+                                                                  : FIELDS);
     const struct param *param = params;
     struct arena *arena = reading->arena;
 
-    while (param->name && !(slice_is(name, param->name) && (param->methods & reading->method)))
+    while (param->name && !(slice_is(name, param->name) && (param->methods & methods)))
         param++;
     if (!param->name)
         *reading->why = arena_text(arena, "unknown parameter %s: the parameters are %s",
-                                   shown(name, arena), params_known(reading->method, arena));
+                                   shown(name, arena), params_known(methods, arena));
     else if (value_read(reading, param, value))
         *reading->why =
             arena_text(arena, "%s=%s: give %s", param->name, shown(value, arena), param->wants);
@@ -359,8 +382,17 @@ static int body_read(struct reading *reading, struct slice body)
 
 // ---- requests -----------------------------------------------------------------------------------
 
-enum route { ROUTE_KV, ROUTE_COUNTERS, ROUTE_KEYS, ROUTE_BUCKETS, ROUTE_NONE };
-static const char *const route_paths[] = {KV_PATH, "/counters/", "/keys/", "/buckets/"};
+enum route {
+    ROUTE_KV,
+    ROUTE_COUNTERS,
+    ROUTE_SETS,
+    ROUTE_HASHES,
+    ROUTE_KEYS,
+    ROUTE_BUCKETS,
+    ROUTE_NONE
+};
+static const char *const route_paths[] = {KV_PATH,    "/counters/", "/sets/",
+                                          "/hashes/", "/keys/",     "/buckets/"};
 
 static enum route route_of(struct slice path)
 {
@@ -390,8 +422,25 @@ static int post_method(struct slice query)
     return HTTP_POST;
 }
 
+static bool has_param(struct slice query, const char *wanted)
+{
+    struct slice one, name;
+
+    while (http_part(&query, '&', &one)) {
+        if (http_part(&one, '=', &name) && slice_is(name, wanted))
+            return true;
+    }
+    return false;
+}
+
 static int method_of(const struct http_request *http, enum route route, struct request *out)
 {
+    if ((route == ROUTE_SETS || route == ROUTE_HASHES) &&
+        !has_param(http->query, route == ROUTE_SETS ? "member" : "field")) {
+        request_init(out, METHOD_GROUP);
+        out->list.ordered = has_param(http->query, "from");
+        return http->method == HTTP_GET || http->method == HTTP_HEAD ? PAGES : 0;
+    }
     if (route == ROUTE_KEYS) {
         request_init(out, METHOD_KEYS);
         return http->method == HTTP_GET || http->method == HTTP_HEAD ? LISTS : 0;
@@ -430,7 +479,7 @@ static int path_read(struct reading *reading, enum route route, struct slice pat
     struct arena *arena = reading->arena;
 
     http_part(&rest, '/', &bucket);
-    if (route == ROUTE_COUNTERS && bucket.size)
+    if ((route == ROUTE_COUNTERS || reading->kind) && bucket.size)
         bucket = slice_of_text(
             arena_text(arena, "$redis.%.*s", (int)bucket.size, (const char *)bucket.data));
     if (kv_decode(bucket, false, arena, &out->bucket) || kv_decode(rest, false, arena, &out->key))
@@ -452,8 +501,40 @@ static int path_read(struct reading *reading, enum route route, struct slice pat
     return HTTP_STATUS_BAD_REQUEST;
 }
 
-// Its key and value are those of a record (node/data/group.h): a text, or a counter.
-static int typed_read(struct arena *arena, struct request *out, const char **out_why)
+static struct slice with_kind(unsigned kind, struct slice name, struct arena *arena)
+{
+    uint8_t *bytes = arena_alloc(arena, name.size + 1);
+
+    bytes[0] = (uint8_t)kind;
+    if (name.size)
+        memcpy(bytes + 1, name.data, name.size);
+    return slice_of(bytes, name.size + 1);
+}
+
+// Turns the names of members or fields into the suffixes of their records.
+static int part_read(struct reading *reading)
+{
+    struct request *out = &reading->request;
+
+    if (reading->kind == GROUP_SET && (reading->method == ADDS || request_write(out)->value.size)) {
+        *reading->why = "a member has no value: add it with PUT and no body";
+        return HTTP_STATUS_BAD_REQUEST;
+    }
+    if (request_write(out)->condition) {
+        *reading->why = "members and fields do not support conditions";
+        return HTTP_STATUS_BAD_REQUEST;
+    }
+    reading->part = with_kind(reading->kind, reading->part, reading->arena);
+    if (request_is_ordered(out)) {
+        out->list.from = with_kind(reading->kind, out->list.from, reading->arena);
+        out->list.to = with_kind(reading->kind + !out->list.to.size, out->list.to, reading->arena);
+    }
+    return 0;
+}
+
+// Its key and value are those of a record (node/data/group.h).
+static int typed_read(struct arena *arena, struct slice part, struct request *out,
+                      const char **out_why)
 {
     struct buffer record = {0};
     size_t key_size;
@@ -470,9 +551,9 @@ static int typed_read(struct arena *arena, struct request *out, const char **out
         *out_why = "an increment does not support conditions";
         return HTTP_STATUS_BAD_REQUEST;
     }
-    group_encode(out->key, (struct slice){0}, &record);
+    group_encode(out->key, part, &record);
     key_size = record.size;
-    typed_write_text(out->write.value, &record);
+    typed_write_text(request_write(out)->value, &record);
     out->key = arena_copy(arena, slice_of(record.data, key_size));
     if (out->method == METHOD_PUT)
         out->write.value =
@@ -554,7 +635,7 @@ static int restrictions_check(const struct http_request *http, const char **out_
 
 const char *kv_methods(const struct request *request)
 {
-    if (!method_has_key(request->method))
+    if (!method_has_key(request->method) || request->method == METHOD_GROUP)
         return "GET, HEAD";
     return bucket_is_redis(request->bucket) ? "GET, HEAD, PUT, POST, DELETE"
                                             : "GET, HEAD, PUT, DELETE";
@@ -567,7 +648,9 @@ static int request_read(struct reading *reading, const struct http_request *http
     int status = path_read(reading, route, http->path);
 
     if (!reading->method) {
-        *reading->why = arena_text(reading->arena, "this path supports %s", kv_methods(out));
+        *reading->why =
+            arena_text(reading->arena, "this path supports %s%s", kv_methods(out),
+                       out->method == METHOD_GROUP ? "; a write needs ?member= or ?field=" : "");
         return HTTP_STATUS_METHOD_NOT_ALLOWED;
     }
     if (status == 0 && writes)
@@ -585,7 +668,9 @@ static int request_read(struct reading *reading, const struct http_request *http
         status = body_read(reading, text_trim(http->body));
     if (reading->method == PUTS)
         out->write.value = http->body;
-    return status ? status : typed_read(reading->arena, out, reading->why);
+    if (status == 0 && reading->kind)
+        status = part_read(reading);
+    return status ? status : typed_read(reading->arena, reading->part, out, reading->why);
 }
 
 int kv_request(const struct http_request *http, struct arena *arena, struct request *out,
@@ -599,11 +684,16 @@ int kv_request(const struct http_request *http, struct arena *arena, struct requ
     int status;
 
     check(route != ROUTE_NONE);
+    reading.kind = route == ROUTE_SETS     ? GROUP_SET
+                   : route == ROUTE_HASHES ? GROUP_HASH
+                                           : GROUP_TEXT;
     reading.method = method_of(http, route, &reading.request);
     status = request_read(&reading, http, route);
     *out = reading.request;
     *out_form = (wants_json ? KV_JSON : 0) | (bucket_is_redis(out->bucket) ? KV_TYPED : 0) |
-                (reading.collapse ? KV_COLLAPSE : 0) | (reading.has_tags ? KV_TAGS : 0);
+                (reading.collapse ? KV_COLLAPSE : 0) | (reading.has_tags ? KV_TAGS : 0) |
+                (route == ROUTE_SETS ? KV_SET : 0) | (route == ROUTE_HASHES ? KV_HASH : 0) |
+                (reading.method == PAGES && !out->list.after.size ? KV_FIRST_PAGE : 0);
     return status;
 }
 
@@ -689,6 +779,34 @@ static void add_response(const struct reply *reply, struct buffer *body, struct 
     out->body = buffer_slice(body);
 }
 
+static void page_response(const struct reply *reply, bool has_values, struct buffer *body,
+                          struct http_response *out)
+{
+    json_open(body, NULL, '{');
+    json_open(body, "items", '[');
+    for (uint32_t i = 0; i < reply->scan.item_count; i++) {
+        const struct scan_item *item = &reply->scan.items[i];
+
+        json_open(body, NULL, '{');
+        json_bytes(body, (struct json_bytes){"name", "name_encoding", false}, item->key);
+        if (has_values)
+            json_bytes(body, (struct json_bytes){"value", "encoding", false},
+                       item->versions->value);
+        json_close(body, '}');
+    }
+    json_close(body, ']');
+    json_bool(body, "more", reply->more);
+    if (reply->more) {
+        buffer_add_format(body, ",\"after\":\"");
+        text_add_base64url(body, reply->after);
+        buffer_add_u8(body, '"');
+    }
+    buffer_add_format(body, "}\n");
+    out->status = HTTP_STATUS_OK;
+    out->type = "application/json";
+    out->body = buffer_slice(body);
+}
+
 static void bucket_response(const struct reply *reply, struct http_response *out)
 {
     out->status = HTTP_STATUS_OK;
@@ -727,7 +845,7 @@ static void add_headers(const struct reply *reply, struct buffer *out)
     }
 }
 
-static void reply_response(const struct reply *reply, bool json, struct buffer *headers,
+static void reply_response(const struct reply *reply, unsigned form, struct buffer *headers,
                            struct buffer *body, struct http_response *out)
 {
     add_headers(reply, headers);
@@ -739,13 +857,18 @@ static void reply_response(const struct reply *reply, bool json, struct buffer *
                           : kv_status(reply->err);
         out->body = buffer_slice(body);
     } else if (reply->method == METHOD_GET) {
-        get_response(reply, json, body, out);
+        get_response(reply, form & KV_JSON, body, out);
+    } else if (reply->method == METHOD_GROUP) {
+        page_response(reply, form & KV_HASH, body, out);
     } else if (reply->method == METHOD_ADD) {
         add_response(reply, body, out);
     } else if (reply->method == METHOD_BUCKET_SHOW) {
         bucket_response(reply, out);
     } else {
         out->status = HTTP_STATUS_NO_CONTENT;
+        if (form & (KV_SET | KV_HASH))
+            buffer_add_format(headers, "Quorate-Existed: %s\r\n",
+                              reply->kv.replaced ? "true" : "false");
     }
     if (out->status == HTTP_STATUS_SERVICE_UNAVAILABLE || reply->err == ERR_OVERLOADED)
         buffer_add_format(headers, "Retry-After: 1\r\n");
@@ -777,9 +900,12 @@ void kv_response(const struct reply *reply, unsigned form, struct buffer *header
 
     if (form & KV_TYPED && reply->method != METHOD_BUCKET_SHOW)
         typed_text_reply(&shown, &arena);
+    if (reply->method == METHOD_GROUP && !reply->err)
+        typed_text_page(&shown, form & KV_SET ? GROUP_SET : GROUP_HASH, form & KV_FIRST_PAGE,
+                        &arena);
     if (form & KV_COLLAPSE)
         siblings_collapse(&shown.kv);
-    reply_response(&shown, form & KV_JSON, headers, body, out);
+    reply_response(&shown, form, headers, body, out);
     if (form & KV_NO_MATCH && out->status == HTTP_STATUS_OK)
         *out = (struct http_response){
             .status = HTTP_STATUS_PRECONDITION_FAILED,

@@ -3,6 +3,8 @@
 //
 //     /kv/BUCKET/KEY          GET, PUT and DELETE; in a typed bucket, POST adds to a counter
 //     /counters/BUCKET/KEY    the same as /kv/$redis.BUCKET/KEY
+//     /sets/BUCKET/KEY        with ?member=, GET, PUT and DELETE; without it, GET returns a page
+//     /hashes/BUCKET/KEY      the same with ?field=; POST adds to a field
 //     /keys/BUCKET            GET lists keys (listing.h)
 //     /buckets/BUCKET         GET shows whether the bucket keeps siblings
 //
@@ -18,12 +20,15 @@
 
 // What the response depends on, beside the reply.
 enum {
-    KV_JSON = 1,         // a GET is to be answered in JSON whatever there is
-    KV_TYPED = 2,        // the bucket is one of types
-    KV_COLLAPSE = 4,     // siblings count as one value if they are all equal
-    KV_TAGS = 8,         // the caller must compare the entity tags of If-Match and If-None-Match
-    KV_NO_MATCH = 16,    // it has found that the If-Match of a GET is false
-    KV_NOT_MODIFIED = 32 // the same for If-None-Match
+    KV_JSON = 1,          // a GET is to be answered in JSON whatever there is
+    KV_TYPED = 2,         // the bucket is one of types
+    KV_COLLAPSE = 4,      // siblings count as one value if they are all equal
+    KV_TAGS = 8,          // the caller must compare the entity tags of If-Match and If-None-Match
+    KV_NO_MATCH = 16,     // it has found that the If-Match of a GET is false
+    KV_NOT_MODIFIED = 32, // the same for If-None-Match
+    KV_SET = 64,
+    KV_HASH = 128,
+    KV_FIRST_PAGE = 256 // of a set or hash
 };
 
 // Whether the path is one of the above.

@@ -83,39 +83,10 @@ bool types_show_values(const struct quorate_item *record, struct arena *arena,
     return true;
 }
 
-// 1: the item is of the kind, and has a value; its key is the field's name then.
-static uint32_t item_show(struct scan_item *item, uint8_t kind, struct arena *arena)
-{
-    struct version *shown = arena_new(arena, sizeof *shown);
-    struct slice group, rest;
-
-    if (group_decode(item->key, &group, &rest) || rest.size == 0 || rest.data[0] != kind)
-        return 0;
-    item->key = slice_of(rest.data + 1, rest.size - 1);
-    item->version_count = typed_text_of(item->versions, item->version_count, arena, shown);
-    item->versions = shown;
-    return item->version_count;
-}
-
-static void items_show(const struct request *request, struct arena *arena, struct reply *reply)
-{
-    uint8_t kind = request->key.data[request->key.size - 1];
-    uint32_t count = 0;
-
-    for (uint32_t i = 0; i < reply->scan.item_count; i++) {
-        reply->scan.items[count] = reply->scan.items[i];
-        count += item_show(&reply->scan.items[count], kind, arena);
-    }
-    if (count == 0 && reply->scan.item_count > 0 && request->list.after.size == 0) {
-        reply->err = ERR_KIND;
-        reply->text = slice_of_text(err_text(ERR_KIND));
-    }
-    reply->scan.item_count = count;
-}
-
 void types_show_reply(const struct request *request, struct arena *arena, struct reply *reply)
 {
     typed_text_reply(reply, arena);
     if (reply->method == METHOD_GROUP && !reply->err)
-        items_show(request, arena, reply);
+        typed_text_page(reply, request->key.data[request->key.size - 1], !request->list.after.size,
+                        arena);
 }
