@@ -17,6 +17,7 @@ from quorate._dial import stagger
 from quorate._directory import Directory
 from quorate._errors import LASTING, OF_NODE, Error, judge
 from quorate._link import Link, Member, Node, Outcome, Way
+from quorate._log import log
 from quorate._msgpack import pack
 from quorate._order import Key, Lines
 from quorate._topology import Topology
@@ -73,6 +74,7 @@ class Ask:
         self.surveys_left = SURVEYS_MAX
         self.number = 0  # later requests have higher numbers
         self.hedges = 0
+        self.previous: tuple[Node, str | None] | None = None  # the last attempt, and its error
         # of the present attempt
         self.link: Link
         self.heard = 0.0  # when the node had last said something
@@ -94,6 +96,17 @@ class Ask:
     def skip_reply(self) -> None:
         if not self.future.done():
             self.future.set_result(CHECK_SKIPPED)
+
+    def log_attempt(self, node: Node) -> None:
+        """Reports why there is another attempt."""
+        assert self.previous
+        last, error = self.previous
+        if error == ELSEWHERE:
+            log.debug("%s: hedging at %s, because %s is slow",
+                      self.method, node.address, last.address)
+        else:
+            log.debug("%s: retrying at %s after %s from %s", self.method, node.address,
+                      error.partition(" ")[0] if error else "too few owners", last.address)
 
     def is_relayed(self) -> bool:
         return self.member not in ("", self.link.node_id)
@@ -639,6 +652,8 @@ class Cluster:
         loop = asyncio.get_running_loop()
         now = loop.time()
         assert node.link
+        if ask.previous:
+            ask.log_attempt(node)
         ask.link = link = node.link
         number, ask.future = link.ask(ask.body(now))
         ask.heard = link.heard
@@ -651,6 +666,7 @@ class Cluster:
                 link.abandon(number, until or ask.deadline + GRACE)
             else:
                 link.forget(number)
+        ask.previous = node, outcome[0]
         if outcome[2] is None and ask.method != "topology":  # Discovery bypasses the queue.
             self.answered_at = loop.time()
         if ask.is_read and outcome[2] is None and ask.owners != "check":

@@ -11,6 +11,7 @@ from typing import Any, NamedTuple, Union
 
 from quorate._dial import Addresses, connect, resolve
 from quorate._errors import Error
+from quorate._log import log
 from quorate._msgpack import Short, pack, unpack
 from quorate._words import Folder, Login, bytes_of
 
@@ -190,6 +191,7 @@ class Link(asyncio.Protocol):
         if self.node.link is self:
             self.node.link = None
             self.node.way.losses += 1
+            log.debug("disconnected from %s: %s", self.node.address, code)
             if self.waiting:
                 self.node.fail(self.loop.time())
         held = set(self.held)
@@ -398,12 +400,14 @@ class Node:
                 self.id = link.node_id = hello.get("id", "")
                 link.warm_at = loop.time() + WARM_UP if hello.get("starting") else 0
                 self.link, self.failures = link, 0
+                log.debug("connected to %s", self.address)
         except OSError as failure:
             text = words_of(failure, self.way.tls_advice)
             self.why = ("CONNECT", f"cannot connect to {self.address}: {text}")
         finally:
             self.opening = None
             if not self.link:
+                log.debug("cannot connect to %s: %s", self.address, self.why[0])
                 self.fail(loop.time())
                 if link.transport:
                     link.transport.abort()

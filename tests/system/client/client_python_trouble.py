@@ -146,6 +146,20 @@ class Trouble(unittest.TestCase):
                 while not fakes[0].asked:
                     self.assertEqual(client.put("a", "1").acks, 2)
 
+    def test_retries_and_hedges_are_logged(self) -> None:
+        for handler, wanted in ((refuse("DAMAGED"), "get: retrying at {1} after DAMAGED from {0}"),
+                                (say_nothing, "get: hedging at {1}, because {0} is slow")):
+            fakes = self.nodes(handler, serve)
+            with self.assertLogs("quorate", "DEBUG") as logs:
+                client = self.client(fakes, timeout=4)
+                while not fakes[0].asked:
+                    client.get("private")
+            self.assertEqual({record.levelname for record in logs.records}, {"DEBUG"})
+            text = "\n".join(logs.output)
+            self.assertIn(wanted.format(*(fake.address for fake in fakes)), text)
+            self.assertIn(f"connected to {fakes[1].address}", text)
+            self.assertNotRegex(text, "private|it says")
+
     def test_refusal_of_all_nodes_is_told(self) -> None:
         fakes = self.nodes(*[refuse("DISK_FULL")] * 3)
         self.fails("DISK_FULL", lambda: self.client(fakes).put("a", "1"))
