@@ -23,7 +23,7 @@ maintainer=$(sed -n 's/^Maintainer: //p' "$place/debian/control")
 cat >"$place/debian/changelog" <<END
 quorate ($version) unstable; urgency=medium
 
-  * Version $version.
+  * Version $version. See /usr/share/doc/quorate/CHANGELOG.md.
 
  -- $maintainer  $(date -uR -d "@$SOURCE_DATE_EPOCH")
 END

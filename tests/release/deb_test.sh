@@ -20,9 +20,10 @@ for package in "$folder"/quorate_1.2.3_*.deb "$folder"/libquorate-dev_1.2.3_*.de
 done
 for file in usr/bin/quorate-node usr/share/man/man1/quorate.1.gz usr/include/quorate.h \
     usr/share/bash-completion/completions/quorate usr/share/quorate/lessons/3-siblings.txt \
-    etc/quorate/node.conf; do
+    etc/quorate/node.conf usr/share/doc/quorate/docs/{guide/upgrade,internals/scenarios}.md; do
     [ -s "$root/$file" ] || fail "$file is in no package"
 done
+zcmp -s "$root/usr/share/doc/quorate/changelog.gz" CHANGELOG.md || fail 'the changelog is not the real one'
 find "$root" -name quorate-backup.timer | grep -q . || fail 'the backup timer is in no package'
 ldd "$root/usr/bin/quorate-node" | grep sodium && fail 'the node depends on libsodium'
 [ "$(dpkg-deb --info "$folder"/quorate_*.deb conffiles)" = /etc/quorate/node.conf ] ||
