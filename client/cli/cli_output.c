@@ -8,6 +8,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 enum { WRITE_SIZE = 64 << 10 };
@@ -196,7 +197,11 @@ void output_table(struct output *output, struct cell_table *table)
                               .colour = output->terminal && !output->no_colour,
                               .title = colour_codes[COLOUR_DIM]};
     struct buffer text = {0};
+    struct winsize window;
 
+    // A narrow terminal loses the columns that have a rank.
+    if (output->terminal && ioctl(STDOUT_FILENO, TIOCGWINSZ, &window) == 0 && window.ws_col)
+        look.columns = window.ws_col;
     sheet_write(&table->sheet, &look, &text);
     output_slice(output, buffer_slice(&text));
     buffer_done(&text);

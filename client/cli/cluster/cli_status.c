@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "client/cli/cli_command.h"
 #include "client/cli/cli_json.h"
+#include "client/cli/cli_reports.h"
 #include "client/cli/cli_rules.h"
 #include "client/cli/cluster/cli_links.h"
 #include "client/cli/cluster/cli_moves.h"
@@ -134,7 +135,42 @@ static void no_cluster_text(const struct cluster_report *report, struct output *
 
 // ---- the table ----------------------------------------------------------------------------------
 
-static void row_cells(const struct cluster_report *report, struct cell_table *table,
+// A pipe has fixed columns. A terminal adds RELEASE and FREE, and omits those that say nothing.
+struct columns {
+    bool region, zone, epoch, host;
+};
+
+static struct columns columns_of(const struct cluster_report *report, bool is_terminal)
+{
+    struct columns columns = {regions_are_shown(report), !is_terminal, !is_terminal, is_terminal};
+
+    for (uint32_t i = 0; i < report->count; i++) {
+        const struct cluster_member *member = &report->members[i];
+
+        columns.zone |= *member->view.member.zone != 0;
+        columns.epoch |= !member->err && member->status.epoch != report->topology->epoch;
+    }
+    return columns;
+}
+
+static void host_cells(struct cell_table *table, const struct status *status)
+{
+    struct buffer text = {0};
+    size_t size = 0;
+
+    if (status->disk_free_bytes)
+        text_add_bytes(&text, status->disk_free_bytes);
+    else
+        buffer_add_u8(&text, '-');
+    cell_take(table, &text);
+    while (size < status->build.size && status->build.data[size] != '+')
+        size++;
+    text_add_shown(&text, size ? slice_of(status->build.data, size) : slice_of_text("-"));
+    cell_take(table, &text);
+    buffer_done(&text);
+}
+
+static void row_cells(struct columns columns, struct cell_table *table,
                       const struct cluster_member *row, uint32_t processes)
 {
     const char *trouble = row->trouble;
@@ -147,21 +183,24 @@ static void row_cells(const struct cluster_report *report, struct cell_table *ta
     cell_add(table, COLOUR_BOLD, "%s", row->view.member.name);
     cell_add(table, state == MEMBER_ALIVE ? COLOUR_GREEN : COLOUR_RED, "%s",
              state == MEMBER_LEFT ? "stopped" : member_state_name(state));
-    if (regions_are_shown(report))
+    if (columns.region)
         cell_add(table, COLOUR_PLAIN, "%s",
                  *row->view.member.region ? row->view.member.region : "-");
-    cell_add(table, COLOUR_PLAIN, "%s", *row->view.member.zone ? row->view.member.zone : "-");
+    if (columns.zone)
+        cell_add(table, COLOUR_PLAIN, "%s", *row->view.member.zone ? row->view.member.zone : "-");
     cell_add(table, COLOUR_PLAIN, "%s", row->view.member.client_address);
     cell_add(table, COLOUR_PLAIN, "%u", row->view.shards);
     if (row->err) {
         cell_add(table, COLOUR_PLAIN, "-");
         cell_add(table, COLOUR_PLAIN, "-");
-        cell_add(table, COLOUR_PLAIN, "%" PRIu64, row->view.epoch);
     } else {
         cell_add(table, COLOUR_PLAIN, "%" PRIu64, row->status.keys);
         cell_add(table, COLOUR_PLAIN, "%s", (const char *)bytes.data);
-        cell_add(table, COLOUR_PLAIN, "%" PRIu64, row->status.epoch);
     }
+    if (columns.host)
+        host_cells(table, &row->status);
+    if (columns.epoch)
+        cell_add(table, COLOUR_PLAIN, "%" PRIu64, row->err ? row->view.epoch : row->status.epoch);
     if (!*trouble && processes > 1 && row->is_expected)
         cell_add(table, COLOUR_DIM, "%" PRIu32 " processes", processes);
     else if (!*trouble)
@@ -176,20 +215,33 @@ static void row_cells(const struct cluster_report *report, struct cell_table *ta
 
 static void table_text(const struct cluster_report *report, struct output *output)
 {
-    static const char *const headings[] = {"NODE",   "STATE", "REGION", "ZONE",  "ADDRESS",
-                                           "SHARDS", "KEYS",  "BYTES",  "EPOCH", ""};
+    struct columns columns = columns_of(report, output->terminal);
+    const char *headings[] = {"NODE",
+                              "STATE",
+                              columns.region ? "REGION" : NULL,
+                              columns.zone ? "ZONE" : NULL,
+                              "ADDRESS",
+                              "SHARDS",
+                              "KEYS",
+                              "BYTES",
+                              columns.host ? "FREE" : NULL,
+                              columns.host ? "RELEASE" : NULL,
+                              columns.epoch ? "EPOCH" : NULL,
+                              ""};
     struct cell_table table = {0};
 
     for (size_t i = 0; i < sizeof headings / sizeof *headings; i++) {
-        if (strcmp(headings[i], "REGION") != 0 || regions_are_shown(report))
+        if (headings[i])
             cell_heading(&table, headings[i]);
+        if (headings[i] && strcmp(headings[i], "BYTES") == 0)
+            table.sheet.columns[table.sheet.column_count - 1].rank = 1;
     }
     for (uint32_t i = 0; i < report->count; i++) {
         struct cluster_member node;
         uint32_t processes = nodes_merge_row(report, report->sorted[i], &node);
 
         if (processes)
-            row_cells(report, &table, &node, processes);
+            row_cells(columns, &table, &node, processes);
     }
     output_table(output, &table);
 }

@@ -5,7 +5,7 @@
 #include "client/cli/cli_command.h"
 #include "client/cli/cli_json.h"
 #include "client/cli/cli_rules.h"
-#include "node/data/key.h"
+#include "node/data/group.h"
 
 #include <inttypes.h>
 
@@ -56,7 +56,8 @@ static void bucket_text(struct output *output, const char *name,
         output_shown(output, slice_of_text(name));
         output_format(output, "\n");
     }
-    output_format(output, "conflict  %s\n", bucket->lww ? "lww" : "siblings");
+    if (!output->terminal || !name || !bucket_is_typed(slice_of_text(name)))
+        output_format(output, "conflict  %s\n", bucket->lww ? "lww" : "siblings");
     output_format(output, "r         %s\n", rules_level(text, bucket->r, "default (quorum)"));
     output_format(output, "w         %s\n", rules_level(text, bucket->w, "default (quorum)"));
     output_format(output, "pr        %s\n", rules_level(text, bucket->pr, "default (0)"));
@@ -68,6 +69,12 @@ static void bucket_text(struct output *output, const char *name,
     output_format(output, "strict    %s\n", bucket->strict ? "yes (owners only)" : "no");
     quota_text(output, &result->quota);
     source_text(output, name, result->source);
+    if (output->terminal && bucket->ttl_ms && (!name || bucket_is_redis(slice_of_text(name))))
+        output_format(
+            output,
+            "note      In a typed bucket, a hash, set or sorted set expires as a whole, one\n"
+            "          TTL after its first write; later fields and members do not extend it.\n"
+            "          A counter that an integer increment creates gets no TTL.\n");
 }
 
 // 0, or the exit code for a command line that names no bucket, or one and --default.

@@ -5,6 +5,8 @@
 #include "base/text.h"
 #include "client/cli/cli_command.h"
 #include "client/cli/cli_json.h"
+#include "client/cli/cli_reports.h"
+#include "client/cli/cli_rules.h"
 #include "client/lib/api.h"
 #include "client/lib/keys.h"
 #include "node/data/key.h"
@@ -20,7 +22,7 @@ enum { OVERLOAD_WAIT_MS = 10000 };               // for one request of a drop
 
 static struct bucket_options {
     uint32_t wait_ms;
-    bool yes;
+    bool yes, properties;
 } options;
 
 #define AT(field) OPTION_AT(struct bucket_options, field)
@@ -28,6 +30,8 @@ static struct bucket_options {
 static const struct option_row list_rows[] = {
     {"wait", "TIME", "How long to wait for a complete count before showing estimates", option_ms,
      AT(wait_ms), "2s", 0, 86400000, .repeat = OPTION_LAST},
+    {"properties", NULL, "Show each bucket's properties, and include empty buckets that have some",
+     option_on, AT(properties), .letter = 'l', .later = 9},
     {0},
 };
 
@@ -77,7 +81,8 @@ static uint64_t keys_of(const struct bucket_size *size)
     return bucket_is_redis(size->bucket) ? size->groups : size->keys;
 }
 
-static void size_json(struct output *output, const struct bucket_size *size, bool is_estimate)
+static void size_json(struct output *output, const struct bucket_size *size, bool is_estimate,
+                      const struct quorate_result *rules)
 {
     struct buffer json = {0};
 
@@ -86,6 +91,10 @@ static void size_json(struct output *output, const struct bucket_size *size, boo
     json_number(&json, "keys", keys_of(size));
     json_number(&json, "bytes", size->bytes);
     json_bool(&json, "approximate", is_estimate);
+    if (rules) {
+        rules_add_json(&json, &(struct bucket_rules){*rules->bucket, rules->quota});
+        json_text(&json, "source", rules->source);
+    }
     output_object(output, &json);
 }
 
@@ -103,55 +112,147 @@ static void size_cells(struct cell_table *table, const struct bucket_size *size,
     buffer_done(&bytes);
 }
 
-static void sizes_show(struct cli *cli, struct cell_table *table, const struct reply *page)
+static void rules_cells(struct cell_table *table, const struct quorate_result *rules,
+                        bool has_conflict)
 {
-    for (uint32_t i = 0; i < page->sizes.count; i++) {
-        const struct bucket_size *size = &page->sizes.items[i];
+    const struct quorate_bucket *bucket = rules->bucket;
+    const int levels[] = {bucket->r, bucket->w, bucket->pr, bucket->pw};
+    struct buffer text = {0};
+    char level[16];
 
-        if (size->bucket.data[0] == BUCKET_SYSTEM_PREFIX && !bucket_is_typed(size->bucket))
-            continue;
-        if (cli->format == FORMAT_JSON)
-            size_json(&cli->output, size, page->sizes.is_estimate);
+    cell_add(table, COLOUR_PLAIN, "%s", !has_conflict ? "-" : bucket->lww ? "lww" : "siblings");
+    for (size_t i = 0; i < sizeof levels / sizeof *levels; i++)
+        cell_add(table, COLOUR_PLAIN, "%s", rules_level(level, levels[i], "-"));
+    cell_add(table, COLOUR_PLAIN, "%s", bucket->strict ? "yes" : "no");
+    if (bucket->ttl_ms)
+        option_add_value(&(struct option_row){.read = option_ms}, bucket->ttl_ms, &text);
+    buffer_add_format(&text, "%s", text.size ? "" : "-");
+    cell_take(table, &text);
+    if (rules->quota.max_bytes)
+        option_add_value(&(struct option_row){.read = option_size}, rules->quota.max_bytes, &text);
+    if (rules->quota.max_rate)
+        buffer_add_format(&text, "%s%" PRIu64 "/s", text.size ? "," : "", rules->quota.max_rate);
+    buffer_add_format(&text, "%s", text.size ? "" : "-");
+    cell_take(table, &text);
+    buffer_done(&text);
+}
+
+// Merges two sorted sequences: the buckets with keys and, for --properties, those with properties.
+struct list {
+    struct cli *cli;
+    struct quorate_client *client;
+    struct cell_table table;
+    struct quorate_result *names; // a page of the buckets that may have properties, or NULL
+    size_t next;                  // in that page
+    bool is_estimate;
+    int code;
+};
+
+static void row_show(struct list *list, const struct bucket_size *size, bool is_counted)
+{
+    struct quorate_bytes name = bytes_of_slice(size->bucket);
+    struct output *output = &list->cli->output;
+    struct quorate_result *rules = NULL;
+
+    if (list->code || bucket_class_of(size->bucket)->is_reserved ||
+        slice_is(size->bucket, RULES_RESTORE_MARK))
+        return;
+    if (options.properties)
+        list->code = rules_show(list->client, name, &rules);
+    if (!list->code && (is_counted || rules_are_set(name, rules))) {
+        if (list->cli->format == FORMAT_JSON)
+            size_json(output, size, list->is_estimate, rules);
         else
-            size_cells(table, size, page->sizes.is_estimate);
+            size_cells(&list->table, size, list->is_estimate);
+        if (rules && list->cli->format != FORMAT_JSON)
+            rules_cells(&list->table, rules, !output->terminal || !bucket_is_typed(size->bucket));
+    }
+    quorate_result_free(rules);
+}
+
+static void names_fetch(struct list *list)
+{
+    const struct cli *cli = list->cli;
+    struct quorate_keys_options wanted = {
+        .prefix = quorate_text(cli->argument_count ? cli->arguments[0] : ""),
+        .timeout_ms = cli->timeout_ms};
+    struct quorate_result *last = list->names;
+
+    if (last)
+        wanted.after = last->listing->after;
+    if (keys_list(list->client, quorate_text(BUCKET_PROPERTIES), &wanted, &list->names)) {
+        if (list->names->err == ERR_INVALID)
+            list->names->message = "bucket list --properties needs release 0.9 on every node; "
+                                   "bucket show works with older ones";
+        list->code = complain_result(list->names);
+    }
+    list->next = 0;
+    quorate_result_free(last);
+}
+
+// Shows the empty buckets before `end`, or all that remain if it is NULL.
+static void empty_show(struct list *list, const struct slice *end)
+{
+    while (options.properties && !list->code) {
+        const struct quorate_listing *page = list->names ? list->names->listing : NULL;
+        struct bucket_size size = {0};
+        int order;
+
+        if (!page || (list->next == page->key_count && page->more)) {
+            names_fetch(list);
+            continue;
+        }
+        if (list->next == page->key_count)
+            return;
+        size.bucket = slice_of_bytes(page->keys[list->next].key);
+        order = end ? slice_compare(size.bucket, *end) : -1;
+        list->next += order <= 0;
+        if (order >= 0)
+            return;
+        row_show(list, &size, false);
     }
 }
 
 int command_bucket_list(struct cli *cli)
 {
-    struct quorate_client *client = cli_open(cli);
+    static const char *const headings[] = {"BUCKET", "KEYS", "SIZE",   "CONFLICT", "R",    "W",
+                                           "PR",     "PW",   "STRICT", "TTL",      "QUOTA"};
+    struct list list = {.cli = cli, .client = cli_open(cli)};
     struct quorate_result *page = NULL, *last = NULL;
-    struct cell_table table = {0};
     struct slice behind = {0};
-    bool more = true, is_estimate = false;
-    int code = 0;
+    bool more = true, has_estimates = false;
 
-    for (size_t i = 0; i < 3 && cli->format != FORMAT_JSON; i++)
-        cell_heading(&table, (const char *[]){"BUCKET", "KEYS", "SIZE"}[i]);
-    while (more && sizes_ask(cli, client, behind, &page) == 0) {
+    for (size_t i = 0; i < (options.properties ? sizeof headings / sizeof *headings : 3); i++)
+        cell_heading(&list.table, headings[i]);
+    while (more && sizes_ask(cli, list.client, behind, &page) == 0) {
         const struct reply *reply = reply_of(page);
 
-        sizes_show(cli, &table, reply);
-        is_estimate |= reply->sizes.is_estimate;
-        more = reply->more && reply->sizes.count;
-        if (more)
-            behind = reply->sizes.items[reply->sizes.count - 1].bucket;
+        has_estimates |= list.is_estimate = reply->sizes.is_estimate;
+        for (uint32_t i = 0; i < reply->sizes.count; i++) {
+            behind = reply->sizes.items[i].bucket;
+            empty_show(&list, &behind);
+            row_show(&list, &reply->sizes.items[i], true);
+        }
+        more = reply->more && reply->sizes.count && !list.code;
         quorate_result_free(last);
         last = page;
     }
     if (more) {
-        code = complain_result(page);
+        list.code = complain_result(page);
         quorate_result_free(page);
-        arena_done(&table.arena);
-    } else if (cli->format != FORMAT_JSON) {
-        output_table(&cli->output, &table);
     }
-    if (!code && is_estimate)
+    empty_show(&list, NULL);
+    if (!list.code && cli->format != FORMAT_JSON)
+        output_table(&cli->output, &list.table);
+    else
+        arena_done(&list.table.arena);
+    if (!list.code && has_estimates)
         complain("bucket list: these are estimates, and small buckets may be missing: a node is "
                  "down, has corrupt records or is still counting (see --wait)");
+    quorate_result_free(list.names);
     quorate_result_free(last);
-    quorate_close(client);
-    return code;
+    quorate_close(list.client);
+    return list.code;
 }
 
 // ---- drop ---------------------------------------------------------------------------------------
