@@ -331,7 +331,7 @@ LINK     := $(COMPILER) $(SANITIZE_$(CFG)) -pthread $(LDFLAGS_$(CFG)) $(CFLAGS) 
 # after `make` compiles nothing. It needs gcc.
 ifneq ($(and $(GCC),$(filter release plant,$(CFG))),)
 link = $(LINK) $(if $(and $(LTO),$(filter %/quorate-node,$1)),-O2 -flto=auto,-fno-lto)
-$(foreach f,tests sim client/cli client/bench client/demo,$(B)/obj/$f/%.o): private FLAGS += -fno-lto
+$(foreach f,tests sim client/cli client/bench client/shell client/demo,$(B)/obj/$f/%.o): private FLAGS += -fno-lto
 else
 link = $(LINK)
 endif

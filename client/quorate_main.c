@@ -12,6 +12,8 @@
 #include "client/cli/security/cli_secrets.h"
 #include "client/cli/security/cli_user.h"
 #include "client/demo/demo.h"
+#include "client/lib/turn.h"
+#include "client/shell/shell.h"
 #include "net/secret.h"
 
 #include <errno.h>
@@ -221,6 +223,12 @@ static const struct command commands[] = {
      OPTIONS_SHOW, 0, 0, command_compact, NULL, .examples = "quorate compact -e 127.0.0.1:7400"},
     {"ping", "", "Check that the endpoints respond", OPTIONS_SHOW, 0, 0, command_ping, NULL,
      .examples = "quorate ping -e 127.0.0.1:7400"},
+    {"members", "",
+     "Ask every node what it knows through gossip, and name any fault\v"
+     "Runs quorate-members at the gossip address of an endpoint, and has its output and exit "
+     "codes.",
+     OPTIONS_MEMBERS, 0, 0, command_members, &members_table, .examples = "quorate members --all",
+     .common = "watch all diff wait"},
     {"top", "",
      "Show the busiest keys, shards, buckets and clients\v"
      "Covers the last 10 to 20 seconds on all members, and says what would help. On a terminal it "
@@ -287,6 +295,12 @@ static const struct command commands[] = {
      OPTIONS_CERT, 1, INT_MAX, command_cert, &cert_table,
      .examples = "quorate cert init\n"
                  "quorate cert node n1 10.0.0.1"},
+    {"shell", "",
+     "Run commands at a prompt\v"
+     "The shell asks for a password once, completes with Tab, and remembers causal contexts for "
+     "--context last. \\set chooses the quorums, bucket or node for what follows: see \\help. "
+     "Input from a pipe runs as a script, which stops at the first error.",
+     OPTIONS_SHELL, 0, 0, command_shell, NULL, .examples = "quorate shell -e 127.0.0.1:7400"},
     {"bench", "WORKLOAD",
      "Measure throughput and latency\v"
      "WORKLOAD is a YCSB workload (a, b, c, d or f), read, write, or mixed=PERCENT of reads. "
@@ -300,9 +314,10 @@ static const struct command commands[] = {
      "The prompt accepts quorate commands, and commands that kill nodes and partition the network: "
      "\\help lists them. Input from a pipe runs as a script, which stops at the first error.",
      OPTIONS_DEMO, 0, 0, command_demo, &demo_table, .examples = "quorate demo --nodes 3"},
+    {0},
 };
 
-enum { COMMANDS = sizeof commands / sizeof commands[0] };
+enum { COMMANDS = sizeof commands / sizeof commands[0] - 1 };
 
 // Commands of two words, by the first: what they are about.
 static const struct group {
@@ -356,10 +371,10 @@ static const struct family {
     {{"keys", "watch"}, "List the keys of a bucket; follow their changes"},
     {{"counter", "set", "hash"}, "Replicated counters, sets and hashes"},
     {{"verify", "compact", "ping"}, "Compare replicas; reclaim disk space; test endpoints"},
-    {{"top", "slow"}, "Find hot keys and slow requests"},
+    {{"members", "top", "slow"}, "Find network faults, hot keys and slow requests"},
     {{"user", "access"}, "Users and permissions"},
     {{"secrets", "cert"}, "Create the keys and certificates of a cluster"},
-    {{"bench", "demo"}, "Measure performance; try out a local cluster"}};
+    {{"shell", "bench", "demo"}, "Open a prompt; measure speed; try a local cluster"}};
 enum { FAMILIES = sizeof families / sizeof *families, FAMILY = 3 };
 
 static const struct family *family_of(const struct command *command)
@@ -434,34 +449,10 @@ static bool group_usage(const char *name, FILE *to)
     return true;
 }
 
-// How many words of the command line the command's name takes, when it is this one.
-static int words_matched(const struct command *command, int argc, char **argv)
-{
-    const char *space = strchr(command->name, ' ');
-    size_t size = space ? (size_t)(space - command->name) : strlen(command->name);
-
-    if (argc < 1 || strlen(argv[0]) != size || strncmp(argv[0], command->name, size) != 0)
-        return 0;
-    if (!space)
-        return 1;
-    return argc > 1 && strcmp(argv[1], space + 1) == 0 ? 2 : 0;
-}
-
-static const struct command *command_find(int argc, char **argv, int *out_words)
-{
-    for (int i = 0; i < COMMANDS; i++) {
-        *out_words = words_matched(&commands[i], argc, argv);
-        if (*out_words)
-            return &commands[i];
-    }
-    return NULL;
-}
-
 // Appends the commands that a user of another store, or one who omits the group, may mean.
 static void suggestions_add(const char *word, struct buffer *out)
 {
-    static const char *const others[][2] = {{"members", "cluster status"},
-                                            {"member", "cluster status"},
+    static const char *const others[][2] = {{"member", "members"},
                                             {"nodes", "cluster status"},
                                             {"health", "cluster status"},
                                             {"info", "cluster status"},
@@ -541,7 +532,8 @@ static void options_behind(char **argv, int leading, int words)
 
 static int run(const struct command *command, int argc, char **argv)
 {
-    struct cli cli = {0};
+    struct cli cli = {.commands = commands};
+    uint64_t started_us = turn_now_us();
     int code;
     int written;
 
@@ -549,6 +541,9 @@ static int run(const struct command *command, int argc, char **argv)
     cli_read(&cli, command, argc, argv);
     code = command->run(&cli);
     written = output_done(&cli.output);
+    if (cli.is_timed)
+        (void)fprintf(stderr, "time     %.1f ms, including the connection\n",
+                      (double)(turn_now_us() - started_us) / 1000);
     buffer_done(&cli.endpoints);
     buffer_done(&cli.context);
     secret_forget(&cli.password);
@@ -598,7 +593,7 @@ int main(int argc, char **argv)
         return 0;
     }
     leading = options_leading(argc - 1, argv + 1);
-    command = command_find(argc - 1 - leading, argv + 1 + leading, &words);
+    command = command_find(commands, argc - 1 - leading, argv + 1 + leading, &words);
     if (!command)
         command_unknown(argc - 1 - leading, argv + 1 + leading);
     options_behind(argv + 1, leading, words);

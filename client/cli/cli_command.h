@@ -24,11 +24,13 @@ int command_cluster_plan(struct cli *cli);
 int command_cluster_status(struct cli *cli);
 int command_verify(struct cli *cli);
 int command_compact(struct cli *cli);
+int command_members(struct cli *cli);
 int command_ping(struct cli *cli);
 
 extern const struct option_table watch_table, keys_table, load_table, dump_table, verify_table;
 extern const struct option_table bucket_list_table, bucket_drop_table, cluster_init_table;
 extern const struct option_table cluster_plan_table, cluster_can_stop_table, cluster_status_table;
+extern const struct option_table members_table;
 
 // ---- cli_types.c ----
 

@@ -2,8 +2,10 @@
 #include "client/cli/cli_options.h"
 
 #include "base/err.h"
+#include "base/option_help.h"
 #include "base/text.h"
 #include "client/cli/cli_password.h"
+#include "client/cli/cli_session.h"
 #include "client/lib/api.h"
 #include "client/quorate_access.h"
 #include "client/quorate_changes.h"
@@ -114,6 +116,10 @@ static int read_token(const struct option_row *row, void *into, const char *text
 
     (void)row;
     cli->context.size = 0;
+    cli->wants_last_context = strcmp(text, "last") == 0;
+    if (cli->wants_last_context)
+        return cli->session ? 0
+                            : option_refuse(why, "only quorate shell remembers causal contexts");
     if (text_read_base64(slice_of_text(text), &cli->context) || cli->context.size == 0)
         return option_refuse(why,
                              "not a valid causal context: use the one that get prints for the key");
@@ -204,7 +210,8 @@ static const struct option_row rows[] = {
     {"bucket", "NAME", "Typed bucket, named $redis.NAME ($redis.0)", option_text, AT(bucket),
      .letter = 'b', .commands = OPTIONS_FIELDS | OPTIONS_FIELD_WRITE, .repeat = OPTION_WARN},
     {"context", "TOKEN",
-     "Causal context from a get; the write replaces the values that get returned",
+     "Causal context from a get; the write replaces the values that get returned. In the shell, "
+     "last stands for the remembered context",
      .read = read_token, .mark = CLI_SET_CONTEXT, .commands = OPTIONS_WRITE, .repeat = OPTION_WARN},
     {"if-absent", NULL, "Write only if the key has no value", .read = read_nothing,
      .mark = CLI_IF_ABSENT, .commands = OPTIONS_VALUE, .later = true},
@@ -261,7 +268,7 @@ static const struct option_row rows[] = {
            "tsv or csv: force the input format; json: print the summary as JSON"),
     FORMAT(OPTIONS_BENCH, measured, "text, json or csv"),
     {"timeout", "TIME", "Timeout for each request (2s; 6s with --user)", option_ms, AT(timeout_ms),
-     NULL, 1, TIMEOUT_MS_MAX, .commands = ASKS, .repeat = OPTION_LAST},
+     NULL, 1, TIMEOUT_MS_MAX, .commands = ASKS & ~OPTIONS_MEMBERS, .repeat = OPTION_LAST},
     {"secrets", "DIR", "Connect with the admin directory of quorate secrets (QUORATE_SECRETS)",
      option_text, AT(secrets), .commands = ASKS, .later = 6, .repeat = OPTION_LAST},
     {"tls", NULL, "Use TLS (QUORATE_TLS=yes; implied by the next three)", option_on, AT(tls),
@@ -275,7 +282,8 @@ static const struct option_row rows[] = {
     {"region", "NAME", "label: the node's region", read_region, AT(region),
      .commands = OPTIONS_PLAN, .later = 3, .repeat = OPTION_LAST},
     {"region", "NAME", "Send requests for keys only to nodes of this region (QUORATE_REGION)",
-     read_region, AT(region), .commands = ASKS & ~OPTIONS_PLAN, .later = 3, .repeat = OPTION_LAST},
+     read_region, AT(region), .commands = ASKS & ~(OPTIONS_PLAN | OPTIONS_MEMBERS), .later = 3,
+     .repeat = OPTION_LAST},
     {"user", "NAME", "Log in as this user (QUORATE_USER)", option_text, AT(user), .commands = ASKS,
      .later = true, .repeat = OPTION_LAST},
     {"password-file", "FILE",
@@ -287,6 +295,40 @@ static const struct option_row rows[] = {
 };
 
 // ---- a command line -----------------------------------------------------------------------------
+
+// How many words of the command line the command's name takes, when it is this one.
+static int words_matched(const struct command *command, int argc, char *const *argv)
+{
+    const char *space = strchr(command->name, ' ');
+    size_t size = space ? (size_t)(space - command->name) : strlen(command->name);
+
+    if (argc < 1 || strlen(argv[0]) != size || strncmp(argv[0], command->name, size) != 0)
+        return 0;
+    if (!space)
+        return 1;
+    return argc > 1 && strcmp(argv[1], space + 1) == 0 ? 2 : 0;
+}
+
+const struct command *command_find(const struct command *commands, int argc, char *const *argv,
+                                   int *out_words)
+{
+    for (int i = 0; commands[i].name; i++) {
+        *out_words = words_matched(&commands[i], argc, argv);
+        if (*out_words)
+            return &commands[i];
+    }
+    return NULL;
+}
+
+const struct option_row *command_option(const struct command *command, int index)
+{
+    struct option_line line = {.tables = {{rows, .commands = command->options}}};
+    const struct option_table *table;
+
+    if (command->more)
+        line.tables[1] = *command->more;
+    return option_row_at(&line, index, &table);
+}
 
 static void finish_file(const char **file, const char *name)
 {
@@ -370,6 +412,18 @@ static void check_conditions(const struct cli *cli, const struct command *comman
     exit(EXIT_USAGE);
 }
 
+static void context_recall(struct cli *cli, const struct command *command)
+{
+    struct quorate_key key = quorate_key(cli->bucket ? cli->bucket : "default", cli->arguments[0]);
+
+    if (!session_recall(cli->session, key, &cli->context)) {
+        complain("%s: no context is remembered, so get the key first; nothing was written",
+                 command->name);
+        exit(EXIT_USAGE);
+    }
+    cli->put.context = quorate_bytes(cli->context.data, cli->context.size);
+}
+
 // Takes a negative number out of the arguments: it would be read as options.
 static int amount_take(struct cli *cli, int argc, char **argv)
 {
@@ -408,6 +462,9 @@ void cli_read(struct cli *cli, const struct command *command, int argc, char **a
                    "Display: no-color",
                    command->common ? command->common : "*");
     option_defaults(rows, cli);
+    cli->session = session_inherit();
+    if (cli->session && command->options & cli->session->text_commands)
+        cli->format = FORMAT_TEXT;
     if (command->options & OPTIONS_AMOUNT)
         argc = amount_take(cli, argc, argv);
     if (command->more) {
@@ -431,6 +488,10 @@ void cli_read(struct cli *cli, const struct command *command, int argc, char **a
         exit(EXIT_USAGE);
     }
     check_conditions(cli, command);
+    if (cli->session)
+        session_apply(cli, command);
+    if (cli->wants_last_context)
+        context_recall(cli, command);
     finish(cli);
 }
 
@@ -456,6 +517,19 @@ uint32_t cli_transfer_timeout(uint32_t given_ms, size_t bytes, uint32_t timeouts
     if (given_ms || !more_ms)
         return given_ms;
     return BASE_MS + more_ms < TIMEOUT_MS_MAX ? (uint32_t)(BASE_MS + more_ms) : TIMEOUT_MS_MAX;
+}
+
+void program_path(const char *name, char out[4096])
+{
+    ssize_t size = readlink("/proc/self/exe", out, 4095);
+    char *slash;
+
+    out[size > 0 ? size : 0] = 0;
+    slash = strrchr(out, '/');
+    if (slash)
+        (void)snprintf(slash + 1, 4096 - (size_t)(slash + 1 - out), "%s", name);
+    if (!slash || access(out, X_OK))
+        (void)snprintf(out, 4096, "%s", name);
 }
 
 void cli_pause(uint32_t ms)
@@ -526,18 +600,30 @@ static bool stays_with_endpoints(const struct cli *cli)
 {
     const char *discover = getenv("QUORATE_DISCOVER");
 
+    if (cli->keeps_endpoints)
+        return true;
     if (cli->region || getenv("QUORATE_REGION"))
         return false; // the nodes of a region are known only from the topology
     return cli->latest || (discover && strcmp(discover, "no") == 0);
 }
 
-struct quorate_client *cli_open(struct cli *cli)
+// Without a loop, the client blocks.
+static struct quorate_client *client_make(struct cli *cli, struct uv_loop_s *loop,
+                                          uint32_t timeout_ms)
 {
-    struct quorate_client_options options = {.timeout_ms = timeout_of(cli),
+    struct quorate_client_options options = {.timeout_ms = timeout_ms,
+                                             .in_flight_max = loop ? 2 * WINDOW_MAX : 0,
                                              .no_routing = stays_with_endpoints(cli)};
+    struct buffer endpoints = {0};
     struct quorate_client *client;
-    int err = quorate_open((const char *)cli->endpoints.data, &options, &client);
+    int err;
 
+    for (size_t i = 0; cli->uses_spares && i < SESSION_SPARES && *cli->session->spares[i]; i++)
+        buffer_add_format(&endpoints, "%s,", cli->session->spares[i]);
+    buffer_add_slice(&endpoints, buffer_slice(&cli->endpoints));
+    err = loop ? quorate_attach(loop, (const char *)endpoints.data, &options, &client)
+               : quorate_open((const char *)endpoints.data, &options, &client);
+    buffer_done(&endpoints);
     if (err)
         open_failed(cli, err);
     client_pin(client, &cli->pinned);
@@ -548,20 +634,33 @@ struct quorate_client *cli_open(struct cli *cli)
     return client;
 }
 
+// A shell outlives its endpoints. Other members are only a last resort, because the addresses that
+// they advertise may be unreachable from here.
+static void endpoints_test(struct cli *cli)
+{
+    enum { TEST_MS = 1000 };
+    struct quorate_client *client = client_make(cli, NULL, TEST_MS);
+    struct quorate_result *result;
+
+    cli->may_use_spares = false;
+    if (quorate_topology(client, &result) == 0) {
+        session_set_spares(cli->session, result->topology);
+    } else if (result->err != ERR_DENIED && *cli->session->spares[1]) {
+        cli->uses_spares = true;
+        cli->pinned = cli->session->cluster;
+    }
+    quorate_result_free(result);
+    quorate_close(client);
+}
+
 struct quorate_client *cli_attach(struct cli *cli, struct uv_loop_s *loop)
 {
-    struct quorate_client_options options = {.timeout_ms = timeout_of(cli),
-                                             .in_flight_max = 2 * WINDOW_MAX,
-                                             .no_routing = stays_with_endpoints(cli)};
-    struct quorate_client *client;
-    int err = quorate_attach(loop, (const char *)cli->endpoints.data, &options, &client);
+    if (cli->may_use_spares && !stays_with_endpoints(cli))
+        endpoints_test(cli);
+    return client_make(cli, loop, timeout_of(cli));
+}
 
-    if (err)
-        open_failed(cli, err);
-    client_pin(client, &cli->pinned);
-    if (cli->region)
-        (void)quorate_use_region(client, cli->region);
-    use_tls(cli, client);
-    use_login(cli, client);
-    return client;
+struct quorate_client *cli_open(struct cli *cli)
+{
+    return cli_attach(cli, NULL);
 }

@@ -26,12 +26,20 @@ struct cli {
     uint32_t timeout_ms; // 0: default
     bool tls;
     struct tls_files tls_files;
-    const char *secrets;       // directory; NULL: not given
-    uint64_t pinned;           // the cluster that the command works on; 0: not known yet
-    const char *user;          // NULL: nobody logs in
-    const char *password_file; // NULL: not given
-    struct buffer password;    // once it has been read
-    const char *region;        // NULL: not given
+    const char *secrets;            // directory; NULL: not given
+    uint64_t pinned;                // the cluster that the command works on; 0: not known yet
+    const char *user;               // NULL: nobody logs in
+    const char *password_file;      // NULL: not given
+    struct buffer password;         // once it has been read
+    const char *region;             // NULL: not given
+    const struct command *commands; // all of the program's; the last has no name
+    // in a shell
+    struct session *session; // NULL: there is no shell
+    bool keeps_endpoints;    // no other node gets requests
+    bool may_use_spares;     // the endpoints are the shell's, and have not been tested yet
+    bool uses_spares;        // they did not answer
+    bool is_timed;
+    bool wants_last_context;
     // requests for keys
     struct quorate_get_options get;
     struct quorate_put_options put;
@@ -83,7 +91,11 @@ enum {
     OPTIONS_USER = 1 << 24,       // those of user_right_table and user_password_table
     OPTIONS_WATCH = 1 << 29,      // only those that ask nodes
     OPTIONS_CERT = 524288,        // none that ask nodes
-    OPTIONS_AMOUNT = 262144       // an argument may be a negative number
+    OPTIONS_AMOUNT = 262144,      // an argument may be a negative number
+    OPTIONS_SHELL = 1 << 20,      // only those that ask nodes
+    OPTIONS_MEMBERS = 1 << 21,    // the same without --timeout and --region
+    OPTIONS_ON_KEYS = OPTIONS_READ | OPTIONS_WRITE | OPTIONS_EXPIRE | OPTIONS_KEYS |
+                      OPTIONS_FIELDS | OPTIONS_FIELD_WRITE | OPTIONS_WATCH
 };
 
 struct command {
@@ -98,6 +110,13 @@ struct command {
     const char *common;              // the options that --help lists first; NULL: all its own
 };
 
+// The command that the first words name, or NULL. Its name has *out_words words.
+const struct command *command_find(const struct command *commands, int argc, char *const *argv,
+                                   int *out_words);
+
+// The command's option at `index`, or NULL after the last. A heading has no name.
+const struct option_row *command_option(const struct command *command, int index);
+
 // Reads all options of a command. Ends the program for --help, and with 2 for what is wrong.
 void cli_read(struct cli *cli, const struct command *command, int argc, char **argv);
 
@@ -109,6 +128,9 @@ bool cli_feed_timeout(const struct cli *cli, const struct quorate_result *result
 // For a request of a bulk transfer: `given_ms` if that is set. Otherwise the timeout grows with the
 // bytes to move and, since a reply's size is unknown, with repeated timeouts. 0 is the default.
 uint32_t cli_transfer_timeout(uint32_t given_ms, size_t bytes, uint32_t timeouts);
+
+// Where a program of ours is: beside this one, else it is left to PATH.
+void program_path(const char *name, char out[4096]);
 
 void cli_pause(uint32_t ms);
 uint64_t cli_wall_ms(void); // since 1970

@@ -17,7 +17,7 @@ _quorate() {
 
     for word in "${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
         case $command:$word in
-        :get | :put | :del | :expire | :load | :dump | :backup | :restore | :keys | :watch | :counter | :set | :hash | :bucket | :cluster | :verify | :cert | :secrets | :user | :access | :bench | :demo | :ping) command=$word ;;
+        :get | :put | :del | :expire | :load | :dump | :backup | :restore | :keys | :watch | :counter | :set | :hash | :bucket | :cluster | :verify | :cert | :secrets | :user | :access | :bench | :demo | :shell | :members | :ping) command=$word ;;
         backup:list | backup:verify | backup:prune | counter:add | counter:get | counter:del | set:add | set:remove | set:has | set:members | \
             hash:put | hash:get | hash:add | hash:remove | bucket:set | bucket:show | bucket:list | bucket:drop | cluster:init | cluster:finalize | cluster:status | cluster:can-stop | cluster:plan | cluster:export | cert:init | cert:node | cert:client | cert:revoke | user:list | user:add | user:password | user:remove | user:grant | user:revoke | user:key | user:keys | user:remove-key) sub=$word ;;
         esac
@@ -30,6 +30,7 @@ _quorate() {
         dump) words='json tsv' ;;
         keys | counter | set | hash) words='text json tsv' ;;
         load) words='json tsv csv' ;;
+        members) words='table json plain' ;;
         bench) words='text json csv' ;;
         *) words='text json' ;;
         esac
@@ -86,7 +87,7 @@ _quorate() {
         ;;
     *)
         case $command:$sub in
-        :) words="get put del expire load dump backup restore keys watch counter set hash bucket cluster verify top slow compact secrets cert user access bench demo ping $common" ;;
+        :) words="get put del expire load dump backup restore keys watch counter set hash bucket cluster verify members top slow compact secrets cert user access shell bench demo ping $common" ;;
         get:) words="$read --latest --collapse $common" ;;
         put:) words="$write --if-absent --if-present --if --ttl --literal $common" ;;
         del:) words="$write --if $common" ;;
@@ -98,6 +99,8 @@ _quorate() {
         backup:verify) words="--against-cluster --key-file --metrics-file $common" ;;
         backup:prune) words="--before --keep-daily --keep-weekly --keep-monthly --dry-run --key-file $common" ;;
         restore:) words="--at --point --atomic --key-file --bucket --prefix --to --table --overwrite --dry-run --continue-on-error --cluster-key $common" ;;
+        shell:) words=${common/-f --format /} ;;
+        members:) words="--all --diff --watch --interval --wait --state --zone --name --key-file --label $common" ;;
         top:) words="--limit --once $common" ;;
         slow:) words="--limit --reset $common" ;;
         keys:) words="--bucket --r --limit --after $common" ;;
@@ -108,7 +111,7 @@ _quorate() {
         counter:get | set:has | set:members | hash:get) words="--r --bucket $common" ;;
         counter:* | set:* | hash:*) words="--w --pw --strict --bucket $common" ;;
         bucket:) words='set show list drop' ;;
-        bucket:list) words="--wait $common" ;;
+        bucket:list) words="--properties --wait $common" ;;
         bucket:drop) words="--yes $common" ;;
         bucket:set)
             words="--default --conflict --r --w --pr --pw -c --ttl --strict --max-rate --max-bytes $common"

@@ -2,7 +2,7 @@
 #include "client/demo/demo.h"
 
 #include "base/err.h"
-#include "client/demo/process.h"
+#include "client/demo/cleaner.h"
 #include "client/demo/prompt.h"
 
 #include <errno.h>
@@ -98,7 +98,7 @@ static bool succeeds(void *data)
 {
     struct awaited *awaited = data;
 
-    awaited->code = prompt_command(&demo.prompt, awaited->arguments, true);
+    awaited->code = shell_command(&demo.prompt.shell, awaited->arguments, true);
     return awaited->code == 0;
 }
 
@@ -121,7 +121,7 @@ static int cluster_form(struct buffer *why)
     return ERR_UNAVAILABLE;
 }
 
-static int begin(struct buffer *why)
+static int begin(struct cli *cli, struct buffer *why)
 {
     int err = folder_make(why);
 
@@ -133,9 +133,14 @@ static int begin(struct buffer *why)
     events_init(&demo.events);
     demo.nodes = (struct nodes){
         .events = &demo.events, .relay = &demo.relay, .folder = demo.folder, .group = demo.keeper};
-    demo.prompt = (struct prompt){
-        .events = &demo.events, .relay = &demo.relay, .nodes = &demo.nodes, .on = PROMPT_ANY};
-    err = relay_open(&demo.relay, &demo.events.loop, options.nodes, why);
+    demo.prompt =
+        (struct prompt){.shell = {.cli = cli, .events = &demo.events, .host = &prompt_host},
+                        .relay = &demo.relay,
+                        .nodes = &demo.nodes,
+                        .on = PROMPT_ANY};
+    err = shell_init(&demo.prompt.shell, why);
+    if (!err)
+        err = relay_open(&demo.relay, &demo.events.loop, options.nodes, why);
     if (!err)
         err = nodes_begin(why);
     if (!err)
@@ -157,7 +162,7 @@ static void greet(void)
                      options.keep ? demo.folder : "");
     if (nodes_address(&demo.nodes, 0, "http", &page))
         (void)printf("page     http://%.*s/\n", (int)page.size, (const char *)page.data);
-    if (demo.prompt.console.terminal)
+    if (isatty(STDIN_FILENO))
         (void)printf(
             "try      put colour red, get colour --explain, \\kill n2, \\help; Ctrl-D quits\n");
     (void)fflush(stdout);
@@ -186,17 +191,18 @@ int command_demo(struct cli *cli)
     struct buffer why = {0};
     int err, code = 0;
 
-    if (cli->output.no_colour)
-        (void)setenv("NO_COLOR", "1", 1);
-    err = begin(&why);
+    if (cli->session) { // the login of the surrounding shell is for another cluster
+        cli->tls = false;
+        cli->tls_files = (struct tls_files){0};
+        cli->secrets = cli->user = NULL;
+    }
+    err = begin(cli, &why);
     if (err) {
         code = err_exit(err);
         complain("demo: %.*s", (int)why.size, (const char *)why.data);
     } else {
-        console_init(&demo.prompt.console, &demo.events);
         greet();
-        code = prompt_run(&demo.prompt);
-        console_done(&demo.prompt.console);
+        code = shell_run(&demo.prompt.shell);
     }
     end();
     buffer_done(&why);

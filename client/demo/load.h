@@ -3,8 +3,8 @@
 #ifndef CLIENT_DEMO_LOAD_H
 #define CLIENT_DEMO_LOAD_H
 
-#include "client/demo/console.h"
 #include "client/quorate.h"
+#include "client/shell/console.h"
 
 struct load_tally {
     uint32_t reads, writes; // answered

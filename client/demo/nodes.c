@@ -3,7 +3,8 @@
 
 #include "base/arena.h"
 #include "base/err.h"
-#include "client/demo/process.h"
+#include "client/cli/cli_options.h"
+#include "client/shell/process.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -15,19 +16,6 @@
 enum { START_MS = 60000, STOP_MS = 30000, ARGUMENTS_MAX = 64 };
 
 // ---- files --------------------------------------------------------------------------------------
-
-void program_path(const char *name, char out[4096])
-{
-    ssize_t size = readlink("/proc/self/exe", out, 4095);
-    char *slash;
-
-    out[size > 0 ? size : 0] = 0;
-    slash = strrchr(out, '/');
-    if (slash)
-        (void)snprintf(slash + 1, 4096 - (size_t)(slash + 1 - out), "%s", name);
-    if (!slash || access(out, X_OK))
-        (void)snprintf(out, 4096, "%s", name);
-}
 
 // The last line of a file that begins so, without its end; false: there is none.
 static bool line_find(const char *path, const char *begin, struct buffer *out)
@@ -89,7 +77,7 @@ int nodes_init(struct nodes *nodes, struct buffer *why)
     struct arena arena = {0};
     const char *output = arena_text(&arena, "%s/settings", nodes->folder);
     const char *arguments[] = {nodes->program, "--settings", NULL};
-    struct process_start start = {nodes->program, arguments, output, false, nodes->group};
+    struct process_start start = {nodes->program, arguments, output, false, nodes->group, 0};
     struct ending ending = {0};
     struct buffer line = {0};
 

@@ -3,8 +3,8 @@
 #ifndef CLIENT_DEMO_NODES_H
 #define CLIENT_DEMO_NODES_H
 
-#include "client/demo/events.h"
 #include "client/demo/relay.h"
+#include "client/shell/events.h"
 
 struct nodes {
     struct events *events;
@@ -17,9 +17,6 @@ struct nodes {
 
 // Finds the program: beside this one, else by PATH. ERR_IO: `why` gets a sentence.
 int nodes_init(struct nodes *nodes, struct buffer *why);
-
-// Where a program of ours is: beside this one, else it is left to PATH.
-void program_path(const char *name, char out[4096]);
 
 // Starts one that does not run, and returns; nodes_await waits until it serves, or all of them do.
 // ERR_IO: `why` gets a sentence.

@@ -3,26 +3,18 @@
 
 #include "base/err.h"
 #include "base/text.h"
-#include "client/cli/cli_output.h"
-#include "client/demo/process.h"
 #include "client/demo/views.h"
 
 #include <signal.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #define LATE_MS_MAX 60000
 
-struct own_word {
-    const char *name, *arguments, *text;
-    const char *hint; // what to try next, told once
-    int (*run)(struct prompt *prompt, const struct words *words, struct buffer *said);
-    int arguments_min, arguments_max;
-};
-
-// ---- commands of quorate ------------------------------------------------------------------------
+static struct prompt *prompt_of(struct shell *shell)
+{
+    return (struct prompt *)shell;
+}
 
 // Those that run; when none does, all, so that the error tells.
 static void endpoints_add(const struct prompt *prompt, uint32_t on, struct buffer *out)
@@ -38,40 +30,12 @@ static void endpoints_add(const struct prompt *prompt, uint32_t on, struct buffe
     buffer_add_u8(out, 0);
 }
 
-struct running {
-    pid_t pid;
-    int code;
-};
-
-static bool has_ended(void *data)
+static void endpoints_choose(struct shell *shell, struct buffer *out)
 {
-    struct running *running = data;
+    const struct prompt *prompt = prompt_of(shell);
 
-    return process_ended(running->pid, &running->code);
-}
-
-int prompt_command(struct prompt *prompt, const char *const *arguments, bool quiet)
-{
-    struct process_start start = {.program = "/proc/self/exe",
-                                  .arguments = arguments,
-                                  .output = quiet ? "/dev/null" : NULL,
-                                  .input = prompt->console.terminal};
-    struct buffer endpoints = {0};
-    struct running running = {0};
-
-    endpoints_add(prompt, prompt->on, &endpoints);
-    (void)setenv("QUORATE_ENDPOINTS", (const char *)endpoints.data, 1);
+    endpoints_add(prompt, prompt->on, out);
     (void)setenv("QUORATE_DISCOVER", prompt->on == PROMPT_ANY ? "yes" : "no", 1);
-    buffer_done(&endpoints);
-    (void)fflush(stdout);
-    running.pid = process_start(&start);
-    if (running.pid < 0) {
-        complain("cannot start a process");
-        return err_exit(ERR_IO);
-    }
-    if (!events_until(prompt->events, has_ended, &running, UINT32_MAX))
-        return 128 + prompt->events->ending;
-    return running.code;
 }
 
 // ---- own words ----------------------------------------------------------------------------------
@@ -89,8 +53,9 @@ static int node_take(struct prompt *prompt, const struct words *words, bool runs
     return ERR_INVALID;
 }
 
-static int word_end(struct prompt *prompt, const struct words *words, struct buffer *said)
+static int word_end(struct shell *shell, const struct words *words, struct buffer *said)
 {
+    struct prompt *prompt = prompt_of(shell);
     bool kill = words->items[0][0] == 'k';
     uint32_t node;
     int err = node_take(prompt, words, true, &node, said);
@@ -102,8 +67,9 @@ static int word_end(struct prompt *prompt, const struct words *words, struct buf
     return 0;
 }
 
-static int word_start(struct prompt *prompt, const struct words *words, struct buffer *said)
+static int word_start(struct shell *shell, const struct words *words, struct buffer *said)
 {
+    struct prompt *prompt = prompt_of(shell);
     uint32_t node;
     int err = node_take(prompt, words, false, &node, said);
 
@@ -142,13 +108,14 @@ static void buckets_learn(struct prompt *prompt)
     for (uint32_t i = 0; i < 2 * count; i++) {
         prompt->on = i % count;
         if (nodes_run(prompt->nodes, prompt->on))
-            (void)prompt_command(prompt, get, true);
+            (void)shell_command(&prompt->shell, get, true);
     }
     prompt->on = before;
 }
 
-static int word_cut(struct prompt *prompt, const struct words *words, struct buffer *said)
+static int word_cut(struct shell *shell, const struct words *words, struct buffer *said)
 {
+    struct prompt *prompt = prompt_of(shell);
     uint32_t sides[NODES_MAX];
     int err = words_read_sides(words, prompt->relay->count, sides, said);
 
@@ -162,8 +129,9 @@ static int word_cut(struct prompt *prompt, const struct words *words, struct buf
     return 0;
 }
 
-static int word_heal(struct prompt *prompt, const struct words *words, struct buffer *said)
+static int word_heal(struct shell *shell, const struct words *words, struct buffer *said)
 {
+    struct prompt *prompt = prompt_of(shell);
     static const uint32_t whole[NODES_MAX];
 
     (void)words;
@@ -174,8 +142,9 @@ static int word_heal(struct prompt *prompt, const struct words *words, struct bu
     return 0;
 }
 
-static int word_slow(struct prompt *prompt, const struct words *words, struct buffer *said)
+static int word_slow(struct shell *shell, const struct words *words, struct buffer *said)
 {
+    struct prompt *prompt = prompt_of(shell);
     uint64_t ms;
     uint32_t node;
     int err = words_read_node(words->items[1], prompt->relay->count, &node, said);
@@ -196,8 +165,9 @@ static int word_slow(struct prompt *prompt, const struct words *words, struct bu
     return 0;
 }
 
-static int word_load(struct prompt *prompt, const struct words *words, struct buffer *said)
+static int word_load(struct shell *shell, const struct words *words, struct buffer *said)
 {
+    struct prompt *prompt = prompt_of(shell);
     bool hot = strcmp(words->items[1], "hot") == 0;
     bool on = hot || strcmp(words->items[1], "on") == 0;
     struct buffer endpoints = {0};
@@ -212,7 +182,7 @@ static int word_load(struct prompt *prompt, const struct words *words, struct bu
     }
     endpoints_add(prompt, PROMPT_ANY, &endpoints);
     prompt->load.is_skewed = hot;
-    load_on(&prompt->load, &prompt->console, (const char *)endpoints.data);
+    load_on(&prompt->load, &shell->console, (const char *)endpoints.data);
     buffer_done(&endpoints);
     buffer_add_format(
         said,
@@ -222,8 +192,9 @@ static int word_load(struct prompt *prompt, const struct words *words, struct bu
     return 0;
 }
 
-static int word_wait(struct prompt *prompt, const struct words *words, struct buffer *said)
+static int word_wait(struct shell *shell, const struct words *words, struct buffer *said)
 {
+    struct prompt *prompt = prompt_of(shell);
     int err = views_await(prompt->nodes, said);
 
     (void)words;
@@ -232,8 +203,9 @@ static int word_wait(struct prompt *prompt, const struct words *words, struct bu
     return err;
 }
 
-static int word_on(struct prompt *prompt, const struct words *words, struct buffer *said)
+static int word_on(struct shell *shell, const struct words *words, struct buffer *said)
 {
+    struct prompt *prompt = prompt_of(shell);
     uint32_t node = PROMPT_ANY;
     int err = 0;
 
@@ -242,18 +214,11 @@ static int word_on(struct prompt *prompt, const struct words *words, struct buff
     if (err)
         return err;
     prompt->on = node;
+    shell->session->settings.node[0] = 0;
+    (void)snprintf(shell->name, sizeof shell->name, "%s",
+                   node == PROMPT_ANY ? "quorate" : words->items[1]);
     buffer_add_format(said, node == PROMPT_ANY ? "requests go to any node" : "requests go to %s",
                       words->items[1]);
-    return 0;
-}
-
-static int word_help(struct prompt *prompt, const struct words *words, struct buffer *said);
-
-static int word_quit(struct prompt *prompt, const struct words *words, struct buffer *said)
-{
-    (void)words;
-    (void)said;
-    prompt->over = true;
     return 0;
 }
 
@@ -278,165 +243,19 @@ static const struct own_word own_words[] = {
     {"load", "on|hot|off", "Run a steady load, even or skewed, and report its results",
      "now \\kill, \\cut or \\slow something", word_load, 1, 1},
     {"on", "NODE|any", "Send further requests to this node", NULL, word_on, 1, 1},
-    {"help", "", "Show this help", NULL, word_help, 0, 0},
-    {"quit", "", "Quit (or press Ctrl-D)", NULL, word_quit, 0, 0},
+    {0},
 };
 
-enum { OWN_WORDS = sizeof own_words / sizeof own_words[0] };
-
-static int word_help(struct prompt *prompt, const struct words *words, struct buffer *said)
+static void lost_show(struct shell *shell)
 {
-    (void)prompt;
-    (void)words;
-    buffer_add_format(
-        said,
-        "Type any quorate command without the program name: put colour red, get colour --explain,\n"
-        "keys, cluster status, verify... (quorate --help lists them). The demo adds:\n");
-    for (int i = 0; i < OWN_WORDS; i++)
-        buffer_add_format(said, "\n  \\%-5s %-11s%s", own_words[i].name, own_words[i].arguments,
-                          own_words[i].text);
-    return 0;
-}
-
-// ---- lines --------------------------------------------------------------------------------------
-
-static const struct own_word *own_find(const char *name)
-{
-    if (strcmp(name, "exit") == 0)
-        name = "quit";
-    for (int i = 0; i < OWN_WORDS; i++) {
-        if (strcmp(own_words[i].name, name) == 0)
-            return &own_words[i];
-    }
-    return NULL;
-}
-
-static int own_run(struct prompt *prompt, const struct words *words, struct buffer *said)
-{
-    const struct own_word *word = words->count ? own_find(words->items[0]) : NULL;
-    int given = words->count - 1, err;
-    unsigned bit;
-
-    if (!word) {
-        buffer_add_format(said, "unknown command \\%s: \\help lists the commands",
-                          words->count ? words->items[0] : "");
-        return ERR_INVALID;
-    }
-    if (given < word->arguments_min || given > word->arguments_max) {
-        buffer_add_format(said, "usage: \\%s%s%s", word->name, *word->arguments ? " " : "",
-                          word->arguments);
-        return ERR_INVALID;
-    }
-    err = word->run(prompt, words, said);
-    bit = 1U << (word - own_words);
-    if (!err && word->hint && prompt->console.terminal && !(prompt->hinted & bit)) {
-        buffer_add_format(said, "\ntry      %s", word->hint);
-        prompt->hinted |= bit;
-    }
-    return err;
-}
-
-static int own_word(struct prompt *prompt, const struct words *words)
-{
-    struct buffer said = {0};
-    int err = own_run(prompt, words, &said);
-
-    if (err)
-        complain("%.*s", (int)said.size, (const char *)said.data);
-    else if (said.size)
-        (void)printf("%.*s\n", (int)said.size, (const char *)said.data);
-    (void)fflush(stdout);
-    buffer_done(&said);
-    return err ? err_exit(err) : 0;
-}
-
-// Who types help or quit means ours.
-static bool is_own(const struct words *words)
-{
-    return words->own || (words->count == 1 &&
-                          (!strcmp(words->items[0], "help") || !strcmp(words->items[0], "quit") ||
-                           !strcmp(words->items[0], "exit")));
-}
-
-// A script shows what a terminal would.
-static int command(struct prompt *prompt, struct words *words)
-{
-    const char *arguments[WORDS_MAX + 4] = {"quorate", "--format", "text"};
-    int skipped = strcmp(words->items[0], "quorate") == 0;
-    int before = words->items[skipped] && words->items[skipped][0] == '-' ? 1 : 3;
-    int code;
-
-    if (strcmp(words->items[0], "load") != 0 && own_find(words->items[0])) {
-        complain("type \\%s: the demo's own commands begin with a backslash", words->items[0]);
-        return err_exit(ERR_INVALID);
-    }
-    memcpy(arguments + before, words->items + skipped,
-           (size_t)(words->count + 1 - skipped) * sizeof *arguments);
-    code = prompt_command(prompt, arguments, false);
-    if (code && prompt->console.terminal)
-        (void)printf("exit code %d\n", code);
-    return code;
-}
-
-// A word that is to fail has done well when it did.
-static int code_turn(const struct words *words, int code)
-{
-    if (!words->refused)
-        return code;
-    if (code == 0)
-        complain("%s was expected to fail, but succeeded", words->items[0]);
-    return code ? 0 : err_exit(ERR_PRECONDITION);
-}
-
-static int line_run(struct prompt *prompt, const char *line)
-{
-    struct buffer why = {0};
-    struct words words;
-    int code = 0;
-
-    if (words_split(line, &words, &why)) {
-        complain("%.*s", (int)why.size, (const char *)why.data);
-        code = err_exit(ERR_INVALID);
-    } else if (is_own(&words)) {
-        code = code_turn(&words, own_word(prompt, &words));
-    } else if (words.count) {
-        code = code_turn(&words, command(prompt, &words));
-    }
-    words_done(&words);
-    buffer_done(&why);
-    return code;
-}
-
-static void lost_show(struct prompt *prompt)
-{
+    struct prompt *prompt = prompt_of(shell);
     struct buffer why = {0};
 
     while (nodes_lost(prompt->nodes, &why)) {
         buffer_add_u8(&why, 0);
-        console_show(&prompt->console, (const char *)why.data);
+        console_show(&shell->console, (const char *)why.data);
         buffer_reset(&why, 0);
     }
 }
 
-int prompt_run(struct prompt *prompt)
-{
-    bool script = !prompt->console.terminal;
-    char text[16] = "quorate> ";
-    const char *line;
-    int code = 0;
-
-    while (!prompt->over && !(script && code)) {
-        lost_show(prompt);
-        if (prompt->on != PROMPT_ANY)
-            (void)snprintf(text, sizeof text, "n%u> ", prompt->on + 1);
-        else
-            (void)snprintf(text, sizeof text, "quorate> ");
-        line = console_next(&prompt->console, text);
-        if (!line)
-            break;
-        if (script && isatty(STDOUT_FILENO)) // who looks on wants to see what is done
-            (void)printf("%s%s\n", text, line);
-        code = line_run(prompt, line);
-    }
-    return script ? code : 0;
-}
+const struct shell_host prompt_host = {own_words, lost_show, endpoints_choose};

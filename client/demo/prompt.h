@@ -1,31 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-// The words of a demo: those of the command line, and its own, which begin with a backslash.
+// The commands that the demo adds to the shell.
 #ifndef CLIENT_DEMO_PROMPT_H
 #define CLIENT_DEMO_PROMPT_H
 
-#include "client/demo/console.h"
 #include "client/demo/load.h"
 #include "client/demo/nodes.h"
+#include "client/shell/shell.h"
 
 enum { PROMPT_ANY = NODES_MAX };
 
 struct prompt {
-    struct events *events;
+    struct shell shell; // must be first
     struct relay *relay;
     struct nodes *nodes;
-    struct console console;
     struct load load;
-    uint32_t on;     // which node is asked, or PROMPT_ANY
-    unsigned hinted; // own words whose hint was shown
-    bool over;       // somebody wants to leave
+    uint32_t on; // which node is asked, or PROMPT_ANY
 };
 
-// Carries out lines to the end of the input. Returns the exit code: on a terminal 0, in a script
-// that of the first word that failed, which ends it.
-int prompt_run(struct prompt *prompt);
-
-// Runs a command of quorate to its end; returns its exit code. `arguments` begin with a name for
-// the program. `quiet`: what it says is dropped.
-int prompt_command(struct prompt *prompt, const char *const *arguments, bool quiet);
+extern const struct shell_host prompt_host;
 
 #endif

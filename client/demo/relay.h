@@ -12,7 +12,7 @@
 #ifndef CLIENT_DEMO_RELAY_H
 #define CLIENT_DEMO_RELAY_H
 
-#include "client/demo/words.h"
+#include "client/demo/names.h"
 #include "client/lib/turn.h"
 
 #include <netinet/in.h>

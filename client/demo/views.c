@@ -65,6 +65,8 @@ static bool all_are_right(void *data)
 {
     struct view *view = data;
 
+    if (view->nodes->events->interrupted)
+        return true;
     if (turn_now_ms() < view->again_ms)
         return false;
     view->again_ms = turn_now_ms() + AGAIN_MS;
@@ -79,7 +81,7 @@ int views_await(struct nodes *nodes, struct buffer *why)
 {
     struct view view = {.nodes = nodes};
 
-    if (events_until(nodes->events, all_are_right, &view, WAIT_MS))
+    if (events_until(nodes->events, all_are_right, &view, WAIT_MS) && !nodes->events->interrupted)
         return 0;
     buffer_add_format(why, "n%u has not detected the change yet: see cluster status",
                       view.node + 1);

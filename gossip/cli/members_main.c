@@ -412,7 +412,7 @@ static int watch_run(const struct options *options)
 
 // ---------------------------------------------------------------- members main
 
-static void print_problems(const struct survey *survey)
+static void print_problems(const struct survey *survey, const struct options *options)
 {
     size_t failed = survey->count - survey->answered, told = 0;
 
@@ -428,6 +428,9 @@ static void print_problems(const struct survey *survey)
     }
     if (told < failed)
         fprintf(stderr, "quorate-members: and %zu more\n", failed - told);
+    if (!survey->answered && options->ignores_endpoints)
+        fprintf(stderr, "quorate-members: QUORATE_ENDPOINTS is ignored in a pipe and with --wait: "
+                        "give an address, or run quorate members\n");
 }
 
 // `diff`: print what differs and not who is there; or NULL.
@@ -483,7 +486,7 @@ static int run_once(const struct options *options)
 
     survey_make(&survey, options, how, NULL);
     report_make(&report, &survey, &options->filter);
-    print_problems(&survey);
+    print_problems(&survey, options);
     print_report(&report, options->diff ? &diff : NULL, options);
     code = exit_code(&report);
     if (code == 0 && options->diff && diff_count(&diff, &report))
@@ -525,7 +528,7 @@ static int try_once(const struct options *options, uint64_t timeout_ms, bool las
     if (over || last)
         print_report(&report, NULL, options);
     if (!over && last) {
-        print_problems(&survey);
+        print_problems(&survey, options);
         fprintf(stderr,
                 "quorate-members: --wait timed out: %zu of %" PRIu64 " members alive after %" PRIu64
                 " ms: check the other members, or raise --timeout\n",

@@ -190,6 +190,7 @@ void members_options_read(int argc, char **argv, struct options *options)
         .tables = {{rows, options, .marks = &options->given}}};
     static char loopback[] = "127.0.0.1:7401", *local[] = {loopback};
     const char *no_color = getenv("NO_COLOR"), *secrets = getenv("QUORATE_SECRETS");
+    const char *endpoints = getenv("QUORATE_ENDPOINTS");
     struct buffer why = {0};
 
     *options = (struct options){0};
@@ -209,7 +210,9 @@ void members_options_read(int argc, char **argv, struct options *options)
     options->is_terminal = isatty(STDOUT_FILENO);
     // A script may rely on the default address to check the local node.
     if (options->is_terminal && options->addresses == local && !(options->given & GIVEN_WAIT))
-        options->endpoints = getenv("QUORATE_ENDPOINTS");
+        options->endpoints = endpoints;
+    else
+        options->ignores_endpoints = options->addresses == local && endpoints && *endpoints;
     if (!options->is_terminal || (no_color && no_color[0]))
         options->no_color = true;
 }

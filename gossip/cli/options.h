@@ -12,8 +12,9 @@ enum { GIVEN_FORMAT = 1, GIVEN_WAIT = 2, GIVEN_TIMEOUT = 4 };
 struct options {
     char **addresses;
     size_t count;
-    const char *endpoints; // their hosts are tried if no address answers; may be NULL
-    unsigned given;        // GIVEN_...
+    const char *endpoints;  // their hosts are tried if no address answers; may be NULL
+    bool ignores_endpoints; // QUORATE_ENDPOINTS is set, but only the default address is tried
+    unsigned given;         // GIVEN_...
     uint64_t timeout_ms;
     enum format format;
     bool no_color;

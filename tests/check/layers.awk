@@ -23,7 +23,8 @@ BEGIN {
          "node/core node/store node/turn node/observe node/report client")
     rule("client", "base net node/data node/wire node/report node/dynamo gossip gossip/query") # the last three for load and restore
     rule("client/bench", "base net node/data node/wire client sim/common")
-    rule("client/demo", "base net client")
+    rule("client/shell", "base net node/data client")
+    rule("client/demo", "base net client client/shell")
     rule("examples", "client")
     rule("sim/common", "base node/data")
     rule("sim/study", "base node/data sim/common")
@@ -215,7 +216,8 @@ function check_system(target,    from) {
     if (target == "lmdb.h" && from != "node/store" && from != "tests")
         complain(FILENAME, FNR, "lmdb.h belongs to node/store and tests alone")
     if ((target == "uv.h" || target ~ /^uv\//) && from != "net" && from != "node/io" &&
-        from != "client" && from != "client/bench" && from != "client/demo" && !is_free(FILENAME))
+        from != "client" && from != "client/bench" && from != "client/demo" &&
+        from != "client/shell" && !is_free(FILENAME))
         complain(FILENAME, FNR, "uv.h belongs to net, node/io, client, tests and programs")
 }
 

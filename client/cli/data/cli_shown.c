@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "client/cli/cli_json.h"
 #include "client/cli/cli_record.h"
+#include "client/cli/cli_session.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -277,9 +278,11 @@ static void text_get(struct cli *cli, const struct shown *shown,
     output_format(output, ", r %s%s\n", level_text(level, result->r, shown->level),
                   result->unanimous ? ", unanimous" : ", not unanimous");
     if (result->value_count > 1) {
-        output_painted(output, COLOUR_YELLOW,
-                       "%zu siblings: resolve them with  quorate put KEY VALUE --context TOKEN",
-                       result->value_count);
+        output_painted(output, COLOUR_YELLOW, "%zu siblings: resolve them with  %s",
+                       result->value_count,
+                       shown->is_read && cli->session && cli->session->hints_last
+                           ? "put KEY VALUE --context last"
+                           : "quorate put KEY VALUE --context TOKEN");
         output_format(output, "\n");
     }
     if (result->explain)
@@ -451,8 +454,12 @@ static int result_show(struct cli *cli, const struct shown *shown,
     }
 }
 
-const struct shown shown_get = {
-    .verb = "get", .finds = true, .json = json_get, .text = text_get, .raw = raw_get};
+const struct shown shown_get = {.verb = "get",
+                                .is_read = true,
+                                .finds = true,
+                                .json = json_get,
+                                .text = text_get,
+                                .raw = raw_get};
 const struct shown shown_expire = {
     .verb = "expire", .finds = true, .json = json_expire, .text = text_expire, .raw = raw_expire};
 const struct shown shown_write = {.json = json_write, .text = text_write, .raw = raw_write};
@@ -464,6 +471,7 @@ static void present_show(struct cli *cli, const struct shown *shown,
     struct shown present = shown_get;
 
     present.key = shown->key;
+    present.is_read = false;
     present.raw = raw_write;
     (void)result_show(cli, &present, result);
 }
@@ -479,6 +487,18 @@ void warn_if_fallback_only(struct quorate_key key, const struct quorate_result *
              "missing from the result: see quorate cluster status",
              (int)name.size, name.size ? (const char *)name.data : "");
     buffer_done(&name);
+}
+
+// A write with another context, or with none, has not replaced what the user has read.
+static void context_remember(struct cli *cli, const struct shown *shown,
+                             const struct quorate_result *result)
+{
+    struct buffer last = {0};
+
+    if (shown->is_read || (session_recall(cli->session, shown->key, &last) &&
+                           slice_equal(buffer_slice(&last), buffer_slice(&cli->context))))
+        session_remember(cli->session, shown->key, result->context);
+    buffer_done(&last);
 }
 
 int shown_end(struct cli *cli, const struct shown *shown, struct quorate_result *result)
@@ -499,6 +519,8 @@ int shown_end(struct cli *cli, const struct shown *shown, struct quorate_result 
     } else {
         code = result_show(cli, shown, result);
         warn_if_fallback_only(shown->key, result);
+        if (cli->session)
+            context_remember(cli, shown, result);
         if (shown->finds && !result->found)
             code = err_exit(ERR_NOT_FOUND);
     }

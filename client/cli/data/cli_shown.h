@@ -11,6 +11,7 @@ struct shown {
     const char *verb; // "put", "del", as messages begin
     int level;        // asked for with r or w
     bool finds;       // to find nothing is an exit code
+    bool is_read;     // a shell remembers its context
     bool several;     // keys: each result says whose it is
     void (*json)(struct buffer *out, const struct shown *shown,
                  const struct quorate_result *result);

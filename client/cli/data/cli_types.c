@@ -3,10 +3,12 @@
 // so that load takes them.
 #include "client/cli/data/cli_types.h"
 #include "base/err.h"
+#include "base/text.h"
 #include "client/cli/cli_command.h"
 #include "client/cli/cli_json.h"
 #include "client/cli/cli_record.h"
 #include "client/cli/data/cli_shown.h"
+#include "client/lib/api.h"
 #include "node/data/typed.h"
 
 #include <inttypes.h>
@@ -28,9 +30,16 @@ static enum format format_of(const struct cli *cli)
     return cli->output.terminal ? FORMAT_TEXT : FORMAT_TSV;
 }
 
-static int missing(const struct quorate_key *key, const char *verb)
+static int missing(struct quorate_key key, const char *verb, const char *field)
 {
-    complain("%s %.*s: no such key", verb, (int)key->key.size, (const char *)key->key.data);
+    struct buffer text = {0};
+
+    text_add_shown(&text, slice_of_bytes(key.key));
+    buffer_add_format(&text, field ? ": no such field: " : ": no such key");
+    if (field)
+        text_add_shown(&text, slice_of_text(field));
+    complain("%s %.*s", verb, (int)text.size, (const char *)text.data);
+    buffer_done(&text);
     return err_exit(ERR_NOT_FOUND);
 }
 
@@ -249,9 +258,11 @@ static int parts_show(struct cli *cli, enum group_kind kind)
     int code = 0;
 
     while (more && !code && output_good(&cli->output)) {
-        code = kind == GROUP_SET ? quorate_set_members(client, key, &options, &page)
-                                 : quorate_hash_fields(client, key, &options, &page);
-        code = code ? complain_result(page) : 0;
+        struct ask ask = ask_fields(kind, key, &options);
+
+        ask.request.pr = ask_get(key, &cli->get).request.pr;
+        ask.request.strict = cli->get.strict;
+        code = ask_wait(client, ask, &page) ? complain_result(page) : 0;
         warn_if_fallback_only(key, page);
         for (size_t i = 0; i < page->field_count; i++)
             part_show(cli, kind, &page->fields[i]);
@@ -263,7 +274,7 @@ static int parts_show(struct cli *cli, enum group_kind kind)
     }
     quorate_result_free(last);
     quorate_close(client);
-    return code || any ? code : missing(&key, kind == GROUP_SET ? "set members" : "hash get");
+    return code || any ? code : missing(key, kind == GROUP_SET ? "set members" : "hash get", NULL);
 }
 
 int command_set_members(struct cli *cli)
@@ -307,8 +318,7 @@ static int field_show(struct cli *cli, struct quorate_client *client, const char
     if (quorate_hash_get(client, field_of(cli, name), &cli->get, &result)) {
         code = complain_result(result);
     } else if (!result->found) {
-        complain("hash get %s: no such field: %s", cli->arguments[0], name);
-        code = err_exit(ERR_NOT_FOUND);
+        code = missing(key_of(cli), "hash get", name);
     } else if (cli->argument_count == 2 && cli->format == FORMAT_AUTO) {
         output_slice(&cli->output,
                      slice_of(result->values->value.data, result->values->value.size));

@@ -214,7 +214,7 @@ int command_watch(struct cli *cli)
     int code = options.cursor_file ? cursor_load(options.cursor_file, &watch.cursor) : 0;
     bool is_failing = false;
 
-    feed.bucket = quorate_text(options.bucket);
+    feed.bucket = quorate_text(options.bucket ? options.bucket : cli->bucket);
     feed.prefix = quorate_text(cli->argument_count ? cli->arguments[0] : "");
     feed.mark_ms = options.once ? 1 : feed.mark_ms;
     while (!code && !watch.is_over && output_good(&cli->output)) {

@@ -4,6 +4,7 @@
 #include "base/err.h"
 #include "client/cli/cli_json.h"
 #include "client/cli/cli_password.h"
+#include "client/cli/cli_session.h"
 #include "client/cli/security/cli_exposure.h"
 #include "client/quorate_access.h"
 #include "net/secret.h"
@@ -249,6 +250,8 @@ static int password_give(struct cli *cli, password_call *call)
     }
     client = cli_open(cli);
     err = call(client, name, quorate_bytes(password.data, password.size), &result);
+    if (!err)
+        session_set_password(cli->session, name, buffer_slice(&password));
     secret_forget(&password);
     return change_end(client, err, result);
 }

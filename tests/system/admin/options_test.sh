@@ -144,7 +144,7 @@ run 0 quorate-sim check -s 1..2 -s 5..6 --faults kill --faults pause --help
 run 0 quorate-sim placement balance -s static --keys 100 --theta 0 -n 3 -n 7 --format json --format csv
 has ',7,'
 
-for pair in 'status:cluster status' 'members:cluster status' 'delete:del'; do
+for pair in 'status:cluster status' 'nodes:cluster status' 'delete:del'; do
     says 2 "${pair%:*}"
     has "did you mean quorate ${pair#*:}"
 done

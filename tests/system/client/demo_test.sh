@@ -60,6 +60,7 @@ plays 0 < <(
 
 plays 0 --nodes 3 <<'END'
 put colour red --w 3   # a comment
+members --wait 3 --timeout 1m
 \kill n2
 put colour 'dark red' --w 2 --blind overwrite
 ! put colour blue --w 3 --strict

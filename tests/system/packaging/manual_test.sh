@@ -7,7 +7,7 @@
 # In a ```console block, a line that starts with "$ " is a command. It must exit with 0, or with N if it
 # ends in "# exit code N". The lines below it must appear in its output; order, numbers, units, IDs
 # and spacing may differ, and "..." stands for omitted lines or columns. A comment <!-- test: COMMAND --> prepares
-# what the page assumes. A ```demo block is a script for `quorate demo`.
+# what the page assumes. A ```demo block is a script for `quorate demo`, and a ```quorate block for `quorate shell`.
 #
 #     manual_test.sh [PAGE...]
 set -u
@@ -54,8 +54,8 @@ cluster_start() {
 # Prints the steps of a page, each as its kind (setup, command, output or demo) and its text.
 steps_of() {
     awk '{ sub(/^ +/, "") }
-         /^```/ && demo { print "command quorate demo <demo.txt" }
-         /^```/ { console = $0 == "```console"; demo = $0 == "```demo"; next }
+         /^```/ && demo { print "command quorate " demo " <demo.txt && rm demo.txt" }
+         /^```/ { console = $0 == "```console"; demo = $0 == "```demo" ? "demo" : $0 == "```quorate" ? "shell" : ""; next }
          demo { print "demo", $0 }
          sub(/^<!-- test: /, "") { sub(/ -->$/, ""); print "setup", $0; next }
          console && sub(/^\$ /, "") { print "command", $0; next }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // What is typed in a demo, and whose connections are whose.
 #include "base/err.h"
-#include "client/demo/events.h"
+#include "client/demo/names.h"
 #include "client/demo/speaker.h"
-#include "client/demo/words.h"
+#include "client/shell/events.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

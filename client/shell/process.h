@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Processes that end when the demo does, however it ends.
-#ifndef CLIENT_DEMO_PROCESS_H
-#define CLIENT_DEMO_PROCESS_H
+// Processes that end when the shell does, however it ends.
+#ifndef CLIENT_SHELL_PROCESS_H
+#define CLIENT_SHELL_PROCESS_H
 
 #include <stdbool.h>
 #include <sys/types.h>
@@ -12,6 +12,7 @@ struct process_start {
     const char *output;           // a file that gets what it says; NULL: as ours
     bool input;                   // reads what we read; else nothing
     pid_t group;                  // 0: as ours
+    int inherited;                // a descriptor that stays open; 0: none
 };
 
 // Returns its id, or -1: errno tells why.
@@ -19,12 +20,5 @@ pid_t process_start(const struct process_start *start);
 
 // True when it has ended: then `code` is its exit code, or 128 and the signal that ended it.
 bool process_ended(pid_t pid, int *code);
-
-// Starts the process that removes a folder, NULL for none, once this one has ended or called
-// process_clean. It leads the group of the nodes. Returns its id, or -1.
-pid_t process_keep_clean(const char *folder);
-
-// Waits until that is done.
-void process_clean(pid_t keeper);
 
 #endif

@@ -1,71 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "client/demo/words.h"
+#include "client/demo/names.h"
 
-#include "base/check.h"
 #include "base/err.h"
-
-#include <stdlib.h>
-
-// ---- a line -------------------------------------------------------------------------------------
-
-// Copies one word without its quotes; moves both ends. False when a quote is not closed.
-static bool word_copy(const char **from, char **to)
-{
-    const char *at = *from;
-    char quote = 0;
-
-    for (; *at && (quote || !strchr(" \t", *at)); at++) {
-        if (*at == quote)
-            quote = 0;
-        else if (!quote && strchr("'\"", *at))
-            quote = *at;
-        else if (*at == '\\' && quote != '\'' && at[1])
-            *(*to)++ = *++at;
-        else
-            *(*to)++ = *at;
-    }
-    *(*to)++ = 0;
-    *from = at;
-    return !quote;
-}
-
-// What stands before the first word.
-static const char *marks_read(const char *at, struct words *out)
-{
-    at += strspn(at, " \t");
-    if (*at == '!') {
-        out->refused = true;
-        at += 1 + strspn(at + 1, " \t");
-    }
-    out->own = *at == '\\';
-    return at + out->own;
-}
-
-int words_split(const char *line, struct words *out, struct buffer *why)
-{
-    const char *at;
-    char *to;
-
-    *out = (struct words){.bytes = memory_new(strlen(line) + 2)};
-    to = out->bytes;
-    at = marks_read(line, out);
-    while (*(at += strspn(at, " \t")) && *at != '#') {
-        if (out->count == WORDS_MAX)
-            return buffer_add_format(why, "more than %d words", WORDS_MAX), ERR_INVALID;
-        out->items[out->count++] = to;
-        if (!word_copy(&at, &to))
-            return buffer_add_format(why, "unterminated quote"), ERR_INVALID;
-    }
-    return 0;
-}
-
-void words_done(struct words *words)
-{
-    free(words->bytes);
-    *words = (struct words){0};
-}
-
-// ---- nodes --------------------------------------------------------------------------------------
 
 int words_read_node(const char *text, uint32_t count, uint32_t *out, struct buffer *why)
 {

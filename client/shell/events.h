@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The loop of a demo. Whatever waits, for a key, a node or a word's end, waits here, so that the
-// network between the nodes goes on meanwhile.
-#ifndef CLIENT_DEMO_EVENTS_H
-#define CLIENT_DEMO_EVENTS_H
+// The shell's event loop. Every wait for input or for a command runs it, so that the demo's network
+// keeps working meanwhile.
+#ifndef CLIENT_SHELL_EVENTS_H
+#define CLIENT_SHELL_EVENTS_H
 
 #include <stdbool.h>
 #include <uv.h>
@@ -17,13 +17,13 @@ struct events {
     bool input_always; // a file, which has no need to be waited for
     bool readable;
     bool interrupted; // Ctrl-C; whoever minds sets it back
-    int ending;       // the signal that asks the demo to end; 0: none
+    int ending;       // the signal that asks the shell to end; 0: none
 };
 
 // Stays where it is, and goes with the process.
 void events_init(struct events *events);
 
-// Waits until `is_so` says yes, `ms` are over or a signal ends the demo; true when it is so. It is
+// Waits until `is_so` says yes, `ms` are over or a signal ends the shell; true when it is so. It is
 // asked whenever something has happened, and some times a second.
 bool events_until(struct events *events, bool (*is_so)(void *data), void *data, uint64_t ms);
 

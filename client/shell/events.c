@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "client/demo/events.h"
+#include "client/shell/events.h"
 
 #include "base/check.h"
 

@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+// What was typed, as words.
+#ifndef CLIENT_SHELL_WORDS_H
+#define CLIENT_SHELL_WORDS_H
+
+#include "base/buffer.h"
+
+enum { WORDS_MAX = 64 };
+
+struct words {
+    char *items[WORDS_MAX + 1]; // NULL behind the last, as exec wants it
+    int count;
+    bool own;        // began with a backslash: a word of the shell, not of the command line
+    bool refused;    // "! " stood before it: it is to fail
+    char quote;      // that the last word leaves open, or 0
+    bool is_in_word; // the line ends inside its last word
+    char *bytes;
+};
+
+// Splits a line as a shell does: quotes, and backslashes within the line; # begins a comment. No
+// words at all are no error. ERR_INVALID: `why` gets a sentence. words_done in any case.
+int words_split(const char *line, struct words *out, struct buffer *why);
+void words_done(struct words *words);
+
+#endif
