@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The state that `quorate shell` shares with its commands. Each command is a process, which inherits
+// The state that `quorate shell` shares with its commands. Each is a process that inherits
 // the session as a file in memory. So a password appears in no argument, variable or file on disk.
 #ifndef CLIENT_CLI_CLI_SESSION_H
 #define CLIENT_CLI_CLI_SESSION_H

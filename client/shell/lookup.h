@@ -9,7 +9,8 @@
 // Updates the endpoints in shell->cli and in the environment of commands.
 void lookup_endpoints(struct shell *shell);
 
-// Requests the topology, or the buckets with a prefix, and calls `done` before it returns. Ctrl-C ends the wait.
+// Requests the topology, or the buckets with a prefix, and calls `done` before it returns.
+// Ctrl-C ends the wait.
 void lookup_run(struct shell *shell, enum method method, const char *prefix,
                 struct quorate_done done);
 
