@@ -13,6 +13,7 @@ release=$PWD/tests/released/$commit
 TMPDIR=$(mktemp -d) || exit 1
 # shellcheck source=tests/lib/released_data.sh
 . tests/lib/released_data.sh
+need mdb_dump
 trap 'nodes_end; rm -r "$TMPDIR"' EXIT
 # The topology stores these ports, so they must be outside the range that tests listen on.
 node_clients=('' 1880{1..4}) node_peers=('' 1884{1..4})
@@ -21,7 +22,7 @@ export QUORATE_ENDPOINTS=127.0.0.1:18801 QUORATE_NODE_LOG_SEGMENT=4M QUORATE_NOD
 # archive NAME FILE...
 archive() {
     tar cSJf "$release/$1.tar.xz" --owner 0 --group 0 --numeric-owner --exclude ring \
-        --exclude ballast "${@:2}" || fail "archive $1"
+        --exclude ballast --exclude lock.mdb "${@:2}" || fail "archive $1"
 }
 
 plan() {
@@ -118,6 +119,16 @@ archive saved backup encrypted backup.key dump.jsonl {news,series}.cursor
 metric_names | sort -u >"$release/metrics.txt"
 setting_names | sort -u >"$release/settings.txt"
 node_stop 1 2 3 4
+
+# With an uncached file and a small memtable, n1 stores its filters and stops with a spool.
+dd if=n1/tree/data.mdb iflag=nocache count=0 status=none
+QUORATE_NODE_MEMTABLE=64K start 2 3 4
+soon 0 cluster status
+says 0 load -b spooled --w all <(seq 100 | sed 's/.*/&\tlast write &/')
+node_stop 1 2 3 4
+for name in filters: spooled; do
+    mdb_dump -p -s meta n1/tree | grep "^ $name" >/dev/null || fail "n1 has no record $name"
+done
 for file in n?/tree/data.mdb; do
     # The header of a zstd frame that needs a dictionary.
     LC_ALL=C grep -qaP '\x28\xb5\x2f\xfd\x63' "$file" || fail "$file uses no dictionary"

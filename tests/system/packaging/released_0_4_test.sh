@@ -66,6 +66,11 @@ new_values_are_there() {
 for state in clean killed; do
     directories_open
     new_values_are_there
+    if [ -n "${SPOOLED:-}" ]; then
+        says 0 get -b spooled {1..100} --r all --timeout 30s
+        [ "$(grep -c 'last write' <<<"$out")" = 100 ] || fail "$state: spooled values: $out"
+        ! grep corrupt "$TMPDIR"/n?.log || fail "$state: a node has needed a repair"
+    fi
     says 0 cluster plan unpin 0 --dry-run # fails unless the shard is pinned
     says 0 watch -b news --cursor "$TMPDIR/news.cursor" --emit-cursors --once
     grep -q '"delete".*"gone"' <<<"$out" || fail "$state: no delete in the feed: $out"
