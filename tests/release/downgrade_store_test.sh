@@ -1,15 +1,18 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# This build stops with a spool and stored filters. Release 0.7 opens that directory, and adds and
+# This build stops with a spool and stored filters. Release 0.8 opens that directory, and adds and
 # deletes keys. This build must then find exactly the right keys, although it trusts its filters.
-# Release 0.7 must also finish a purge that this build has left.
+# Release 0.8 must also finish a purge that this build has left.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/released.sh
 . tests/lib/released.sh
-released_build 7001c635 quorate-node
-old=build/released/7001c635/quorate-node new=${QUORATE_BIN:?}/quorate-node data=$TMPDIR/data pid='' second=''
+# shellcheck source=tests/lib/need.sh
+. tests/lib/need.sh
+need mdb_dump
+released_build 1633c14e quorate-node
+old=build/released/1633c14e/quorate-node new=${QUORATE_BIN:?}/quorate-node data=$TMPDIR/data pid='' second=''
 trap '[ -z "$pid" ] || kill "$pid" $second' EXIT
 
 fail() {
@@ -40,6 +43,7 @@ start() {
 
 restart_uncached() {
     { kill "$pid" && wait "$pid"; } || fail 'the stop failed'
+    mdb_dump -p -s meta "$data/tree" >"$TMPDIR/meta"
     dd if="$data/tree/data.mdb" iflag=nocache count=0 status=none
     start "$1"
     await quorate cluster status
@@ -57,7 +61,7 @@ restart_uncached "$new"
 load b
 quorate put gone soon >/dev/null || fail 'put'
 restart_uncached "$old"
-grep -q 'not closed cleanly: 0 log records' "$TMPDIR/log" || fail 'the stop has left no spool'
+grep -q '^ spooled' "$TMPDIR/meta" || fail 'the stop has left no spool'
 load c
 quorate del gone >/dev/null || fail 'delete'
 restart_uncached "$new"
@@ -83,7 +87,8 @@ await quorate cluster plan join n2
 await quorate cluster plan commit
 await keys_are_below 12700
 restart_uncached "$old"
-grep -q 'not closed cleanly: 8 log records' "$TMPDIR/log" || fail 'the stop has left no purge'
+grep -q 'former shards' "$TMPDIR/log" || fail 'the stop has left no purge'
+await grep -q 'deleted all former shards' "$TMPDIR/log"
 restart_uncached "$new"
 [[ $(quorate dump 2>&1 >/dev/null) == '24000 records'* ]] || fail 'the purge has changed the keys'
-! grep -E 'former shards|corrupt' "$TMPDIR/log" || fail 'release 0.7 has not finished the purge'
+! grep -E 'former shards|corrupt' "$TMPDIR/log" || fail 'release 0.8 has not finished the purge'
