@@ -131,6 +131,18 @@ def judge(history, findings, is_safety_only):
     return len(problems) + len(broken)
 
 
+def summary(history):
+    """Also tells how often the rules that need a particular situation could be checked."""
+    calls = [call for key in history.keys for call in key.calls if call.command != "final"]
+    delayed = sum(checkers.cannot_start(history, key, call) for key in history.keys
+                  if key.workload == "register" for call in key.writes("unknown"))
+    shares = [f"{share:.0%}" for key in history.keys
+              for share, _ in checkers.recoveries(history, key)]
+    return (f"{history.cluster}, {len(history.faults)} faults, {len(calls)} calls, "
+            f"{sum(bool(call.error) for call in calls)} errors, {delayed} delayed writes given up"
+            + f", throughput after faults: {' '.join(shares)}" * bool(shares))
+
+
 def main():
     options, failures = parse(), 0
     if subprocess.run([*ISOLATE, "ip", "tuntap", "add", "mode", "tun"]).returncode:
@@ -155,9 +167,7 @@ def main():
             history = History.load(folder / "history.json")
             findings = checkers.check(history, porcupine)
             tallies[side].add(history, findings)
-            calls = [call for key in history.keys for call in key.calls if call.command != "final"]
-            print(f"note: seed {seed}, {side}: {history.cluster}, {len(history.faults)} faults, "
-                  f"{len(calls)} calls, {sum(bool(call.error) for call in calls)} errors")
+            print(f"note: seed {seed}, {side}: {summary(history)}")
             if side == "new":
                 failures += judge(history, findings, options.safety_only)
             elif history.problems:

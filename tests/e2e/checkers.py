@@ -4,15 +4,20 @@
 A checker yields every surprising result of one key, and ranks it by the guarantee's conditions."""
 import itertools
 import json
+import statistics
 import subprocess
 from collections import Counter, namedtuple
 
-from history import NOTICE_SECONDS, PLANNED, READS
+from history import NOTICE_SECONDS, PLANNED, RATE_SECONDS, READS, TTL_SECONDS
 
 SAFETY = "violation"
 TIMING = "violation, unless the machine was overloaded"  # Overload is a fault that is not recorded.
 PERMITTED = "permitted"
 SUCCESSES_MIN = 10
+RATE_SHARE_MIN = 0.5  # of the throughput before the first fault
+CLOSE_SECONDS = 0.1  # until a client's close has reached the node
+CLOCK_SECONDS = 0.25  # by which a TTL may be off
+CLOSING_CLIENTS = ("redis", "boto3", "go")  # They close the connection when they give up.
 STRICT = ("strict", "each")  # Their reads see every acknowledged write.
 Finding = namedtuple("Finding", "rule rank key calls")  # The first call is the one to count.
 
@@ -41,8 +46,9 @@ def visibility(history, key, write, later):
     """How firmly the guarantees say that a later call sees an acknowledged write."""
     is_local = write.node and history.region(write) == history.region(later)
     is_plain = {write.style, later.style} <= {"plain", "siblings", "lww", "typed"}
-    finds_owners = not (write.node or later.node or history.is_mixed) and all(
-        history.situation(call) in ("healthy", "known partition") for call in (write, later))
+    finds_owners = all(
+        not call.node and not call.is_proxied
+        and history.situation(call) in ("healthy", "known partition") for call in (write, later))
     return rank(key.level in STRICT or write.client == "boto3"
                 or key.level == "local-strict" and is_local and is_plain,
                 key.level == "default" and (finds_owners or is_calm(history, write, later)))
@@ -62,7 +68,8 @@ def isolation(history, key):
     calls = key.writes("ok", "fallback", "conflict", "unknown")
     is_healthy = calls and (
         key.level == "default" and is_calm(history, *calls)
-        or key.level.startswith("local") and not history.is_mixed and not history.during(*calls)
+        or key.level.startswith("local") and not history.during(*calls)
+        and not any(call.is_proxied and not call.node for call in calls)
         and len({history.region(call) for call in calls}) == 1)
     return weakest(SAFETY, *map(of, calls))
 
@@ -84,13 +91,37 @@ def duplicates(history, key):
                 *(call for call in key.calls if read.result.count(call.value) > 1), read]
 
 
+def cannot_start(history, key, write):
+    """Whether the write was delayed until its client had given up: by a pause of its node, or
+    behind an abandoned write that no disk could sync. Release 0.8 starts such a write."""
+    def has_timed_out(call):
+        return call.outcome == "unknown" and call.end - call.start >= call.timeout
+
+    def delays(fault):
+        if fault.kind == "pause":
+            return fault.size >= processes and fault.start < write.start
+        first = next(call for call in key.calls if not call.is_ok)
+        return (fault.kind == "sync" and len(fault.nodes) == len(history.cluster["regions"])
+                and processes == 1 and history.during(first, write) == [fault]
+                and first.command == "write" and first.node == write.node and has_timed_out(first)
+                and fault.start < first.start < write.start
+                and closed < first.start + fault.size / 1000)
+
+    closed, processes = write.end + CLOSE_SECONDS, history.cluster["processes"]
+    own = [fault for fault in history.during(write) if write.node in fault.nodes]
+    return (write.client in CLOSING_CLIENTS and has_timed_out(write) and not history.is_mixed
+            and not any(fault.hits_clients for fault in own)
+            and any(closed < fault.end and delays(fault) for fault in own))
+
+
 def late_write(history, key, early, last):
     """The conditions under "Writes with an unknown outcome" in docs/reference/limits.md."""
     faults, rule = history.during(early, last), "an unknown write replaced a later write"
     own = [fault for fault in faults if last.node in fault.nodes]
-    is_ordered = last.node > 0 and not any(fault.hits_clients for fault in own)
-    is_ordered &= history.cluster["processes"] == 1 or last.client not in ("redis", "boto3", "go")
-    is_ordered &= not history.is_mixed
+    is_ordered = early.node == last.node > 0 and not any(fault.hits_clients for fault in own)
+    is_ordered &= history.cluster["processes"] == 1 or last.client not in CLOSING_CLIENTS
+    # Release 0.8 can start a write late if it has waited behind an abandoned one.
+    is_ordered &= not history.is_mixed or early is key.writes("unknown")[0]
     if last.command == "remove":
         rule = "an unknown write outlived a later delete"
         # "Partial results" in redis-limits.md: a partition, or a crash of several nodes at once,
@@ -104,6 +135,7 @@ def late_write(history, key, early, last):
         is_ordered &= not any(fault.kind == "kill" for fault in own)
     # The node does not know these clients' timeouts, so it can still be running the write.
     is_running = early.client in ("redis", "boto3") and early.end - early.start >= early.timeout
+    is_running |= early.is_proxied  # The proxy can end a connection at any time.
     return rule, rank(is_ordered and not is_running, is_ordered)
 
 
@@ -122,8 +154,17 @@ def last_write(history, key):
         deletes = [call for call in writes[at:] if call.command == "remove"]
         is_final, calls = read.command == "final", [last, *shown, read]
         sees_last = SAFETY if is_final else visibility(history, key, last, read)
-        if unknown:
-            rule, firmness = late_write(history, key, unknown[-1], last)
+        started = [call for call in unknown if not cannot_start(history, key, call)]
+        if unknown and not started:
+            # An acknowledged retry has the same value, which a read or delete may not have seen.
+            firmness = weakest(TIMING, *(
+                weakest(sees_last, visibility(history, key, call, last) if deletes else SAFETY)
+                for call in shown if call.is_ok), SAFETY if read.result else sees_last)
+            yield "a write started after its client had given up", firmness, [*shown, last, read]
+        elif unknown:
+            latest = {call.node: call for call in started}.values()
+            rules, ranks = zip(*(late_write(history, key, call, last) for call in latest))
+            rule, firmness = rules[0], weakest(*ranks)
             if deletes and not (is_final and last in deletes and unknown == shown):
                 firmness = PERMITTED
             yield rule, weakest(firmness, sees_last), [*unknown, last, read]
@@ -197,9 +238,69 @@ def pairs(history, key):
         if write.is_ok and is_final and "-" in "".join(read.result):
             yield "an acknowledged write is lost", SAFETY, [write, read]
         elif not key.writes("unknown") and ("aa", "--") in itertools.combinations(read.result, 2):
-            is_ordered = write.style == "block" and not history.is_mixed
+            is_ordered = write.style == "block"
             yield "a pipeline was reordered", weakest(
                 rank(False, is_ordered), visibility(history, key, write, read)), [write, read]
+
+
+def lifetime(history, key):
+    """A value lives for its TTL and no longer, unless it is renewed."""
+    writes = key.answers("write")
+    if not writes or any(call.command == "write" for call in key.writes("unknown")):
+        return
+    write, renewals = writes[0], key.answers("renew")
+    earliest = write.start + TTL_SECONDS - CLOCK_SECONDS
+    latest = write.end + TTL_SECONDS + CLOCK_SECONDS
+    for read in key.answers(*READS):
+        is_final = read.command == "final"
+        if read.result:
+            if read.start > latest and not renewals and not key.writes("unknown"):
+                # A node that has just started may not know the cluster's time.
+                has_started = any(fault.kind in ("kill", "restart", "early restart")
+                                  and fault.start < read.end for fault in history.faults)
+                yield "a value outlived its TTL", rank(
+                    is_final, not has_started or not history.during(read)), [read, write]
+        elif read.end < earliest:
+            yield "a value is missing before its deadline", weakest(
+                TIMING, visibility(history, key, write, read)), [read, write]
+        elif renewals and renewals[0].end < earliest:
+            firmness = SAFETY if is_final else weakest(
+                TIMING, *(visibility(history, key, call, read) for call in key.writes()))
+            yield "a renewed value expired", firmness, [*renewals, write, read]
+
+
+def busy_total(history, key):
+    """Each acknowledged increment of the busy key counts once."""
+    seconds = key.answers("increments")
+    done, unknown = (sum(int(call.result[i]) for call in seconds) for i in (0, 1))
+    for read in key.answers("final"):
+        if not done <= int("".join(read.result) or 0) <= done + unknown:
+            yield "a busy counter has a wrong total", SAFETY, key.calls
+
+
+def recoveries(history, key):
+    """Yields the busy key's throughput in each quiet period after a fault, as the ratio of its
+    best second to the median before the first fault. Also yields the seconds of both periods."""
+    def is_quiet(second):
+        return not any(fault.start < second.end and second.start < fault.rate_due
+                       for fault in history.faults)
+
+    def rates(seconds):
+        return [int(second.result[0]) for second in seconds]
+
+    periods = [list(seconds) for quiet, seconds in itertools.groupby(
+        key.answers("increments"), is_quiet) if quiet]
+    for period in periods[1:]:
+        if len(period) >= RATE_SECONDS:
+            before = statistics.median(rates(periods[0]))
+            yield max(rates(period)) / before if before else 0, period + periods[0]
+
+
+def throughput(history, key):
+    """The throughput returns after a fault. On release 0.8, it can stay low."""
+    for share, seconds in recoveries(history, key):
+        if share < RATE_SHARE_MIN:
+            yield "the throughput did not return", rank(False, not history.is_mixed), seconds
 
 
 def availability(history, key):
@@ -210,12 +311,13 @@ def availability(history, key):
         if call.timeout > 10 and key.level in ("default", "strict"):
             is_elsewhere = not any(
                 call.node in (0, *fault.nodes) for fault in history.during(call)
-                if fault.kind != "move" and (call.node or call.command not in READS))
+                if fault.kind != "move"
+                and (call.node or call.is_proxied or call.command not in READS))
             if is_elsewhere and (is_calm(history, call) or call.command == "read"
                                  and key.workload == "register"
                                  and history.situation(call).startswith("one node down")):
                 yield "a call failed although enough nodes were up", TIMING, [call]
-        if (key.level == "all" and call.error.startswith("CLUSTERDOWN") and not history.is_mixed
+        if (key.level == "all" and call.error.startswith("CLUSTERDOWN")
                 and history.situation(call) == "one node down"
                 and call.start > history.during(call)[0].start + NOTICE_SECONDS):
             yield "a call failed although a fallback node was up", TIMING, [call]
@@ -227,7 +329,8 @@ def availability(history, key):
 CHECKERS = {"register": [invented_values, duplicates, last_write, deleted_siblings],
             "cart": [invented_values, items],
             "counter": [total, numbers], "pipeline": [invented_values, pairs],
-            "conditional": [invented_values]}
+            "conditional": [invented_values], "expiry": [invented_values, lifetime],
+            "busy": [busy_total, throughput]}
 
 
 def check_key(history, key):
@@ -257,8 +360,8 @@ def linearizability(history, porcupine):
 
 def too_few_successes(history):
     """The clients and workloads with so few acknowledged writes that a pass would mean nothing."""
-    counts = Counter(dict.fromkeys(CHECKERS, 0))
-    for key in history.keys:
+    counts = Counter(dict.fromkeys(CHECKERS.keys() - {"busy"}, 0))
+    for key in (key for key in history.keys if key.workload != "busy"):
         for call, name in itertools.product(key.calls, [key.workload, None]):
             counts[name or call.client] += call.is_ok and call.command not in READS
     return [name for name, count in counts.items() if count < SUCCESSES_MIN]

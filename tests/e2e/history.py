@@ -6,6 +6,8 @@ from dataclasses import asdict, dataclass, field
 READS = ("read", "latest", "final")
 PLANNED = ("restart", "move")
 NOTICE_SECONDS = 8  # until gossip has reported a partition to every node
+RATE_SECONDS = 3  # without faults, to judge the throughput
+TTL_SECONDS = 3
 
 
 @dataclass
@@ -17,17 +19,20 @@ class Call:
     start: float = 0
     end: float = 0
     client: str = "redis"
-    node: int = 0  # 0: the client chooses among all nodes
+    node: int = 0  # 0: the client chooses among all nodes, or the proxy's choice is unknown
     timeout: float = 20
     style: str = "plain"  # the bucket's conflict rule, or the form of a Redis or DynamoDB write
     error: str = ""
+    is_proxied: bool = False
+    routes: list = field(default_factory=list)  # its names in the proxy's log
 
     @property
     def is_ok(self):
         return self.outcome in ("ok", "fallback")
 
     def __str__(self):
-        return (f"{self.client}{f'@n{self.node}' * bool(self.node)} {self.style} {self.command} "
+        path = "@haproxy" * self.is_proxied + f"@n{self.node}" * bool(self.node)
+        return (f"{self.client}{path} {self.style} {self.command} "
                 f"{self.value} -> {self.outcome} {' '.join(self.result)}{self.error[:100]}")
 
 
@@ -61,6 +66,11 @@ class Fault:
         """Retransmissions and reconnections back off, so a long fault has a long aftermath."""
         return self.end + min(2 + self.end - self.start, 15)
 
+    @property
+    def rate_due(self):
+        """When the throughput must have returned."""
+        return max(self.recovered, self.end + 5)
+
     def __str__(self):
         return (f"{self.kind} {','.join(f'n{n}' for n in self.nodes)} {self.size or ''}"
                 + " (also for clients)" * self.hits_clients)
@@ -73,7 +83,7 @@ class History:
     faults: list
     keys: list = field(default_factory=list)
     problems: list = field(default_factory=list)  # such as a node that crashed
-    is_mixed: bool = False  # some nodes run 0.7, which breaks some rules
+    is_mixed: bool = False  # some nodes run 0.8, which breaks some rules
 
     def save(self, path):
         path.write_text(json.dumps(asdict(self)))

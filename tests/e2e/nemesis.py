@@ -14,7 +14,7 @@ from collections import Counter, defaultdict
 from pathlib import Path
 
 from cluster import BIN, WORK, Node, eventually, run, spawn
-from schedule import PORTS
+from schedule import PORTS, PROXY_HOST
 
 SPARE, CLIENTS = 7, 8  # hosts after those of the nodes
 WAN_MS = 10
@@ -70,7 +70,8 @@ class Cluster:
                          *[f"--region={region}"] * bool(region),
                          *(f"--join={host(other)}:7401" for other in self.regions if other != n)]
         if self.secrets:
-            await run(BIN / "quorate", "secrets", "secrets", f"{node.name}={node.host}")
+            await run(BIN / "quorate", "secrets", "secrets",
+                      f"{node.name}={node.host},{PROXY_HOST}")
             node.settings += [f"--secrets=secrets/{node.name}"]
         await node.start()
 

@@ -2,9 +2,11 @@
 """redis-py and boto3, with the commands and answers of the contract's adapters.
 
 Further commands: `pairs` writes the value to both halves of several pairs, which `read` returns,
-the last pair first. `replace` has the expected value and the new one. `pop` swaps in no value."""
+the last pair first. `replace` has the expected value and the new one. `pop` swaps in no value.
+`renew` extends a TTL by an hour."""
 import json
 import threading
+import uuid
 
 import boto3
 import botocore.config
@@ -13,8 +15,10 @@ import redis
 from redis.backoff import NoBackoff
 from redis.retry import Retry
 
+from history import TTL_SECONDS
+
 PAIRS = 3
-current = threading.local()  # `on_retry` of this thread's call
+current = threading.local()  # this thread's `call` and its `on_retry`
 SCRIPTS = {
     "run": """for _, words in ipairs(cjson.decode(ARGV[1])) do redis.call(unpack(words)) end""",
     "count": """local n = (redis.call('get', KEYS[1]) or 0) + 1
@@ -32,21 +36,32 @@ class ReportedBackoff(NoBackoff):
         return 0
 
 
+def with_routes(connection_class):
+    class Connection(connection_class):
+        def send_packed_command(self, *arguments, **options):
+            self.connect()
+            current.call.routes.append(str(self._sock.getsockname()[1]))
+            super().send_packed_command(*arguments, **options)
+
+    return Connection
+
+
 class Redis:
     name = "redis"
 
-    def __init__(self, host, timeout, retries, secrets, levels):
+    def __init__(self, address, timeout, retries, secrets, levels):
         tls = secrets and {"ssl": True, "ssl_ca_certs": secrets / "ca.crt",
                            "ssl_certfile": secrets / "admin.pem"}
         self.pools = {level: redis.Redis(
-            host, db=number, socket_timeout=timeout, decode_responses=True, **tls or {},
+            *address, db=number, socket_timeout=timeout, decode_responses=True, **tls or {},
             retry=Retry(ReportedBackoff(), retries), retry_on_timeout=retries > 0)
             for number, level in enumerate(levels)}
         for db in self.pools.values():
             db.response_callbacks.clear()
+            db.connection_pool.connection_class = with_routes(db.connection_pool.connection_class)
 
     def call(self, key, call, on_retry):
-        current.on_retry = on_retry
+        current.call, current.on_retry = call, on_retry
         try:
             result = getattr(self, key.workload)(self.pools[key.level], key.name, call)
         except redis.RedisError as error:
@@ -101,6 +116,17 @@ class Redis:
         else:
             return [db.execute_command(prefix + "GET", key, *field)]
 
+    def expiry(self, db, key, call):
+        if call.command == "write":
+            self.send(db, call.style, [("SET", key, call.value, "EX", str(TTL_SECONDS))])
+        elif call.command == "renew":
+            return [] if db.expire(key, 3600) else False
+        else:
+            return [db.get(key)]
+
+    def busy(self, db, key, call):
+        return [db.get(key)]
+
     def cart(self, db, key, call):
         if call.command != "append":
             return db.smembers(key)
@@ -146,28 +172,32 @@ class Redis:
 class Dynamo:
     name = "boto3"
 
-    def __init__(self, host, timeout, retries, secrets, api_key):
+    def __init__(self, address, timeout, retries, secrets, api_key):
+        host, port = address
         self.db = boto3.client(
-            "dynamodb", "local", endpoint_url=f"http{'s' * bool(secrets)}://{host}:7402",
+            "dynamodb", "local", endpoint_url=f"http{'s' * bool(secrets)}://{host}:{port}",
             aws_access_key_id=api_key[0], aws_secret_access_key=api_key[1],
             verify=secrets and str(secrets / "ca.crt"), config=botocore.config.Config(
                 read_timeout=timeout, connect_timeout=timeout, retries={"max_attempts": retries},
                 proxies={}, parameter_validation=False))
         self.db.meta.events.register("before-send", self.count_attempt)
 
-    def count_attempt(self, **_):
+    def count_attempt(self, request, **_):
         if current.is_sent:
             current.on_retry()
         current.is_sent = True
+        request.headers["Route"] = uuid.uuid4().hex
+        current.call.routes.append(request.headers["Route"])
 
     def call(self, key, call, on_retry):
-        current.on_retry, current.is_sent = on_retry, False
+        current.call, current.on_retry, current.is_sent = call, on_retry, False
         try:
             return "ok " + self.send(key, call.command, call.value)
         except botocore.exceptions.ClientError as error:
             code = error.response["Error"]["Code"]
             code = code.replace("ConditionalCheckFailedException", "PRECONDITION")
             is_unknown = code in ("InternalServerError", "TransactionInProgressException")
+            is_unknown |= code in ("502", "504")  # from the proxy
             return f"{'unknown' if is_unknown else 'refused'} {code} {error.response['Error']}"
         except (botocore.exceptions.ConnectionError, botocore.exceptions.HTTPClientError) as error:
             is_refused = isinstance(error, botocore.exceptions.EndpointConnectionError)

@@ -15,12 +15,14 @@ from types import SimpleNamespace
 
 import checkers
 import clients
+import proxy
+from busy import BusyKey
 from cluster import WORK, eventually
 from history import READS, Call, History, Key
 from nemesis import Cluster, host
 from outside import Dynamo, Redis
-from schedule import PORTS
-from workloads import Session
+from schedule import PORTS, PROXY_HOST, PROXY_PORTS
+from workloads import ImpatientSession, Session
 
 OPTIONS = SimpleNamespace(**json.loads(sys.argv[1]))
 LEVELS = {"default": "--strict no", "strict": "--strict yes", "one": "--r 1 --w 1",
@@ -28,6 +30,7 @@ LEVELS = {"default": "--strict no", "strict": "--strict yes", "one": "--r 1 --w 
 REGIONAL = {"local": "--r local --w local", "local-strict": "--r local --w local --strict yes",
             "each": "--r local --w each --strict yes"}
 SESSIONS = {"native": 16, "redis": 36, "dynamo": 3}
+IMPATIENT_SESSIONS = {"redis": 14, "dynamo": 2}
 TIMEOUTS = 0.25, 2, 20
 RECOVERY_SECONDS = 10  # A leader looks for unfinished commits at a shorter interval.
 
@@ -45,7 +48,14 @@ class Load:
     async def connect(self):
         def add(api, client, node):
             client.node, client.timeout, client.lock = node, timeout, asyncio.Lock()
+            client.is_proxied = api != "native" and not node
             self.clients[api].append(client)
+
+        def add_outside(node, is_retrying):
+            name, ports = (host(node), PORTS) if node else (PROXY_HOST, PROXY_PORTS)
+            common = timeout, 2 if is_retrying and timeout < max(TIMEOUTS) else 0, secrets
+            add("redis", Redis((name, ports["redis"]), *common, self.levels), node)
+            add("dynamo", Dynamo((name, ports["http"]), *common, api_key), node)
 
         rng, nodes = random.Random(self.history.seed), list(self.cluster.regions)
         secrets, api_key = self.cluster.secrets, ["test", "test"]
@@ -63,14 +73,17 @@ class Load:
                                         secrets or "-", "-") == "ok"
                 add("native", client, node)
             for n in nodes:
-                retries = 2 if n % 2 and timeout < max(TIMEOUTS) else 0
-                add("redis", Redis(host(n), timeout, retries, secrets, self.levels), n)
-                add("dynamo", Dynamo(host(n), timeout, retries, secrets, api_key), n)
+                add_outside(n, n % 2)
+            for is_retrying in [False, True] * self.cluster.shape["proxy"]:
+                add_outside(0, is_retrying)
+
+    def patient(self, api):
+        return next(one for one in self.clients[api] if one.timeout == max(TIMEOUTS))
 
     async def prepare(self):
         """Creates the buckets and the table before their first use."""
         async def create():
-            call = await self.call(self.clients["dynamo"][-1], Key("", "", ""), "create", "", "")
+            call = await self.call(self.patient("dynamo"), Key("", "", ""), "create", "", "")
             assert call.is_ok or "ResourceInUse" in call.error, call
 
         async def configure(level, style):
@@ -87,11 +100,11 @@ class Load:
         """Each attempt that an outside client repeats is recorded with an unknown outcome."""
         def on_retry():
             key.calls.append(replace(call, outcome="unknown", error="RETRIED", end=now()))
-            call.start = now()
+            call.start, call.routes = now(), []
 
         now = self.cluster.now
         call = Call(command, value, start=now(), client=client.name, node=client.node,
-                    timeout=client.timeout, style=style)
+                    timeout=client.timeout, style=style, is_proxied=client.is_proxied)
         if isinstance(client, clients.Adapter):
             async with client.lock:
                 call.start = now()
@@ -102,7 +115,7 @@ class Load:
         call.end, (call.outcome, *words) = now(), answer.split()
         if call.is_ok:
             call.result = words
-        elif words[0].startswith("PRECONDITION") and command in ("claim", "replace"):
+        elif words[0].startswith("PRECONDITION") and command in ("claim", "replace", "renew"):
             call.outcome = "conflict"
         else:
             call.outcome, call.error = "refused" if command in READS else call.outcome, " ".join(
@@ -110,17 +123,17 @@ class Load:
         key.calls.append(call)
         return call
 
-    async def think(self, rng):
+    async def think(self, rng, lag):
         """The clients mostly wait, but all of them are busy when a fault begins."""
         now = self.cluster.now()
         rush = next((at for at in self.rushes if at > now + 0.1), float("inf"))
-        wait = min(rng.uniform(0, 2 * OPTIONS.think), rush - now + rng.uniform(-0.07, 0.03))
+        wait = min(rng.uniform(0, 2 * OPTIONS.think), rush - now + rng.uniform(-0.07, lag))
         await asyncio.sleep(0 if self.is_over else wait)
 
-    async def application(self, api, number):
+    async def application(self, kind, api, number):
         for serial in itertools.count():
             name = f"{api[0]}{number}{serial:04}"
-            session = Session(self, api, random.Random(f"{self.history.seed} {name}"), name)
+            session = kind(self, api, random.Random(f"{self.history.seed} {name}"), name)
             self.sessions.append(session)
             self.history.keys.append(session.key)
             await getattr(session, session.key.workload)()
@@ -136,11 +149,21 @@ class Load:
             await asyncio.sleep(2)
         self.is_over = True
 
+    async def run(self):
+        disturbance, numbers = self.disturb(), itertools.count()
+        if self.cluster.shape["busy"]:
+            self.sessions.append(busy := BusyKey(self.cluster))
+            disturbance = busy.run(disturbance)
+        await asyncio.gather(disturbance, *(
+            self.application(kind, api, next(numbers))
+            for kind, counts in [(Session, SESSIONS), (ImpatientSession, IMPATIENT_SESSIONS)]
+            for api, count in counts.items() for _ in range(count)))
+
     async def read_all(self, sessions):
         async def read(session):
-            client = next(one for one in self.clients[session.api] if one.timeout == max(TIMEOUTS))
             session.key.calls = [call for call in session.key.calls if call.command != "final"]
-            call = await session.call(client, "final")
+            call = await self.call(self.patient(session.api), session.key, "final", "",
+                                   session.style)
             assert call.outcome == "ok", f"{session.key.name}: {call}"
 
         async def reader():
@@ -158,12 +181,15 @@ async def main(history):
     cluster = Cluster(history, Path(OPTIONS.helpers), OPTIONS.upgrade_from)
     load = Load(cluster)
     await cluster.start()
+    if history.cluster["proxy"]:
+        await proxy.start(cluster)
     await load.prepare()
     cluster.apply()
     cluster.zero += cluster.now()
-    await asyncio.gather(load.disturb(), *(
-        load.application(api, number) for api in SESSIONS for number in range(SESSIONS[api])))
+    await load.run()
     await load.read_all(load.sessions)
+    if history.cluster["proxy"]:
+        proxy.assign_nodes(history)
     # No deadline limits when a write with an unknown outcome is completed or retracted.
     if unsettled := [one for one in load.sessions if any(
             finding.rank != checkers.PERMITTED and re.search("outlived|torn", finding.rule)

@@ -2,9 +2,10 @@
 """Derives a round's cluster and faults from its seed."""
 import random
 
-from history import Fault, History
+from history import RATE_SECONDS, Fault, History
 
 PORTS = {"listen": 7400, "gossip": 7401, "peer": 7399, "http": 7402, "redis": 6379}
+PROXY_HOST, PROXY_PORTS = "127.0.0.1", {"http": 8402, "redis": 8379}
 LENGTHS = (0.05, 1), (0.5, 8), (12, 60)
 # The weights of the three ranges of lengths, and the sizes to choose from.
 KINDS = {"kill": ((5, 4, 1), [0]), "restart": ((1, 2, 1), [0]), "move": ((1, 1, 0.5), [0]),
@@ -14,11 +15,13 @@ KINDS = {"kill": ((5, 4, 1), [0]), "restart": ((1, 2, 1), [0]), "move": ((1, 1, 
          "block": ((0.5, 2, 0.5), [0, PORTS["peer"], PORTS["gossip"]])}
 
 
-def choose_cluster(rng):
+def choose_cluster(rng, is_busy):
+    """Writes of a busy key queue up only if syncs take time."""
     regions = rng.choice([[""] * 3, [""] * 4, [""] * 5, [""] * 5, [""] * 6,
                           ["eu", "us", "ap"], ["eu", "eu", "eu", "us", "us", "ap"]])
     return {"regions": regions, "processes": rng.choice([1, 1, 2, 3]) if len(regions) < 5 else 1,
-            "tls": rng.random() < 0.25, "sync_ms": rng.choice([0, 10, 40])}
+            "tls": rng.random() < 0.25, "sync_ms": rng.choice([20 * is_busy, 10, 40]),
+            "busy": is_busy, "proxy": not is_busy}
 
 
 def choose_fault(rng, kind, count, start, length):
@@ -39,7 +42,7 @@ def plan(seed, seconds, kinds):
         return kind, low * (high / low) ** rng.random()
 
     rng = random.Random(seed)
-    cluster, faults, at = choose_cluster(rng), [], 6
+    cluster, faults, at = choose_cluster(rng, seed % 2 == 0), [], 6
     count = len(cluster["regions"])
     while at < seconds - 2:
         kind, length = draw(3)
@@ -50,6 +53,8 @@ def plan(seed, seconds, kinds):
                 faults.append(choose_fault(rng, other, count, at + rng.random() * length, shorter))
             at += length + rng.uniform(1, 2)
         at += rng.uniform(0, 3) + min(length / 2, 5)
+        if cluster["busy"]:
+            at = max(fault.rate_due for fault in faults) + RATE_SECONDS + 2
     for fault in faults:
         fault.end = min(fault.end, seconds)
     return History(seed, cluster, [fault for fault in faults if fault.start < seconds])

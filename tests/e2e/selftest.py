@@ -2,13 +2,14 @@
 """selftest.py PORCUPINE: each checker accepts a right history, and rejects its corrupted copy."""
 import re
 import sys
+from dataclasses import replace
 
 import checkers
 import compare
 from history import Call, Fault, History, Key
 
 # Calls are COMMAND VALUE OUTCOME RESULT..., one after another unless they begin with &. "." is no
-# value. {A|B} is A in the right history and B in the corrupted one.
+# value. {A|B} is A in the right history and B in the corrupted one. Each step takes a second.
 CASES = """
 register strict plain: write a {unknown|refused}, final . ok a: a refused write
 register strict siblings: write a ok, final . ok a {|a}: a write applied twice
@@ -34,6 +35,12 @@ pipeline one plain: pairs a ok, final . ok aa {aa|--}: an acknowledged write is 
 conditional default lock: claim a ok, claim b {conflict|ok}: not linearizable
 conditional default lock: claim a ok, replace {b|a} conflict: not linearizable
 conditional default lww: swap a ok, swap b {unknown|ok a}, latest . ok a: not linearizable
+expiry {one|strict} plain: write a ok, read . ok: a value is missing before
+expiry one plain: write a ok, renew . ok, wait, wait, final . ok {a|}: a renewed value expired
+expiry one plain: write a ok, renew . {unknown|conflict}, wait, wait, final . ok a: a value outlived
+expiry one plain: write a ok, wait, wait, {|wait, }read . ok a: a value outlived
+busy default plain: increments . ok 5 2, final . ok {5|4}: a busy counter
+busy default plain: increments . ok 5 2, final . ok {7|8}: a busy counter
 """
 PARTITION = [Fault("partition", [1], -20, 100)]
 
@@ -47,7 +54,7 @@ def history_of(title, calls, faults=PARTITION, seed=1, copies=1):
 
     workload, level, style = title.split()
     is_native = style in ("siblings", "lww", "typed")
-    made = [call(*one) for one in enumerate(calls.split(", "))]
+    made = [call(*one) for one in enumerate(calls.split(", ")) if one[1] != "wait"]
     return History(seed, {"regions": [""] * 5, "processes": 1}, faults,
                    [Key(str(name), workload, level, made) for name in range(copies)])
 
@@ -81,6 +88,29 @@ for style, kind, n in ("block", "partition", 0), ("block", "kill", 1), ("plain",
 for style, start, n in ("block", 0.2, 0), ("block", -0.2, 1), ("plain", 0.2, 1):
     outlived = f"register strict {style}", outlived[1]
     assert len(broken(history_of(*outlived, [Fault("kill", [2, 3], start, 9)]))) == n
+
+
+def moved(fault, attempts, **changes):
+    """The findings if n1's last unknown write replaces one that n2 has acknowledged."""
+    history = history_of("register default plain", "write z unknown, " * (attempts - 1)
+                         + "write a unknown, write b ok, final . ok a", [fault])
+    calls = history.keys[0].calls
+    calls[:attempts] = [replace(call, **{"timeout": 0.5} | changes) for call in calls[:attempts]]
+    calls[attempts].node = 2
+    return broken(history)
+
+
+pause, stall = Fault("pause", [1], -1, 2, 1), Fault("sync", [1, 2, 3, 4, 5], -1, 9, 5000)
+assert moved(pause, 1) == moved(stall, 2) == ["a write started after its client had given up"]
+assert not moved(stall, 1) and not moved(replace(stall, size=200), 2)
+for change in {"start": 0.1}, {"end": 0.4}, {"nodes": [3]}, {"kind": "partition"}:
+    assert not moved(replace(pause, **change), 1), change
+for change in {"timeout": 2}, {"client": "c"}, {"node": 0, "is_proxied": True}:
+    assert not moved(pause, 1, **change), change
+
+for rates, n in ([90, 90, 90], 0), ([20, 20, 90], 0), ([20, 20, 20], 1):
+    seconds = ", ".join(f"increments . ok {rate} 0" for rate in [100] * 3 + [0] * 6 + rates)
+    assert len(broken(history_of("busy default plain", seconds, [Fault("pause", [1], 3, 4)]))) == n
 
 refusal = "register default plain", "write a refused"
 assert not broken(history_of(*refusal, [Fault("restart", [1], 0, 9)]))
