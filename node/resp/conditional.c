@@ -22,7 +22,8 @@ static void collection_found(struct task *task)
     const struct record *first = task->gather->groups[0].first;
 
     if (first && first->rest.size) {
-        if (options->keeps_ttl)
+        task->keeps_expiry = options->keeps_ttl;
+        if (task->keeps_expiry)
             task->expires_ms = first->view.expires_ms;
         task->count = 3;
         replace_other(task);
@@ -64,8 +65,7 @@ void conditional_set(struct task *task, struct set_options options)
         return;
     }
     writes = old.exists || old.is_other_type ? !options.if_absent : !options.if_present;
-    if (writes &&
-        !draft_put(task, task->args[2], options.keeps_ttl ? old.expires_ms : task->expires_ms))
+    if (writes && !draft_put(task, task->args[2], options.keeps_ttl ? &old : NULL))
         return;
     if (options.gets && old.exists)
         say_text(task, old.text);
@@ -88,7 +88,7 @@ void conditional_setnx(struct task *task)
         return;
     if (old.exists || old.is_other_type)
         say_number(task, 0);
-    else if (draft_put(task, task->args[2], 0))
+    else if (draft_put(task, task->args[2], NULL))
         say_number(task, 1);
 }
 
@@ -101,7 +101,7 @@ void conditional_hsetnx(struct task *task)
         return;
     if (old.exists)
         say_number(task, 0);
-    else if (draft_put(task, task->args[3], 0)) // which fails for a key of another type
+    else if (draft_put(task, task->args[3], NULL)) // which fails for a key of another type
         say_number(task, 1);
 }
 
@@ -128,7 +128,7 @@ static void overwrite(struct task *task, const struct draft_value *old, size_t o
         memcpy(bytes, old->text.data, old->text.size);
     if (piece.size)
         memcpy(bytes + offset, piece.data, piece.size);
-    if (draft_put(task, slice_of(bytes, size), old->expires_ms))
+    if (draft_put(task, slice_of(bytes, size), old))
         say_number(task, (int64_t)size);
 }
 
@@ -212,7 +212,7 @@ static void add_fraction(struct task *task, const char *malformed_error)
     } else {
         struct slice sum = write_fraction(task, value + amount);
 
-        if (draft_put(task, sum, old.expires_ms))
+        if (draft_put(task, sum, &old))
             say_text(task, sum);
     }
 }

@@ -48,12 +48,14 @@ bool draft_probe(struct task *task, struct draft_value *out)
     return record_read(task, ACCESS_WRITE, out);
 }
 
-bool draft_put(struct task *task, struct slice text, uint64_t expires_ms)
+bool draft_put(struct task *task, struct slice text, const struct draft_value *kept)
 {
     struct request request;
     struct reply reply;
 
-    task->expires_ms = expires_ms;
+    task->keeps_expiry = kept && kept->exists;
+    if (task->keeps_expiry)
+        task->expires_ms = kept->expires_ms;
     single_make(task, METHOD_PUT, 0, &request);
     task_value(task, text, &request);
     task_expiry(task, &request);

@@ -25,9 +25,9 @@ bool draft_get(struct task *task, struct draft_value *out);
 // may have any type.
 bool draft_probe(struct task *task, struct draft_value *out);
 
-// These follow draft_get or draft_probe. If `expires_ms` is 0, the record gets task->ttl_ms, or
-// otherwise the expiry that a plain write would give it.
-bool draft_put(struct task *task, struct slice text, uint64_t expires_ms);
+// These follow draft_get or draft_probe. If `kept` is a value that exists, the record keeps its
+// deadline or its lack of one. Otherwise it gets the task's expiry, or that of a plain write.
+bool draft_put(struct task *task, struct slice text, const struct draft_value *kept);
 bool draft_delete(struct task *task);
 
 #endif

@@ -179,16 +179,14 @@ static void lease_await(struct node *node, struct task *task)
 
 // Everything but the dot. A field inherits the expiry of its hash.
 static struct version version_make(struct node *node, const struct task *task,
-                                   const struct request *request, uint64_t inherited_ms)
+                                   const struct request *request, const struct found *found)
 {
-    uint64_t ttl_ms = request->write.ttl_ms ? request->write.ttl_ms : task->poll.properties.ttl_ms;
-    bool puts = request->method == METHOD_PUT;
     struct version version = {.stamp = stamp_next(&node->stamp, node->stamp_us),
-                              .expires_ms = ttl_ms && puts ? node->begin_ms + ttl_ms : 0,
                               .value = request->write.value};
 
-    if (puts && !request->write.ttl_ms && inherited_ms)
-        version.expires_ms = inherited_ms;
+    if (request->method == METHOD_PUT)
+        version.expires_ms =
+            found_deadline(node, found, request->write.ttl_ms, task->poll.properties.ttl_ms);
     if (request->set & PUT_SET_EXPIRES)
         version.expires_ms = request->write.expires_ms;
     if (slice_is(request->bucket, PREMISES_BUCKET))
@@ -261,7 +259,7 @@ static void write_add(struct node *node, struct evaluation *run, struct task *ta
 
     if (bucket_is_typed(request->bucket))
         err = found_look(node, request, run->key, &run->state.object, &found);
-    *version = version_make(node, task, request, found.expires_ms);
+    *version = version_make(node, task, request, &found);
     if (!err && request->method == METHOD_PUT && record_is_member(request->bucket, request->key)) {
         err = prolong_admit(node, run->key, *version);
         found.refusal = "the key's expiry cannot be updated now: nothing was written; retry";

@@ -251,20 +251,16 @@ static uint64_t stamp_make(struct node *node, const struct write *write, bool is
 
 void write_make_version(struct node *node, struct write *write, const struct origin *origin)
 {
-    uint64_t ttl_ms = write->params->ttl_ms;
+    uint64_t bucket_ttl_ms = write->request->method == METHOD_PUT ? write->properties->ttl_ms : 0;
     bool is_forwarded = origin->peer != 0;
 
-    if (!ttl_ms && write->request->method == METHOD_PUT)
-        ttl_ms = write->properties->ttl_ms;
-    write->version = (struct version){.stamp = stamp_make(node, write, is_forwarded),
-                                      .expires_ms = ttl_ms ? node->begin_ms + ttl_ms : 0,
-                                      .value = write->params->value};
+    write->version = (struct version){
+        .stamp = stamp_make(node, write, is_forwarded),
+        .expires_ms = found_deadline(node, &write->found, write->params->ttl_ms, bucket_ttl_ms),
+        .value = write->params->value};
     if (is_forwarded && write->request->method == METHOD_EXPIRE && !write_is_typed(write) &&
         cluster_finalized(node, RELEASE_0_5))
         write->version.copied_by = op_id_of(origin->id);
-    if (!write->params->ttl_ms && write->request->method != METHOD_EXPIRE &&
-        write->found.expires_ms)
-        write->version.expires_ms = write->found.expires_ms;
     if (write->request->set & PUT_SET_EXPIRES)
         write->version.expires_ms = write->params->expires_ms;
     if (write->found.keeps_expiry)

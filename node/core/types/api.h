@@ -214,7 +214,8 @@ bool put_renews(const struct request *request);
 struct found {
     const char *refusal;  // the sentence, where nothing may be written
     bool replaced;        // there was a value
-    uint64_t expires_ms;  // of the new version, unless the request says when
+    bool inherits_expiry; // the key exists, and this write keeps its deadline or its lack of one
+    uint64_t expires_ms;  // that deadline, unless the request states another; 0: never
     bool keeps_expiry;    // even if the request says when: a script adds to a field that exists
     bool has_expired;     // add: some of the stored versions have
     bool renews;          // add: a script also changes the expiry of the counter
@@ -227,6 +228,11 @@ struct found {
 // Looks at what our replica holds. After an error nothing may be written.
 int found_look(struct node *node, const struct request *request, const struct key *key,
                const struct object *stored, struct found *out);
+
+// The deadline of a write, unless PUT_SET_EXPIRES states it; 0: never. The request's TTL overrides
+// the key's expiry, which overrides the bucket's TTL. Untyped buckets pass an empty `found`.
+uint64_t found_deadline(const struct node *node, const struct found *found, uint64_t ttl_ms,
+                        uint64_t bucket_ttl_ms);
 
 // The versions of the delta of an addition, sorted. The new one gets its value here.
 void addition_join(struct node *node, const struct found *found, const struct version *version,

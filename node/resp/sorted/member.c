@@ -141,7 +141,7 @@ static void increment(struct task *task)
     } else {
         const struct typed_view view = {.kind = TYPED_TEXT, .text = score_format(sum, memory)};
 
-        if (draft_put(task, view.text, old.expires_ms))
+        if (draft_put(task, view.text, &old))
             say_view(task, &view);
     }
 }
