@@ -4,6 +4,7 @@
 #include "node/resp/cluster.h"
 #include "node/resp/conditional.h"
 #include "node/resp/connection.h"
+#include "node/resp/dump.h"
 #include "node/resp/expiry.h"
 #include "node/resp/fields.h"
 #include "node/resp/info.h"
@@ -46,6 +47,7 @@ const struct command commands[] = {
     {"decrby", 3, 1, 1, 1, ADDS, text_decrby},
     {"del", -2, 1, -1, 1, CHANGES, key_del},
     {"discard", 1, 0, 0, 0, NOW, connection_discard},
+    {"dump", 2, 1, 1, 1, KEEPS, dump_start},
     {"echo", 2, 0, 0, 0, 0, connection_echo},
     {"eval", -3, 0, 0, 0, EVALS | WRITES, script_eval},
     {"eval_ro", -3, 0, 0, 0, EVALS, script_eval},
@@ -105,6 +107,7 @@ const struct command commands[] = {
     {"rename", 3, 1, 2, 1, DERIVES, rename_start},
     {"renamenx", 3, 1, 2, 1, DERIVES, rename_start},
     {"reset", 1, 0, 0, 0, NOW | LOGIN, connection_reset},
+    {"restore", -4, 1, 1, 1, DERIVES, dump_restore},
     {"role", 1, 0, 0, 0, 0, info_role},
     {"sadd", -3, 1, 1, 1, WRITES, set_sadd},
     {"scan", -2, 0, 0, 0, ALL, scan_scan},

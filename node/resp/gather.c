@@ -55,6 +55,7 @@ static void add_record(struct task *task, struct gathered *group, const struct s
     record->rest = arena_copy(&task->pages, rest);
     record->counter = item->version_count ? item->versions->dot.counter : 0;
     task->gather->total += 1;
+    task->gather->bytes += rest.size + view.text.size;
     keep_text(task, &view, record);
     if (task->gather->wants_tokens)
         record->token = arena_copy(&task->pages, item->token);
@@ -188,9 +189,16 @@ void gather_start(struct task *task, const struct gather *wish)
 
 int gathered_kind(const struct gathered *group)
 {
-    if (!group->first)
-        return -1;
-    return group->first->rest.size ? group->first->rest.data[0] : GROUP_TEXT;
+    return group->first ? record_kind(group->first) : -1;
+}
+
+bool gathered_is_mixed(const struct gathered *group)
+{
+    for (const struct record *record = group->first; record; record = record->next) {
+        if (record_kind(record) != record_kind(group->first))
+            return true;
+    }
+    return false;
 }
 
 const struct gathered *gathered_of(struct task *task, uint32_t at)

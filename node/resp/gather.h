@@ -42,6 +42,7 @@ struct gather {
     uint32_t (*wanted)(const struct task *task);
     enum group_kind only;    // a hash or a set is wanted, and other records are passed over
     uint32_t total;          // records of all keys, including those that are gone
+    size_t bytes;            // of their names and values
     struct gathered *groups; // by key
     uint32_t *asked;         // keys that this round asks for
 };
@@ -53,9 +54,17 @@ void gather_start(struct task *task, const struct gather *wish);
 // What a group is, by its first record: an enum group_kind; -1: nothing.
 int gathered_kind(const struct gathered *group);
 
+// Whether its records have several types, which a partition can cause.
+bool gathered_is_mixed(const struct gathered *group);
+
 // The hash or set (`only`) under the key of that number; without records where there is nothing.
 // NULL: it is something else, and the command is answered.
 const struct gathered *gathered_of(struct task *task, uint32_t at);
+
+static inline int record_kind(const struct record *record)
+{
+    return record->rest.size ? record->rest.data[0] : GROUP_TEXT;
+}
 
 // Of a field or a member.
 static inline struct slice record_name(const struct record *record)

@@ -14,7 +14,7 @@
 // copied. While a record of that age is left in the source, step 2 deletes only records of
 // another type. A source with one record needs no journal, because one write deletes it.
 //
-// COPY does steps 1 to 3, and has no journal.
+// COPY does steps 1 to 3, and has no journal. RESTORE does steps 2 and 3.
 #include "node/resp/rename.h"
 
 #include "base/err.h"
@@ -26,7 +26,7 @@
 
 enum { SOURCE = 1, TARGET = 2, ROUND_RECORDS = 1 << 16 };
 
-enum { KEEPS_TARGET = 1, KEEPS_SOURCE = 2 }; // in task->options
+enum { KEEPS_TARGET = 1, KEEPS_SOURCE = 2, RESTORES = 4 }; // in task->options
 
 struct rename {
     struct record *records; // of the source; their bytes are in task->arena
@@ -43,14 +43,22 @@ static bool is_for_new_names(const struct task *task)
     return task->options & KEEPS_TARGET;
 }
 
-static int kind_of(const struct record *record)
+static uint32_t target_arg(const struct task *task)
 {
-    return record->rest.size ? record->rest.data[0] : GROUP_TEXT;
+    return task->options & RESTORES ? 1 : TARGET;
+}
+
+static void say_target_exists(struct task *task)
+{
+    if (task->options & RESTORES)
+        say_error(task, "BUSYKEY Target key name already exists.");
+    else
+        say_number(task, 0);
 }
 
 static void say_renamed(struct task *task)
 {
-    if (task->options)
+    if (task->options && !(task->options & RESTORES))
         say_number(task, 1);
     else
         say_ok(task);
@@ -170,7 +178,7 @@ static void write_make(struct task *task, uint32_t part, struct request *out)
     const struct record *record = &rename->records[rename->done + part];
     char memory[VIEW_DIGITS];
 
-    task_record(task, METHOD_PUT, task->args[TARGET], record->rest, out);
+    task_record(task, METHOD_PUT, task->args[target_arg(task)], record->rest, out);
     task_value(task, view_text(&record->view, memory), out);
     out->set = PUT_SET_EXPIRES;
     out->write.expires_ms = record->view.expires_ms;
@@ -184,7 +192,7 @@ static void write_take(struct task *task, uint32_t part, const struct reply *rep
 {
     (void)part;
     if (reply->err == ERR_PRECONDITION)
-        say_number(task, 0);
+        say_target_exists(task);
     else if (reply->err)
         task_fail(task, reply->err, reply->text);
 }
@@ -208,7 +216,7 @@ static bool is_spared(struct task *task, const struct record *record)
     const struct rename *rename = task->state;
 
     if (rename->resumes)
-        return kind_of(record) == kind_of(&rename->records[0]);
+        return record_kind(record) == record_kind(&rename->records[0]);
     return bsearch(&record->rest, rename->names, rename->count, sizeof *rename->names,
                    name_compare);
 }
@@ -217,17 +225,17 @@ static bool may_replace(struct task *task, const struct record *first)
 {
     (void)first;
     if (is_for_new_names(task))
-        say_number(task, 0);
+        say_target_exists(task);
     return !task->is_done;
 }
 
 static void target_clear(struct task *task)
 {
-    static const struct rewrite wish = {.arg = TARGET,
-                                        .precedes_put = true,
-                                        .approve = may_replace,
-                                        .spares = is_spared,
-                                        .then = target_write};
+    const struct rewrite wish = {.arg = target_arg(task),
+                                 .precedes_put = true,
+                                 .approve = may_replace,
+                                 .spares = is_spared,
+                                 .then = target_write};
 
     rewrite_start(task, &wish);
 }
@@ -258,16 +266,7 @@ static size_t source_keep(struct task *task, const struct gathered *source)
     }
     qsort(rename->names, rename->count, sizeof *rename->names, name_compare);
     arena_done(&task->pages);
-    return longest + (kind_of(rename->records) == GROUP_SORTED ? SCORE_SIZE : 0);
-}
-
-static bool is_mixed(const struct gathered *source)
-{
-    for (const struct record *record = source->first; record; record = record->next) {
-        if (kind_of(record) != kind_of(source->first))
-            return true;
-    }
-    return false;
+    return longest + (record_kind(rename->records) == GROUP_SORTED ? SCORE_SIZE : 0);
 }
 
 static void source_found(struct task *task)
@@ -283,7 +282,7 @@ static void source_found(struct task *task)
         say_number(task, 0);
     else if (!source->first)
         say_error(task, "ERR no such key");
-    else if (is_mixed(source))
+    else if (gathered_is_mixed(source))
         say_failure(task, ERR_KIND, (struct slice){0});
     else if (!slice_equal(task->args[SOURCE], task->args[TARGET])) {
         if (task_authorize(task, task->args[TARGET], 0, source_keep(task, source)))
@@ -346,4 +345,20 @@ void rename_copy(struct task *task)
     else if (task_authorize(task, task->args[SOURCE], ACCESS_READ, 0) &&
              task_authorize(task, task->args[TARGET], ACCESS_WRITE, 0))
         task_lock_both(task, source_read);
+}
+
+void rename_restore(struct task *task, const struct gathered *source, bool replaces)
+{
+    size_t longest = source_keep(task, source);
+    const struct rename *rename = task->state;
+
+    task->options = RESTORES | KEEPS_SOURCE | (replaces ? 0 : KEEPS_TARGET);
+    for (uint32_t i = 1; i < rename->count; i++) {
+        if (slice_equal(rename->names[i - 1], rename->names[i])) {
+            say_error(task, "ERR Bad data format: the payload repeats a field or member");
+            return;
+        }
+    }
+    if (task_authorize(task, task->args[1], 0, longest) && task_lock(task, ACCESS_WRITE))
+        target_clear(task);
 }

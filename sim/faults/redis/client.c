@@ -124,7 +124,7 @@ uint32_t redis_client_add(struct redis_client *client, struct slice words)
     client->numbers[client->count++] = number;
     buffer_add_slice(&client->lines, words);
     buffer_add_u8(&client->lines, 0);
-    redis_command_encode(words, &client->bytes);
+    redis_command_encode(words, buffer_slice(&client->payload), &client->bytes);
     sim_tell(sim_of(client), -1, "redis %" PRIu32 " to n%" PRIu32 ": %.*s", number,
              client->link->node + 1, words.size < TRACE_COMMAND ? (int)words.size : TRACE_COMMAND,
              (const char *)words.data);
@@ -163,6 +163,7 @@ void redis_client_roam(struct redis_client *client)
 
 void redis_client_done(struct redis_client *client)
 {
+    buffer_done(&client->payload);
     buffer_done(&client->lines);
     buffer_done(&client->bytes);
     arena_done(&client->arena);

@@ -18,6 +18,7 @@ struct redis_client {
     // `at` counts from 0 in the pipeline. It must not send; the reply is valid during the call.
     void (*reply)(void *data, uint32_t at, const struct redis_reply *reply);
     void *data;
+    struct buffer payload; // see redis_command_encode
     // private
     struct redis_link *link; // NULL: not connected
     size_t parsed;           // bytes of its output

@@ -31,6 +31,7 @@ struct round {
     enum redis_kind kind;
     bool is_race;         // RENAMENX of all sources; otherwise RENAME of source 0
     bool copies;          // COPY instead, with REPLACE unless it is a race
+    bool restores;        // DUMP and RESTORE take the place of COPY
     uint32_t sizes[KEYS]; // entries written at the start
     uint64_t began;
     bool is_filled;
@@ -219,6 +220,11 @@ static void send_command(void *data, uint64_t number)
         add_entries(renamer, renamer->key, 0, round->sizes[renamer->key], &words);
     else if (renames->stage == STAGE_READ)
         buffer_add_format(&words, "%s %s", reads[round->kind], name_of(renames, renamer->key).text);
+    else if (renamer->client.payload.size)
+        buffer_add_format(&words, "restore %s 0 $payload%s", name_of(renames, TARGET).text,
+                          round->is_race ? "" : " replace");
+    else if (round->sizes[renamer->key] && round->restores)
+        buffer_add_format(&words, "dump %s", name_of(renames, renamer->key).text);
     else if (round->sizes[renamer->key])
         buffer_add_format(&words, "%s %s %s%s",
                           round->copies    ? "copy"
@@ -254,6 +260,7 @@ static void begin_stage(struct redis_renames *renames, enum stage stage)
             continue;
         renames->waiting += 1;
         renames->renamers[key].attempts = 0;
+        renames->renamers[key].client.payload.size = 0;
         call_after(renames, rng_below(&renames->run->rng, 1000), send_command,
                    &renames->renamers[key]);
     }
@@ -307,9 +314,15 @@ static bool take_rename(struct renamer *renamer, const struct redis_reply *reply
         round->is_added = reply->type == TYPE_NUMBER;
         return false;
     }
-    if (redis_text_begins(reply->text, "ERR no such key"))
+    if (round->restores && !renamer->client.payload.size && reply->type == TYPE_TEXT) {
+        buffer_add_slice(&renamer->client.payload, reply->text);
+        return true;
+    }
+    if (redis_text_begins(reply->text, "ERR no such key") ||
+        redis_text_begins(reply->text, "BUSYKEY"))
         return false;
-    round->won[renamer->key] = slice_is(reply->text, round->is_race || round->copies ? "1" : "OK");
+    round->won[renamer->key] =
+        slice_is(reply->text, (round->is_race || round->copies) && !round->restores ? "1" : "OK");
     round->is_unknown[renamer->key] |= outcome == OUTCOME_UNKNOWN;
     if (outcome == OUTCOME_ANSWERED)
         return false;
@@ -367,7 +380,8 @@ static void round_draw(struct redis_run *run, struct round *round)
     *round = (struct round){.began = redis_now_us(run), .is_filled = true, .is_calm = true};
     round->kind = (enum redis_kind)(REDIS_STRING + rng_below(rng, 3));
     round->is_race = rng_below(rng, 2);
-    round->copies = rng_below(rng, 4) == 0;
+    round->copies = rng_below(rng, 3) == 0;
+    round->restores = round->copies && rng_below(rng, 2);
     for (uint32_t key = 0; key < KEYS; key++) {
         bool is_used =
             key == TARGET ? !round->is_race && rng_below(rng, 2) : !key || round->is_race;

@@ -67,7 +67,7 @@ enum redis_outcome redis_reply_outcome(const struct redis_reply *reply, enum red
                : OUTCOME_UNKNOWN;
 }
 
-void redis_command_encode(struct slice words, struct buffer *out)
+void redis_command_encode(struct slice words, struct slice payload, struct buffer *out)
 {
     struct resp_out to = {.to = out};
     size_t count = 1, start = 0;
@@ -76,9 +76,11 @@ void redis_command_encode(struct slice words, struct buffer *out)
         count += words.data[i] == ' ';
     resp_array(to, count);
     for (size_t i = 0; i <= words.size; i++) {
+        struct slice word = slice_of(words.data + start, i - start);
+
         if (i < words.size && words.data[i] != ' ')
             continue;
-        resp_text(to, slice_of(words.data + start, i - start));
+        resp_text(to, slice_is(word, "$payload") ? payload : word);
         start = i + 1;
     }
 }

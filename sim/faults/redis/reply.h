@@ -38,6 +38,7 @@ enum redis_outcome redis_reply_outcome(const struct redis_reply *reply,
 bool redis_text_begins(struct slice text, const char *prefix);
 
 // Appends a command, given as words with single spaces between them, as an array of bulk strings.
-void redis_command_encode(struct slice words, struct buffer *out);
+// The word $payload stands for `payload`, which may contain any bytes.
+void redis_command_encode(struct slice words, struct slice payload, struct buffer *out);
 
 #endif

@@ -13,7 +13,7 @@ enum {
     COMMON_SCRIPT = ROW_SCRIPT | ROW_COMMON
 };
 
-// RENAME, RENAMENX and COPY have a workload of their own in renames.c.
+// RENAME, RENAMENX, COPY, DUMP and RESTORE have a workload of their own in renames.c.
 const struct redis_row redis_rows[] = {
     {"get $k", STRINGS, VERB_READ, REDIS_STRING, SHAPE_VALUES, IF_ALWAYS, ROW_COMMON, FORM_PLAIN},
     {"getex $k", STRINGS, VERB_READ, REDIS_STRING, SHAPE_VALUES, IF_ALWAYS, 0, FORM_PLAIN},

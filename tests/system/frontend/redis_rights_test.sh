@@ -20,14 +20,14 @@ read dbsize, keys *, scan 0, exists t, touch t, type t, ttl t, pttl t, expiretim
 read get t, mget t, getrange t 0 -1, substr t 0 -1, strlen t, quorate get t
 read hexists h f, hget h f, hgetall h, hkeys h, hlen h, hmget h f, hscan h 0, hstrlen h f, hvals h
 read scard s, sdiff s, sinter s, sintercard 1 s, sismember s m, smembers s, smismember s m, sscan s 0
-read sunion s, srandmember s, hrandfield h, watch t, memory usage h
+read sunion s, srandmember s, hrandfield h, watch t, memory usage h, dump t
 login wait 0 0, script load return, script flush, eval return 0, evalsha x 0, evalsha_ro x 0
 read eval_ro return(redis.call(unpack(ARGV))) 1 t get t, eval return(redis.call(unpack(ARGV))) 1 t get t
 write eval return(redis.call(unpack(ARGV))) 1 t set t x, eval return(redis.call(unpack(ARGV))) 1 h del h
 both eval return(redis.call(unpack(ARGV))) 1 c incr c, spop s, copy t u
 write set t x, set t x NX, set t x XX, setnx t x, setex t 99 x, psetex t 99000 x, mset t x
 both incr c, incrby c 2, decr c, decrby c 2, hincrby h n 1
-write quorate put t x, quorate del t
+write quorate put t x, quorate del t, restore u 0 x
 write hset h g x, hmset h g x, hsetnx h f x, hdel h f, sadd s m, srem s m
 write expire t 99, pexpire t 99000, expireat t 9999999999, pexpireat t 9999999999000
 both append t x, setrange t 0 x, getdel t, getex t EX 99, getset t x, set t x GET, set u x NX GET
