@@ -6,7 +6,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 enum { ID_DIGITS = 40 }; // of a node's name, as Redis has it
 
@@ -16,26 +15,11 @@ static const char *name_of(const struct slot_node *node, char out[ID_DIGITS + 1]
     return out;
 }
 
-struct place {
-    struct slice host; // without brackets
-    int port;
-};
-
-static struct place place_of(const struct slot_node *node)
-{
-    const char *colon = strrchr(node->address, ':');
-    struct slice host = slice_of(node->address, (size_t)(colon - node->address));
-
-    if (host.size > 2 && host.data[0] == '[')
-        host = slice_of(host.data + 1, host.size - 2);
-    return (struct place){host, atoi(colon + 1)};
-}
-
 // ---- SLOTS --------------------------------------------------------------------------------------
 
 static void add_node(struct resp_out out, const struct slot_node *node)
 {
-    struct place place = place_of(node);
+    struct slot_endpoint place = slot_endpoint_of(node->address);
     char name[ID_DIGITS + 1];
 
     resp_array(out, 4);
@@ -45,6 +29,8 @@ static void add_node(struct resp_out out, const struct slot_node *node)
     resp_array(out, 0);
 }
 
+// In Redis a node has one role, so redis-py finds only one master if replicas are named. That is
+// right if each node lists all keys, and wrong if it lists only those of its own slots.
 static void answer_slots(struct task *task, const struct slot_map *map)
 {
     struct resp_out out = task_out(task);
@@ -55,13 +41,14 @@ static void answer_slots(struct task *task, const struct slot_map *map)
     resp_array(out, count);
     for (uint32_t i = 0; i < map->range_count; i++) {
         const struct slot_range *range = &map->ranges[i];
+        uint32_t named = task->session->all->is_cluster ? 1 : range->count;
 
         if (range->count == 0)
             continue;
-        resp_array(out, 2 + range->count);
+        resp_array(out, 2 + named);
         resp_number(out, range->first);
         resp_number(out, range->last);
-        for (uint32_t rank = 0; rank < range->count; rank++)
+        for (uint32_t rank = 0; rank < named; rank++)
             add_node(out, &map->nodes[range->nodes[rank]]);
     }
     task_done(task);
@@ -98,7 +85,7 @@ static uint32_t count_runs(const struct slot_map *map, uint32_t master)
 
 static void add_shard(struct resp_out out, const struct slot_map *map, uint32_t master)
 {
-    struct place place = place_of(&map->nodes[master]);
+    struct slot_endpoint place = slot_endpoint_of(map->nodes[master].address);
     char name[ID_DIGITS + 1];
     struct slot_range run;
     uint32_t at = 0;
@@ -149,14 +136,14 @@ static void add_line(const struct task *task, const struct slot_map *map, uint32
 {
     const struct slot_node *node = &map->nodes[at];
     const char *self = node->id == task->session->all->self ? "myself," : "";
-    struct place place;
+    struct slot_endpoint place;
     char name[ID_DIGITS + 1];
     struct slot_range run;
     uint32_t range = 0;
 
     if (!node->address)
         return;
-    place = place_of(node);
+    place = slot_endpoint_of(node->address);
     buffer_add_format(text, "%s %.*s:%d@0 %smaster - 0 0 1 connected", name_of(node, name),
                       (int)place.host.size, (const char *)place.host.data, place.port, self);
     while (next_run(map, at, &range, &run)) {

@@ -271,6 +271,11 @@ static void client_setname(struct task *task)
 
 static void client_setinfo(struct task *task)
 {
+    struct slice value = task->args[3];
+
+    if (word_is(task->args[2], "lib-name")) // frameworks add their own name
+        task->session->is_lettuce =
+            value.size && memmem(value.data, value.size, "Lettuce", strlen("Lettuce"));
     if (word_is(task->args[2], "lib-name") || word_is(task->args[2], "lib-ver"))
         say_ok(task);
     else

@@ -6,6 +6,8 @@
 
 #include "base/bits.h"
 
+#include <stdlib.h>
+
 static uint32_t reversed(uint32_t number, uint32_t bits)
 {
     return bits ? (uint32_t)(bits_reverse(number) >> (64 - bits)) : 0;
@@ -21,10 +23,31 @@ static uint32_t bits_of(uint32_t shards)
     return bits;
 }
 
+const uint16_t *slot_owners(const struct topology *topology, uint32_t slot)
+{
+    return topology_owners(topology, reversed(slot, SLOT_BITS) & (topology->shards - 1));
+}
+
+const char *slot_address(const struct session *session, const struct member_view *view)
+{
+    if (view->state != MEMBER_ALIVE && view->member.id != session->all->self)
+        return NULL;
+    return session->all->calls->address(session->client, view->member.id);
+}
+
+struct slot_endpoint slot_endpoint_of(const char *address)
+{
+    const char *colon = strrchr(address, ':');
+    struct slice host = slice_of(address, (size_t)(colon - address));
+
+    if (host.size > 2 && host.data[0] == '[')
+        host = slice_of(host.data + 1, host.size - 2);
+    return (struct slot_endpoint){host, atoi(colon + 1)};
+}
+
 static void list_nodes(struct task *task, const struct reply *reply, struct slot_map *out)
 {
     const struct topology *topology = reply->cluster.topology;
-    struct session *session = task->session;
 
     out->node_count = topology->member_count;
     out->nodes = arena_new(&task->arena, out->node_count * sizeof *out->nodes);
@@ -34,8 +57,8 @@ static void list_nodes(struct task *task, const struct reply *reply, struct slot
         const struct member_view *view = &reply->cluster.members[i];
         int at = topology_member(topology, view->member.id);
 
-        if (at >= 0 && (view->state == MEMBER_ALIVE || view->member.id == session->all->self))
-            out->nodes[at].address = session->all->calls->address(session->client, view->member.id);
+        if (at >= 0)
+            out->nodes[at].address = slot_address(task->session, view);
     }
 }
 
@@ -48,7 +71,7 @@ void slot_map_make(struct task *task, const struct reply *reply, struct slot_map
     list_nodes(task, reply, out);
     out->ranges = arena_new(&task->arena, out->range_count * sizeof *out->ranges);
     for (uint32_t i = 0; i < out->range_count; i++) {
-        const uint16_t *owners = topology_owners(topology, reversed(i, bits));
+        const uint16_t *owners = slot_owners(topology, i << (SLOT_BITS - bits));
         struct slot_range *range = &out->ranges[i];
 
         range->first = (uint16_t)(i << (SLOT_BITS - bits));

@@ -34,4 +34,16 @@ void slot_map_make(struct task *task, const struct reply *reply, struct slot_map
 // The range of a shard.
 const struct slot_range *slot_map_find(const struct slot_map *map, uint32_t shard);
 
+// The owners of a slot, as indices of members.
+const uint16_t *slot_owners(const struct topology *topology, uint32_t slot);
+
+// The address under which a member appears in the map, or NULL if it does not.
+const char *slot_address(const struct session *session, const struct member_view *view);
+
+struct slot_endpoint {
+    struct slice host; // without brackets
+    int port;
+};
+struct slot_endpoint slot_endpoint_of(const char *address);
+
 #endif

@@ -3,6 +3,7 @@
 // own replica.
 #include "node/core/admin/status.h"
 
+#include "node/core/admin/api.h"
 #include "node/core/auth/api.h"
 #include "node/core/bucket/locality.h"
 #include "node/core/observe/api.h"
@@ -223,6 +224,13 @@ static void view_member(const struct node *node, int member, struct member_view 
     }
     view->owner = true;
     view->shards = topology_owned(node->topology, member);
+}
+
+const struct member_view *peer_view(const struct node *node, uint64_t id)
+{
+    const struct peer *peer = peer_find(node, id);
+
+    return peer ? &peer->view : NULL;
 }
 
 void topology_request(struct node *node, const struct origin *origin, const struct request *request)

@@ -40,7 +40,7 @@ static int stored_count(const char *data)
 
 bool processes_share_redis(const struct settings *settings)
 {
-    return settings->processes.count > 1 && settings->redis_cluster != REDIS_CLUSTER_YES;
+    return settings->processes.count > 1 && !redis_cluster_is_on(settings->redis_cluster);
 }
 
 enum { OWN_MAX = 8 };

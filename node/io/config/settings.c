@@ -28,7 +28,7 @@ static const char *const verify_words[] = {"both", "outgoing", "none", NULL};
 static const char *const tls_words[] = {"off", "offered", "required", NULL};
 static const char *const http_open_words[] = {"none", "health", "metrics", NULL};
 static const char *const format_words[] = {"text", "json", NULL};
-static const char *const cluster_words[] = {"no", "yes", "never", NULL};
+static const char *const cluster_words[] = {"no", "yes", "never", "redirect", NULL};
 static const char *const isolation_words[] = {"no", "yes", "atomic", NULL};
 static const char *const switch_words[] = {"no", "yes", NULL};
 
@@ -382,9 +382,9 @@ const struct option_row settings_table[] = {
     {"redis-flush", "yes|no", "Allow FLUSHDB and FLUSHALL, which delete all Redis keys",
      option_word, AT(redis_flush), "no", .words = switch_words, .rare = true, .later = true,
      .repeat = OPTION_LAST},
-    {"redis-cluster", "yes|no|never",
-     "Act as a Redis Cluster node: SCAN, KEYS and DBSIZE cover only this node's slots; never also "
-     "refuses CLUSTER",
+    {"redis-cluster", "yes|no|never|redirect",
+     "Act as a Redis Cluster node: SCAN, KEYS and DBSIZE cover only this node's slots; "
+     "redirect also answers MOVED, which cluster clients need; never refuses CLUSTER",
      option_word, AT(redis_cluster), "no", .words = cluster_words, .rare = true, .later = true,
      .repeat = OPTION_LAST},
     {"redis-isolated-only", "yes|no|atomic",

@@ -42,10 +42,16 @@ enum tls_mode {
 enum redis_isolation { REDIS_ISOLATION_NO, REDIS_ISOLATION_YES, REDIS_ISOLATION_ATOMIC };
 
 enum redis_cluster {
-    REDIS_CLUSTER_NO,   // it reports that it is standalone, but answers CLUSTER
-    REDIS_CLUSTER_YES,  // SCAN covers the node's own slots
-    REDIS_CLUSTER_NEVER // it refuses CLUSTER
+    REDIS_CLUSTER_NO,      // it reports that it is standalone, but answers CLUSTER
+    REDIS_CLUSTER_YES,     // SCAN covers the node's own slots
+    REDIS_CLUSTER_NEVER,   // it refuses CLUSTER
+    REDIS_CLUSTER_REDIRECT // like YES, and MOVED corrects a client's slot map
 };
+
+static inline bool redis_cluster_is_on(enum redis_cluster mode)
+{
+    return mode == REDIS_CLUSTER_YES || mode == REDIS_CLUSTER_REDIRECT;
+}
 
 // What anybody may see over HTTP while access is on.
 enum http_open {

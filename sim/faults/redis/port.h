@@ -11,6 +11,7 @@
 struct redis_ports {
     struct frontend *frontend;
     struct slice user;                        // that clients authenticate as, by certificate
+    bool redirects;                           // redis-cluster = redirect
     struct sessions sessions[SIM_NODES_MAX];  // of each node's current process
     struct redis_link *served[SIM_NODES_MAX]; // its open connections, a list
     uint64_t overloaded_us;                   // when a request was last refused for overload
