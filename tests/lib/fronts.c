@@ -345,16 +345,14 @@ static bool redis_has_lock_sets(void *client)
 
 static void redis_init(struct fronts *fronts)
 {
-    static const struct session_calls calls = {redis_ask,
-                                               redis_refusal,
-                                               NULL,
-                                               redis_expect,
-                                               redis_output,
-                                               redis_has_room,
-                                               redis_address,
-                                               NULL,
-                                               redis_knows,
-                                               redis_log_out,
+    static const struct session_calls calls = {.ask = redis_ask,
+                                               .refusal = redis_refusal,
+                                               .expect = redis_expect,
+                                               .output = redis_output,
+                                               .has_room = redis_has_room,
+                                               .address = redis_address,
+                                               .knows = redis_knows,
+                                               .log_out = redis_log_out,
                                                .get = redis_get,
                                                .user = redis_user,
                                                .has_lock_sets = redis_has_lock_sets};

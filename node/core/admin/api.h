@@ -9,7 +9,7 @@
 // store_fetch_key does. Needs a topology.
 uint64_t census_fetch(struct node *node, const struct request *request);
 
-// What a `topology` request would report of another node, apart from `linked`, `owner` and `shards`.
+// What a `topology` request would report of another node, except `linked`, `owner` and `shards`.
 // NULL if gossip has not seen it. The result is valid until the next step.
 const struct member_view *peer_view(const struct node *node, uint64_t id);
 
