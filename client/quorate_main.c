@@ -593,7 +593,7 @@ int main(int argc, char **argv)
         return 0;
     }
     leading = options_leading(argc - 1, argv + 1);
-    command = command_find(commands, argc - 1 - leading, argv + 1 + leading, &words);
+    command = cli_command_find(commands, argc - 1 - leading, argv + 1 + leading, &words);
     if (!command)
         command_unknown(argc - 1 - leading, argv + 1 + leading);
     options_behind(argv + 1, leading, words);

@@ -309,8 +309,8 @@ static int words_matched(const struct command *command, int argc, char *const *a
     return argc > 1 && strcmp(argv[1], space + 1) == 0 ? 2 : 0;
 }
 
-const struct command *command_find(const struct command *commands, int argc, char *const *argv,
-                                   int *out_words)
+const struct command *cli_command_find(const struct command *commands, int argc, char *const *argv,
+                                       int *out_words)
 {
     for (int i = 0; commands[i].name; i++) {
         *out_words = words_matched(&commands[i], argc, argv);

@@ -111,8 +111,8 @@ struct command {
 };
 
 // The command that the first words name, or NULL. Its name has *out_words words.
-const struct command *command_find(const struct command *commands, int argc, char *const *argv,
-                                   int *out_words);
+const struct command *cli_command_find(const struct command *commands, int argc, char *const *argv,
+                                       int *out_words);
 
 // The command's option at `index`, or NULL after the last. A heading has no name.
 const struct option_row *command_option(const struct command *command, int index);

@@ -128,7 +128,7 @@ static void offer_command(struct matches *matches, char *const *words, int count
 {
     const struct command *commands = matches->shell->cli->commands;
     int taken;
-    const struct command *command = command_find(commands, count, words, &taken);
+    const struct command *command = cli_command_find(commands, count, words, &taken);
 
     for (const struct command *one = commands; count < 2 && one->name; one++) {
         struct slice first = slice_of(one->name, strcspn(one->name, " "));
