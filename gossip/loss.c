@@ -57,8 +57,7 @@ static void check_start(struct swim *swim, const struct swim_member *member, uin
 {
     struct loss_check *check = member ? check_for(swim, member->name_hash) : NULL;
 
-    if (!check || check->due_ms || !member->node_id || !swim->settings.measures_loss ||
-        !swim->settings.measures_loss(member_meta(member)))
+    if (!check || check->due_ms || !member->node_id || !swim->settings.measures_loss)
         return;
     *check =
         (struct loss_check){.target = member->name_hash,

@@ -107,8 +107,7 @@ struct swim_settings {
     // For experiments on what they are good for; else on.
     bool tells_suspects; // with a ping that they are suspected (Lifeguard's buddy system)
     bool doubts; // itself before it accuses many (probe.c), and deaths of whom it heard (rules.c)
-    // Whether the member with this meta takes part in the checks of loss.c. NULL: make no checks.
-    bool (*measures_loss)(struct slice meta);
+    bool measures_loss; // makes the checks of loss.c; off by default
 };
 
 // Everything set to its default; node_id, address, seed and meta are left to the caller.

@@ -564,15 +564,15 @@ size_t reply_values_size(const struct reply *reply);
 // have it.
 enum {
     FEATURE_SEALS = 256,  // has the cluster's key, and seals contexts once that is switched on
-    FEATURE_0_8 = 131072, // runs release 0.8 or later
-    FEATURES_ALL = 262143,
-    // Every node of release 0.7 has these, and the handshake refuses a peer that lacks one.
-    FEATURES_REQUIRED = FEATURES_ALL & ~(FEATURE_SEALS | FEATURE_0_8)
+    FEATURE_0_9 = 262144, // runs release 0.9 or later
+    FEATURES_ALL = 524287,
+    // Every node of release 0.8 has these, and the handshake refuses a peer that lacks one.
+    FEATURES_REQUIRED = FEATURES_ALL & ~(FEATURE_SEALS | FEATURE_0_9)
 };
 
 #define UPGRADE_ADVICE                                                                             \
-    "release 0.8 needs peers with 0.7 or later: upgrade the older node, or stop all nodes and "    \
-    "start 0.8 on their data"
+    "release 0.9 needs peers with 0.8 or later: upgrade the older node, or stop all nodes and "    \
+    "start 0.9 on their data"
 
 // Messages are one-way and may be lost; `op` ties an answer to its question. Answers to an op that
 // the receiver does not know (late, or of an older life) are dropped.

@@ -99,7 +99,7 @@ enum program_outcome {
     PROGRAM_CORRUPT,    // the same, while the leader tries to rebuild one of its records
     // It is declined.
     PROGRAM_TOO_LARGE,
-    PROGRAM_DISKS_FULL,  // the leader answers ERR_DISK_FULL instead; only release 0.7 sends this
+    PROGRAM_DISKS_FULL,  // the leader answers ERR_DISK_FULL instead
     PROGRAM_OTHER_LEVEL, // the owners cannot provide its levels; also a reply without a result
     PROGRAM_STALLED,     // stalled disks keep the leader from beginning a term
     PROGRAM_LAGGING      // the leader has missed too much of a key

@@ -112,7 +112,7 @@ static void lease_write(uint64_t lease_end_us, struct buffer *out)
 enum { PREMISE = 4 };              // has no lock mode
 enum { URGENT = 1, DISCARDS = 2 }; // of the lock
 enum { GLOBAL = 4 };               // since 0.7: request.is_global
-enum { WEAK = 16 };                // since 0.8, and ignored by 0.7: lock.is_weak
+enum { WEAK = 16 };                // since 0.8: lock.is_weak
 
 static void premise_write(const struct request *request, struct buffer *out)
 {
@@ -209,7 +209,7 @@ void forward_encode(const struct message *message, struct buffer *out)
     struct request bare = *message->request;
     const struct request *request = &bare;
 
-    bare.owners = OWNERS_ANY; // the forwarding node has applied it, and release 0.7 would refuse it
+    bare.owners = OWNERS_ANY; // the forwarding node has applied it
     if (message->lease_end_us)
         lease_write(message->lease_end_us, out);
     if (request_is_program(request)) {

@@ -7,7 +7,7 @@
 //        ├─────── relay ───────────▶├── diff or apply_all ───▶│
 //        │◀────── relayed ──────────┤◀── diffed or applied ───┤
 //
-// The owner gets ordinary messages, so it may run release 0.7. Its answers count only for the
+// The owner gets ordinary messages. Its answers count only for the
 // region, and never towards a majority (round.c). A relayed diff therefore checks no term.
 //
 //      relay       u64 owner, u8 kind, varint generation, sized bucket, sized key, payload
@@ -64,8 +64,7 @@ bool region_relay_is_possible(const struct node *node, const struct task *task)
 {
     const struct peer *client = peer_find(node, task->poll.op.origin.peer);
 
-    return task->poll.properties.strict && client && client->release != RELEASE_0_7 &&
-           member_is(node, client->id);
+    return task->poll.properties.strict && client && member_is(node, client->id);
 }
 
 static void question_send(struct node *node, struct batch *batch, uint64_t to, uint64_t owner)
@@ -100,7 +99,7 @@ void region_relay_ask(struct node *node, struct task *task, uint32_t ranks)
     struct task *first = batch_first(batch);
     struct relaying *sent;
 
-    if (!peer_has(node, client, FEATURE_0_8))
+    if (!peer_is_linked(node, client))
         return;
     while (first->poll.op.origin.peer != client)
         first = task_next(first);
@@ -244,7 +243,7 @@ static void report_send(struct node *node, const struct path *path, enum report 
 void region_relay_warn(struct node *node, const struct request *program,
                        const struct bucket_properties *properties, uint64_t leader, uint64_t owner)
 {
-    if (peer_has(node, leader, FEATURE_0_8) && !program_levels(node, program, properties).is_weak)
+    if (peer_is_linked(node, leader) && !program_levels(node, program, properties).is_weak)
         report_send(node, &(struct path){.leader = leader, .owner = owner}, REPORT_LATE, NULL);
 }
 

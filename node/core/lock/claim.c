@@ -242,7 +242,7 @@ void locks_done(struct node *node)
 // lease and its number of members (varints). Its key follows, or the name and key of each member.
 // A key is its group (u64) and its lock_time (varints).
 
-enum { EXPORTED_JOINT = 2 }; // 0 is shared and 1 exclusive; release 0.7 takes this for exclusive
+enum { EXPORTED_JOINT = 2 }; // 0 is shared and 1 exclusive
 
 static bool is_held(const struct claim *claim)
 {

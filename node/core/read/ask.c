@@ -126,8 +126,7 @@ void ask(struct node *node, struct get *get, uint32_t rank)
     message.replica.bucket = arena_copy(&node->arena, poll->key.bucket);
     message.replica.key = arena_copy(&node->arena, poll->key.key);
     message.replica.is_clock_only = poll->is_clock_only;
-    message.replica.is_removal =
-        get->recovery == RECOVERY_ASKS && peer_has(node, answer->node, FEATURE_0_8);
+    message.replica.is_removal = get->recovery == RECOVERY_ASKS;
     if (get->kind->query)
         get->kind->query(node, poll, answer, &message);
     answer->state = ANSWER_WAITING;

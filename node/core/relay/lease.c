@@ -138,7 +138,7 @@ bool lease_revoke(struct node *node, struct forward *forward, uint64_t coordinat
     struct message message = {.kind = MESSAGE_EXTEND};
 
     forward->is_revoked = true;
-    if (!peer_has(node, coordinator, FEATURE_0_8))
+    if (!peer_is_linked(node, coordinator))
         return false;
     peer_find(node, coordinator)->cancelled = true; // see forward_linked
     node->scratch.size = 0;

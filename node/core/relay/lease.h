@@ -31,7 +31,7 @@ bool lease_was_too_short(struct node *node, const struct forward *forward,
                          const struct answer *answer, const struct reply *reply);
 
 // Passes op_revoke on to the coordinator, which still replies. The message may be lost, so the
-// lease counts as running. Returns false if the coordinator runs 0.7 or has no link.
+// lease counts as running. Returns false if the coordinator has no link.
 bool lease_revoke(struct node *node, struct forward *forward, uint64_t coordinator);
 
 // Extends the leases of coordinators that answer, and probes the peers that are stuck.

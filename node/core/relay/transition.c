@@ -178,7 +178,7 @@ void transition_send(struct node *node, const struct transition *transition, uin
 
     if (!peer_is_linked(node, to))
         return;
-    if (transition->is_strict && peer_has(node, to, FEATURE_0_8))
+    if (transition->is_strict)
         step |= SUCCESSION_STRICT;
     buffer_add_u8(&payload, (uint8_t)step);
     buffer_add_varint(&payload, shard_name(node, transition->shard));
@@ -194,7 +194,7 @@ void succession_send(struct node *node, uint64_t to, enum succession_step step,
 {
     struct message message = {.kind = MESSAGE_SUCCESSION};
 
-    if (!peer_has(node, to, FEATURE_0_8))
+    if (!peer_is_linked(node, to))
         return;
     node->scratch.size = 0;
     buffer_add_u8(&node->scratch, (uint8_t)step);

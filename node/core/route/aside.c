@@ -13,7 +13,6 @@
 // (succession.c), and hold.c keeps pipelined requests in order. Where that is not enough, the
 // leader stays:
 //
-//   - while a peer runs release 0.7, which would ignore the report;
 //   - while it may order `local` commands, which would have to borrow the lead across regions;
 //   - while it commits a program in parts, which a new term would interrupt.
 #include "node/core/route/aside.h"
@@ -117,14 +116,9 @@ static bool commits_in_parts(struct node *node)
 static bool should_be_aside(struct node *node)
 {
     const struct slow_verdict *verdict = &node->route->verdict;
-    const struct peer *peer;
 
     if (node->now_us < verdict->vetoed_until_us || commits_in_parts(node))
         return node->is_aside;
-    for (size_t at = 0; (peer = table_next(&node->peers, &at));) {
-        if (peer->linked && !peer_has(node, peer->id, FEATURE_0_8))
-            return false;
-    }
     return verdict->reason && node->now_us >= verdict->pinned_until_us &&
            !(node->has_local_database && node->topology->regions.count > 1);
 }
@@ -269,7 +263,7 @@ static const struct peer *unready_next(const struct node *node, size_t *at)
 
     while ((peer = table_next(&node->peers, at))) {
         if (peer->ready_for_us != node->route->verdict.announced_us &&
-            peer_has(node, peer->id, FEATURE_0_8) && node_reachable(node, peer->id) &&
+            peer_is_linked(node, peer->id) && node_reachable(node, peer->id) &&
             !peer_is_overdue(node, peer->id, GONE_US))
             break;
     }

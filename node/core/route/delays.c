@@ -222,7 +222,7 @@ static uint64_t witness_choose(const struct node *node, uint64_t other)
         uint64_t id = member->id, cost = peer_round_trip_us(node, id) / TICK_US;
 
         if (id == other || process_number_of(first, member) || !node_reachable(node, id) ||
-            !peer_has(node, id, FEATURE_0_8))
+            !peer_is_linked(node, id))
             continue;
         if (peer_find(node, id)->slow_until_us || member_is_remote(node, id) ||
             strcmp(member->host, first->host) == 0 ||

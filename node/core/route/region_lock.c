@@ -179,8 +179,8 @@ static uint64_t remote_leader(const struct node *node, const struct request *req
         return 0;
     first = leader_among(node, shard, owners_local(node, shard));
     leader = leader_among(node, shard, RANKS_ALL);
-    if (first != node->settings.self.id && !peer_has(node, first, FEATURE_0_8))
-        return 0; // there is none, or it lacks joint sets
+    if (first != node->settings.self.id && !peer_is_linked(node, first))
+        return 0; // the region has no owner that this node reaches
     return first != leader && owners_reachable(node, shard) > replicas_count(node) / 2 ? leader : 0;
 }
 

@@ -20,7 +20,7 @@ bool disk_is_stalled(const struct node *node, uint64_t id);
 void disk_watch_write(struct node *node);
 
 // Whether the present stall has lasted for a second beyond the one that it takes to notice it. The
-// probation after a stall does not count, unless the node runs release 0.7.
+// probation after a stall does not count.
 bool disk_is_hung(const struct node *node, uint64_t id);
 
 #endif

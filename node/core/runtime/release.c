@@ -7,7 +7,7 @@
 //   - the result of a peer, which comes with every topology, for a new or emptied disk.
 //
 // The bounds also hold for later members, because no node joins with an older release (plan.c).
-// They can be below 0.7 in an older data directory. The handshake refuses such a member, but the
+// They can be below 0.8 in an older data directory. The handshake refuses such a member, but the
 // bound must stay true for the release that the operator then returns to.
 #include "node/core/runtime/release.h"
 
@@ -24,7 +24,7 @@ static enum release release_of(uint64_t number)
 
 static enum release release_with(uint32_t features)
 {
-    return features & FEATURE_0_8 ? RELEASE_0_8 : RELEASE_0_7;
+    return features & FEATURE_0_9 ? RELEASE_0_9 : RELEASE_0_8;
 }
 
 void release_load(struct node *node)

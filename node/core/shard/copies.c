@@ -354,11 +354,6 @@ bool repair_allows(const struct node *node)
     return budget_allows(&node->replicas->budget);
 }
 
-void repair_spend(struct node *node, uint64_t bytes, uint64_t keys)
-{
-    budget_spend(&node->replicas->budget, bytes, keys);
-}
-
 enum local_replica_state replica_state(const struct node *node, uint32_t shard)
 {
     if (!owner_is_self(node, shard))

@@ -48,7 +48,6 @@ uint64_t offered_position(const struct node *node);
 
 void repair_rates_apply(struct node *node);  // those of node->settings
 bool repair_allows(const struct node *node); // background work may go on, within its budget
-void repair_spend(struct node *node, uint64_t bytes, uint64_t keys);
 
 // False when an owner has said that its copy is not complete, or may not answer reads yet.
 bool owner_serves(const struct node *node, uint32_t shard, uint64_t owner);

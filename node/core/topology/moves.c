@@ -203,8 +203,7 @@ static bool may_separate(struct node *node, uint32_t shard, uint32_t *asks_left)
     for (uint32_t rank = owners_list(node, shard, owners); rank-- > 0;)
         alive += !member_is_dead(node, owners[rank]);
     leader = leader_among(node, shard, RANKS_ALL);
-    if (alive <= replicas_count(node) / 2 ||
-        (peer_is_linked(node, leader) && !peer_has(node, leader, FEATURE_0_8)))
+    if (alive <= replicas_count(node) / 2)
         return true;
     if (leader && *asks_left && owners_reachable(node, shard) > replicas_count(node) / 2) {
         *asks_left -= 1;

@@ -501,14 +501,6 @@ static bool is_restart(struct slice before, struct slice now)
            old.disk == current.disk && old.actor != current.actor;
 }
 
-// Release 0.7 adds updates to every acknowledgement, so a burst of pings would use them up.
-static bool measures_loss(struct slice bytes)
-{
-    struct node_meta meta;
-
-    return meta_decode(bytes, &meta) == 0 && strverscmp(meta.build, "0.8") >= 0;
-}
-
 int ring_start(struct ring *ring, const struct ring_start *start)
 {
     struct swim_settings settings;
@@ -528,7 +520,7 @@ int ring_start(struct ring *ring, const struct ring_start *start)
     settings.guard = *start->guard;
     settings.entropy.fill = keys_fill;
     settings.gate = (struct swim_gate){lets_in, ring, is_restart};
-    settings.measures_loss = measures_loss;
+    settings.measures_loss = true;
     settings.compress = start->settings->compress;
     if (start->settings->serf)
         memcpy(settings.delegate_version, serf_versions, sizeof serf_versions);

@@ -310,9 +310,6 @@ void regions_reconcile(struct knobs *knobs, uint64_t seed, const struct knobs_se
             (knobs->at[KNOB_REDIS] && !region_for_redis(knobs, seed)))
             knobs->at[KNOB_LOCAL_DEFAULT] = 0;
         knobs->at[KNOB_EVERYWHERE] *= knobs->at[KNOB_LOCAL_DEFAULT] && knobs->at[KNOB_REDIS];
-        // A script takes no locks at an older first owner, so older nodes stay in the home region.
-        if (knobs->at[KNOB_LOCAL_DEFAULT] && knobs->at[KNOB_REDIS] && !set->is[KNOB_OLD])
-            knobs->at[KNOB_OLD] &= layout_of_knobs(knobs).nodes[0];
         return;
     }
     for (size_t i = 0; i < sizeof own / sizeof *own; i++)

@@ -109,23 +109,19 @@ static bool replica_refuses(const struct node *node, uint64_t hash)
            !node_serves(node, (uint32_t)(hash % node->topology->shards));
 }
 
-// What the leader can reach is no excuse, unless release 0.7 prevents a relay.
+// What the leader can reach is no excuse, unless the client's node is no member and cannot relay.
 static void program_note(const struct sim *sim, const struct incidents *incidents,
                          const struct exposed_request *request, unsigned kinds)
 {
     const struct node *client = host_node(sim, request->node);
     uint32_t shard = (uint32_t)(request->hash % client->topology->shards), owners = 0, down = 0;
-    bool lacks_relay = client->self < 0 || !(net_features(sim, request->node) & FEATURE_0_8);
     uint64_t now_us = sim_now_us(sim);
     struct program_run *run = request->run;
 
     for (uint32_t i = 0; i < sim_nodes(sim); i++) {
         uint64_t id = host_member(sim, i)->id;
 
-        if (owner_rank(client, shard, id) < 0)
-            continue;
-        lacks_relay |= !(net_features(sim, i) & FEATURE_0_8);
-        if (member_is_remote(client, id))
+        if (owner_rank(client, shard, id) < 0 || member_is_remote(client, id))
             continue;
         owners += 1;
         down += was_lost(client, id, request->node_began_us) ||
@@ -133,7 +129,7 @@ static void program_note(const struct sim *sim, const struct incidents *incident
     }
     run->region_was_late |= kinds & INCIDENT_DISTURBED;
     run->region_was_down |=
-        2 * down > owners || (lacks_relay && run->region_was_late) ||
+        2 * down > owners || (client->self < 0 && run->region_was_late) ||
         incidents_on_key(incidents, INCIDENT_DISK_FULL, request->hash, run->began, now_us) ||
         (now_us - run->began >= DOWN_US && // a corrupt replica is down once it has refused so long
          incidents_on_key(incidents, INCIDENT_DISK_LOST, request->hash, 0, now_us));

@@ -19,7 +19,6 @@ static struct pool {
     unsigned loss_in, loss_out; // percent
     unsigned jitter_ms;
     unsigned lossy, one_way; // the other members that report this about the faulty one
-    bool is_old;             // the members announce a release without loss checks
     size_t count;
     struct datagram {
         unsigned from, to;
@@ -85,12 +84,6 @@ static void run(uint64_t seconds)
     }
 }
 
-static bool is_current(struct slice meta)
-{
-    (void)meta;
-    return !pool.is_old;
-}
-
 static void start(bool measures_loss)
 {
     struct swim_settings settings;
@@ -98,7 +91,7 @@ static void start(bool measures_loss)
     memset(&pool, 0, sizeof pool);
     rng_init(&pool.rng, 1);
     swim_settings_init(&settings, SWIM_LAN);
-    settings.measures_loss = measures_loss ? is_current : NULL;
+    settings.measures_loss = measures_loss;
     for (unsigned i = 0; i < NODES; i++) {
         settings.node_id = settings.seed = i + 1;
         settings.address = address_of(i);
@@ -137,21 +130,6 @@ static void a_healthy_pool_sends_no_more(void **state)
     sent = stop();
     start(true);
     assert_int_equal(stop(), sent);
-}
-
-static void older_members_get_no_extra_pings(void **state)
-{
-    uint64_t sent[2];
-
-    (void)state;
-    for (int measures = 0; measures < 2; measures++) {
-        start(measures);
-        pool.is_old = true;
-        pool.loss_in = 30;
-        run(20);
-        sent[measures] = stop();
-    }
-    assert_int_equal(sent[1], sent[0]);
 }
 
 static void loss_is_reported_while_it_lasts(void **state)
@@ -220,7 +198,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_healthy_pool_sends_no_more),
-        cmocka_unit_test(older_members_get_no_extra_pings),
         cmocka_unit_test(loss_is_reported_while_it_lasts),
         cmocka_unit_test(outages_and_delays_are_not_loss),
         cmocka_unit_test(a_member_that_only_sends_is_reported),

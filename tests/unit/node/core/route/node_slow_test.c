@@ -2,6 +2,7 @@
 // Simulated nodes that are slow, paused, wrongly taken to be slow, or unable to hear their peers.
 #include "base/bytes.h"
 #include "base/err.h"
+#include "node/core/route/state.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/shard/first.h"
 #include "node/core/time/api.h"
@@ -27,6 +28,7 @@ static struct play {
     const char *bucket;
     int level, read_level;
     bool wants_owners;
+    bool is_pinned;       // the leader stays, as it does for `local` commands
     bool loses_applies;   // those of the first leader
     uint32_t cpu_percent; // of a core that each node uses, also while it is paused
 } play;
@@ -106,6 +108,8 @@ static void begin(void)
     while (!leader_is_self(node_at(play.leader), 0))
         play.leader += 1;
     play.other = (play.leader + 1) % play.settings.nodes;
+    if (play.is_pinned)
+        node_at(play.leader)->route->verdict.pinned_until_us = UINT64_MAX;
 }
 
 static void ask(uint32_t node, enum method method, uint64_t key)
@@ -292,12 +296,11 @@ static void the_leader_stays_for_local_commands(void **state)
     expect(SLOW_BY_CPU, true);
 }
 
-static void the_leader_stays_during_an_upgrade(void **state)
+static void a_pipeline_follows_a_slow_leader_that_stays(void **state)
 {
     (void)state;
-    play.settings.old_nodes = 4;
+    play.is_pinned = true;
     begin();
-    assert_int_not_equal(play.leader, 2);
     play.other = !play.leader;
     load(500);
     pauses(1U << play.leader, 4, 300);
@@ -363,7 +366,7 @@ static void a_pipeline_does_not_overtake_writes_to_the_old_leader(void **state)
 static void a_plain_pipeline_stays_in_order_although_the_leader_stays(void **state)
 {
     play.bucket = "plain";
-    play.settings.old_nodes = 1;
+    play.is_pinned = true;
     a_pipeline_does_not_overtake_writes_to_the_old_leader(state);
     assert_int_equal(node_at(play.leader)->counts.slow_verdicts, 1);
     assert_int_equal(node_at(play.leader)->aside_changed_us, 0);
@@ -654,7 +657,7 @@ int main(void)
         TEST(distance_between_zones_is_not_slowness),
         TEST(processes_do_not_vouch_for_each_other),
         TEST(the_leader_stays_for_local_commands),
-        TEST(the_leader_stays_during_an_upgrade),
+        TEST(a_pipeline_follows_a_slow_leader_that_stays),
         TEST(a_false_verdict_keeps_a_pipeline_in_order),
         TEST(a_pipeline_does_not_overtake_writes_to_the_old_leader),
         TEST(a_plain_pipeline_stays_in_order_although_the_leader_stays),
