@@ -113,14 +113,22 @@ enum { PREMISE = 4 };              // has no lock mode
 enum { URGENT = 1, DISCARDS = 2 }; // of the lock
 enum { GLOBAL = 4 };               // since 0.7: request.is_global
 enum { WEAK = 16 };                // since 0.8: lock.is_weak
+enum { UNORDERED = 32 };           // since 0.9, and ignored by 0.8: see is_unordered
+
+// A plain Redis write. Reads that this node forwards for other clients need not stay behind it.
+static bool is_unordered(const struct request *request)
+{
+    return request->lock.releases && !request->lock.mode && method_writes(request->method) &&
+           !request_is_led(request);
+}
 
 static void premise_write(const struct request *request, struct buffer *out)
 {
     buffer_add_u8(out, MARK);
     buffer_add_u8(out, PREMISE);
-    buffer_add_u8(out,
-                  (uint8_t)(request->lock.is_urgent * URGENT | request->lock.discards * DISCARDS |
-                            request->lock.is_weak * WEAK | request->is_global * GLOBAL));
+    buffer_add_u8(out, (uint8_t)(request->lock.is_urgent * URGENT |
+                                 request->lock.discards * DISCARDS | request->lock.is_weak * WEAK |
+                                 is_unordered(request) * UNORDERED | request->is_global * GLOBAL));
     buffer_add_u64(out, request->premise.id);
     buffer_add_varint(out, request->premise.ticket);
 }
@@ -219,7 +227,7 @@ void forward_encode(const struct message *message, struct buffer *out)
         attachment_write(OTHERS, request->write.others, out);
     }
     if (request->premise.id || request->lock.is_urgent || request->lock.discards ||
-        request->lock.is_weak || request->is_global)
+        request->lock.is_weak || request->is_global || is_unordered(request))
         premise_write(request, out);
     if (request->lock.mode || follows_flag(request))
         prefix_write(request, out);
@@ -257,6 +265,7 @@ int forward_decode(struct reader *reader, struct wire_decoder *decoder, struct m
     read->request.lock.is_urgent = lock_flags & URGENT;
     read->request.lock.discards = lock_flags & DISCARDS;
     read->request.lock.is_weak = lock_flags & WEAK;
+    read->request.lock.releases |= (lock_flags & UNORDERED) != 0;
     read->request.is_global = lock_flags & GLOBAL;
     if (out->request->lock.is_set && out->request->method != METHOD_GET)
         return ERR_PROTOCOL;

@@ -52,7 +52,7 @@ BEGIN {
     subsystems("sim/study", "scheme question placement forecast reproduce", "")
     subsystems("sim/cluster", "swarm world experiment", "")
     subsystems("sim/scenario", "story explore", "")
-    subsystems("sim/faults", "frontend native redis dynamo check campaign", "")
+    subsystems("sim/faults", "frontend redis native dynamo check campaign", "")
     subsystems("client", ". lib/machine lib cli cli/data cli/security cli/cluster cli/transfer cli/backup cli/observe", "")
 
     # public(SUBSYSTEM, HEADERS): no other header of that subsystem may be included from outside.

@@ -57,7 +57,7 @@ static struct owner_counts owners_count(const struct node *node, uint32_t shard,
 
 bool owners_first_follows_decline(const struct node *node, const struct request *request)
 {
-    const struct event *arrival = node->uncounted;
+    const struct event *arrival = node->new_request;
 
     return request->owners == OWNERS_NEXT && arrival && arrival->is_declining &&
            *arrival->is_declining;
@@ -112,7 +112,7 @@ static bool offer_admit(struct node *node, const struct origin *origin,
 bool owners_first_admit(struct node *node, const struct origin *origin,
                         const struct request *request, uint32_t shard)
 {
-    const struct event *arrival = node->uncounted;
+    const struct event *arrival = node->new_request;
     bool is_admitted;
 
     if (request->owners == OWNERS_CHECK)

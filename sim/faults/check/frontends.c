@@ -38,12 +38,11 @@ static bool has_short_queues(const struct knobs *knobs)
            QUEUE_DELAY_US_MAX;
 }
 
-// A write that waits for the disk or passes through a relay can be overtaken. Runs with retriers
-// have no corrupt records, for which it would wait too.
+// A write that passes through a relay can be overtaken. Runs with retriers have no corrupt records,
+// which could send a write to another coordinator.
 static bool keeps_order(const struct knobs *knobs)
 {
-    return knobs->at[KNOB_RETRIERS] && machines_keep_up(knobs) && !knobs->at[KNOB_UNCACHED] &&
-           !layout_of_knobs(knobs).count;
+    return knobs->at[KNOB_RETRIERS] && machines_keep_up(knobs) && !layout_of_knobs(knobs).count;
 }
 
 struct frontend *frontends_start(struct sim *sim, const struct knobs *knobs, uint64_t seed,
@@ -71,6 +70,7 @@ struct frontend *frontends_start(struct sim *sim, const struct knobs *knobs, uin
                                    .has_watch = at[KNOB_REDIS_WATCH],
                                    .has_blind_puts = at[KNOB_DYNAMO_BLIND],
                                    .has_sorted_sets = at[KNOB_REDIS_SORTED],
+                                   .evicts_pages = at[KNOB_UNCACHED],
                                    .is_shared = at[KNOB_NATIVE] || at[KNOB_COUNTING],
                                    .is_fast = machines_are_fast(knobs)};
     struct frontend *list = NULL;

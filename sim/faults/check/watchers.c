@@ -190,7 +190,8 @@ static void filter_choose(struct watcher *watcher, const struct knobs *knobs, st
     bool is_redis = at[KNOB_REDIS] && (!at[KNOB_NATIVE] || one_in(watcher, 2));
     bool is_typed = is_redis || (at[KNOB_COUNTING] && one_in(watcher, 2));
 
-    out->feed.raw = at[KNOB_QUOTAS]; // or the events would lack the stored quotas
+    // Without this, the events would lack the stored quotas. The retriers' pipelines set one too.
+    out->feed.raw = at[KNOB_QUOTAS] || at[KNOB_RETRIERS];
     if ((!at[KNOB_NATIVE] && !is_redis) || one_in(watcher, 2))
         return;
     out->bucket = slice_of_text(!is_typed ? "b" : is_redis ? "$redis.0" : "$redis.1");

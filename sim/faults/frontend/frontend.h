@@ -52,6 +52,7 @@ struct frontend_setup {
     bool has_watch;        // further Redis clients use WATCH
     bool has_blind_puts;   // DynamoDB clients race transactions with blind puts
     bool has_sorted_sets;  // further Redis clients use sorted sets
+    bool evicts_pages;     // requests and messages may wait for uncached pages
     bool is_shared;        // native clients use the cluster too
 };
 
