@@ -6,7 +6,6 @@ call for each second, whose result counts the acknowledged increments and the un
 import asyncio
 import contextlib
 import random
-import ssl
 from collections import Counter
 
 from history import RATE_SECONDS, Call, Key
@@ -23,10 +22,7 @@ class BusyKey:
         self.cluster, self.rng = cluster, random.Random(cluster.history.seed)
         self.key, self.node = Key("busy", "busy", "default"), self.rng.choice([*cluster.regions])
         self.acknowledged, self.unknown = Counter(), Counter()  # by second
-        self.end, self.tls = float("inf"), None
-        if cluster.secrets:
-            self.tls = ssl.create_default_context(cafile=cluster.secrets / "ca.crt")
-            self.tls.load_cert_chain(cluster.secrets / "admin.pem")
+        self.end = float("inf")
 
     async def think(self):
         await asyncio.sleep(self.rng.uniform(0, 2 * THINK))
@@ -47,7 +43,7 @@ class BusyKey:
         while await self.think():
             with contextlib.suppress(OSError):
                 replies, requests = await asyncio.wait_for(
-                    asyncio.open_connection(host(self.node), PORTS["redis"], ssl=self.tls), 1)
+                    asyncio.open_connection(host(self.node), PORTS["redis"]), 1)
                 while await self.increment(replies, requests) and await self.think():
                     pass
                 requests.transport.abort()

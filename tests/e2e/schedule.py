@@ -15,13 +15,16 @@ KINDS = {"kill": ((5, 4, 1), [0]), "restart": ((1, 2, 1), [0]), "move": ((1, 1, 
          "block": ((0.5, 2, 0.5), [0, PORTS["peer"], PORTS["gossip"]])}
 
 
-def choose_cluster(rng, is_busy):
-    """Writes of a busy key queue up only if syncs take time."""
+def choose_cluster(rng, may_be_busy):
+    """Writes of a busy key queue up only if syncs take time. With TLS, its throughput would
+    depend on how fast the clients' process can make handshakes."""
     regions = rng.choice([[""] * 3, [""] * 4, [""] * 5, [""] * 5, [""] * 6,
                           ["eu", "us", "ap"], ["eu", "eu", "eu", "us", "us", "ap"]])
-    return {"regions": regions, "processes": rng.choice([1, 1, 2, 3]) if len(regions) < 5 else 1,
-            "tls": rng.random() < 0.25, "sync_ms": rng.choice([20 * is_busy, 10, 40]),
-            "busy": is_busy, "proxy": not is_busy}
+    processes = rng.choice([1, 1, 2, 3]) if len(regions) < 5 else 1
+    has_tls = rng.random() < 0.25
+    is_busy = may_be_busy and not has_tls
+    return {"regions": regions, "processes": processes, "tls": has_tls,
+            "sync_ms": rng.choice([20 * is_busy, 10, 40]), "busy": is_busy, "proxy": not is_busy}
 
 
 def choose_fault(rng, kind, count, start, length):
