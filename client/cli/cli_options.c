@@ -591,8 +591,21 @@ static void use_login(struct cli *cli, struct quorate_client *client)
 static uint32_t timeout_of(const struct cli *cli)
 {
     enum { WITH_LOGIN_MS = 6000 };
+    static const struct option_row row = {
+        .size = sizeof(uint32_t), .min = 1, .max = TIMEOUT_MS_MAX};
+    const char *named = getenv("QUORATE_CLI_TIMEOUT");
+    uint32_t timeout_ms = cli->user ? WITH_LOGIN_MS : 0;
+    struct buffer why = {0};
 
-    return cli->user && !cli->timeout_ms ? WITH_LOGIN_MS : cli->timeout_ms;
+    if (cli->timeout_ms)
+        return cli->timeout_ms;
+    if (named && *named) {
+        buffer_add_format(&why, "QUORATE_CLI_TIMEOUT=%s: ", named);
+        if (option_ms(&row, &timeout_ms, named, &why))
+            option_fail("quorate", &why);
+        buffer_done(&why);
+    }
+    return timeout_ms;
 }
 
 // After a conditional write has timed out, only the same node's latest read is final.
