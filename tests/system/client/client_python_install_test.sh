@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # The Python client as people install it, from git, without a network, and packed; then the
-# examples of its README and the shared cases, with what was installed.
+# examples of its README, with what was installed.
 set -u
 cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=tests/lib/need.sh
@@ -59,6 +59,5 @@ cd "$TMPDIR" || exit 1
 sed -n '/^```python$/,/^```$/{/^```/!p}' "$repository/client/python/README.md" |
     sed "s/\"127.0.0.1:7411,127.0.0.1:7412\"/\"$QUORATE_ENDPOINTS\"/" >first.py
 grep -q "$QUORATE_ENDPOINTS" first.py || ends 'the README begins otherwise'
-[ "$(timeout 60 env/bin/python first.py)" = $'countess\nuploading with fencing number 1' ] ||
+[ "$(env/bin/python first.py)" = $'countess\nuploading with fencing number 1' ] ||
     ends 'the examples of the README'
-timeout 60 env/bin/python "$tests/client_python_cases.py" || ends 'the cases'

@@ -52,7 +52,6 @@ static void keys_are_the_same_everywhere(void **state)
     struct quorate_client *client;
     char context[200];
 
-    cluster_start(cluster, &(struct cluster_options){.settings = settings});
     client = cluster_node_client(cluster, 2);
     ask(cluster, 0, &answer, "GET /kv/web/a%%20key HTTP/1.1\r\nHost: localhost\r\n\r\n");
     assert_answer(&answer, 404, NULL);
@@ -81,7 +80,6 @@ static void keys_are_the_same_everywhere(void **state)
     ask(cluster, 0, &answer, "GET /kv/web/a%%20key HTTP/1.1\r\nHost: localhost\r\n\r\n");
     assert_answer(&answer, 404, NULL);
     quorate_close(client);
-    cluster_pass(cluster);
 }
 
 static void a_connection_answers_in_order(void **state)
@@ -96,7 +94,6 @@ static void a_connection_answers_in_order(void **state)
     struct http_answer answer;
     int fd;
 
-    cluster_start(cluster, &(struct cluster_options){.settings = settings});
     fd = raw_connect(cluster->nodes[0].http);
     // In two pieces, cut within a header.
     assert_true(raw_send(fd, slice_of(requests, 80), 1000));
@@ -109,7 +106,6 @@ static void a_connection_answers_in_order(void **state)
     assert_true(raw_closes(fd, 5000)); // HTTP/1.0
     close(fd);
     buffer_done(&rest);
-    cluster_pass(cluster);
 }
 
 // Sends the head and then bytes for ever; the status that ends it.
@@ -146,7 +142,6 @@ static void nobody_is_disturbed(void **state)
     int *idle = calloc(IDLE, sizeof *idle);
     int slow;
 
-    cluster_start(cluster, &(struct cluster_options){.settings = settings});
     client = cluster_node_client(cluster, 0);
     assert_int_equal(endless(cluster, "GET / HTTP/1.1\r\nHost: localhost\r\nX: ", more), 431);
     assert_int_equal(
@@ -171,7 +166,6 @@ static void nobody_is_disturbed(void **state)
     close(slow);
     free(idle);
     quorate_close(client);
-    cluster_pass(cluster);
 }
 
 // In a bucket of types POST adds, and others see it.
@@ -182,7 +176,6 @@ static void counters_count(void **state)
     struct quorate_client *client;
     struct http_answer answer;
 
-    cluster_start(cluster, &(struct cluster_options){.settings = settings});
     client = cluster_node_client(cluster, 2);
     ask(cluster, 0, &answer, "POST /kv/$redis.0/hits?add=-5 HTTP/1.1\r\nHost: localhost\r\n\r\n");
     assert_answer(&answer, 200, "-5\n");
@@ -194,7 +187,6 @@ static void counters_count(void **state)
     ask(cluster, 0, &answer, "GET /kv/$redis.0/tags HTTP/1.1\r\nHost: localhost\r\n\r\n");
     assert_answer(&answer, 409, NULL);
     quorate_close(client);
-    cluster_pass(cluster);
 }
 
 #define HEAD(line) line " HTTP/1.1\r\nHost: localhost:1\r\n"
@@ -231,7 +223,6 @@ static void semantics_follow_rfc_9110(void **state)
     struct http_answer answer;
     int failures = 0;
 
-    cluster_start(cluster, &(struct cluster_options){.settings = settings});
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         ask(cluster, 0, &answer, "%s\r\n", rows[i].head);
         if (answer.status != rows[i].status ||
@@ -244,16 +235,30 @@ static void semantics_follow_rfc_9110(void **state)
         http_answer_done(&answer);
     }
     assert_int_equal(failures, 0);
-    cluster_pass(cluster);
+}
+
+static int group_setup(void **state)
+{
+    cluster_setup(state);
+    cluster_start(*state, &(struct cluster_options){.settings = settings});
+    return 0;
+}
+
+static void nodes_end_well(void **state)
+{
+    cluster_pass(*state);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        CLUSTER_TEST(keys_are_the_same_everywhere), CLUSTER_TEST(counters_count),
-        CLUSTER_TEST(semantics_follow_rfc_9110),    CLUSTER_TEST(a_connection_answers_in_order),
-        CLUSTER_TEST(nobody_is_disturbed),
+        cmocka_unit_test(keys_are_the_same_everywhere),
+        cmocka_unit_test(counters_count),
+        cmocka_unit_test(semantics_follow_rfc_9110),
+        cmocka_unit_test(a_connection_answers_in_order),
+        cmocka_unit_test(nobody_is_disturbed),
+        cmocka_unit_test(nodes_end_well),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, group_setup, cluster_teardown);
 }

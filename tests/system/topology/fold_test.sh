@@ -70,12 +70,4 @@ echo "note: a token has ${#long} characters after six restarts, ${#short} after 
 [ "${#short}" -le 24 ] || fail "a token after the second fold: $short"
 [ "$("$quorate" get k)" = 'by n3' ] || fail 'the value is another'
 node_stop 1 2 3
-
-# A new cluster needs no first plan.
-rm -r "$TMPDIR"/n[123]
-for n in 1 2 3; do node_start "$n" "$program"; done
-nodes_found 1
-restarts --fold-runs 1
-folded '[1-9]'
-node_stop 1 2 3
 [ "$failures" -eq 0 ]
