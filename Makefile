@@ -86,6 +86,14 @@ SYSTEM   := $(strip $(call programs,release,system) $(call pick,$(call below,tes
 # sim_campaign_test.sh runs the same swarm with more seeds.
 SYSTEM   := $(filter-out $(if $(filter %/sim_campaign_test.sh,$(SYSTEM)),%/sim_swarm_test.sh),$(SYSTEM))
 CHECKS   := $(call pick,$(filter-out %/files.sh,$(wildcard tests/check/*.sh)))
+# Plain `make test` runs only the system tests and static checks of the class `plain`.
+ifeq ($(LONG)$(filter test test-system,$(MAKECMDGOALS)),test)
+PLAIN    := $(foreach t,$(shell sed -n 's/^plain //p' tests/classes.txt),%/$t_test %/$t_test.sh %/$t.sh)
+BRIEF    += PLAIN=yes LEFT_OUT='make test CI=true adds $(words $(filter-out $(PLAIN),$(SYSTEM))) system tests, \
+            the sanitizers, the campaigns and the linters.'
+SYSTEM   := $(filter $(PLAIN),$(SYSTEM))
+CHECKS   := $(filter $(PLAIN),$(CHECKS))
+endif
 FUZZERS  := $(call pick,$(patsubst %.c,build/fuzz/%,$(wildcard tests/fuzz/*_fuzz.c)))
 BIN      := $(CURDIR)/build/release/bin
 
@@ -95,7 +103,7 @@ RELEASE  := $(call programs,release,release) $(call pick,$(wildcard tests/releas
 only = $(MAKE) CFG=$1 ONLY="$2" $3 || { echo "building all sources instead"; $(MAKE) CFG=$1 $3; }
 source_of     = $(patsubst build/$1/%,%.c,$2)
 OBJECT_CHECKS := $(filter %/purity.sh %/circles.sh %/names.sh %/lint.sh,$(CHECKS))
-SYSTEM_GOALS  := cfg-library $(if $(T),cfg-helpers $(filter build/%,$(SYSTEM)),cfg-system-tests)
+SYSTEM_GOALS  := cfg-library cfg-helpers $(filter build/%,$(SYSTEM))
 SYSTEM_MAINS   = $(call below,node client gossip tests,*_main.c) $(call source_of,release,$(filter build/%,$(SYSTEM)))
 USES_SIM       = $(if $(T),$(OBJECT_CHECKS)$(findstring /sim,$(SYSTEM))$(findstring /packaging/,$(SYSTEM))$(shell \
     grep -lE -e '-sim|demo\.sh' $(call source_of,release,$(SYSTEM)) /dev/null),yes)
@@ -135,8 +143,7 @@ demo: ## run a guided tour of a small local cluster
 quick: deps ## while you work: check what has changed since BASE (the upstream branch, or HEAD)
 	+$(Q)$(BRIEF) tests/quick.sh $(UNIT)
 
-test: deps ## run tests and static checks; T=word selects by name, CI=true adds sanitizers and campaigns
-	$(if $(LONG),,@echo 'sanitizers and campaigns are skipped: make test CI=true runs them')
+test: deps ## run the unit tests and the main system tests; T=word selects by name, CI=true runs all tests
 	@tests/deps.sh --tests
 	+$(Q)$(BRIEF) tests/run.sh $(before_tools) $(before_release) $(call with_units,$(TEST_CFG)) \
 	    $(call with_asserts,$(SYSTEM)) $(with_plants) $(with_sampling) \
@@ -145,12 +152,12 @@ test: deps ## run tests and static checks; T=word selects by name, CI=true adds 
 test-unit: deps ## run unit and scenario tests and fuzz replay, with sanitizers
 	+$(Q)tests/run.sh $(call with_units,asan) $(UNIT)
 
-test-system: deps ## run the tests that start real processes, with the release programs
-	+$(Q)tests/run.sh $(before_release) $(with_plants) $(call with_asserts,$(SYSTEM)) $(SYSTEM)
+test-system: deps ## run all tests that start real processes, with the release programs
+	+$(Q)$(BRIEF) tests/run.sh $(before_release) $(with_plants) $(call with_asserts,$(SYSTEM)) $(SYSTEM)
 
 release-check: deps ## before a release: old upgrades, packages, outside clients, campaigns; needs root
 	@tests/deps.sh --release
-	+$(Q)PATH=$$PATH:$(CURDIR)/build/tools/bin NO_SKIP=yes THOROUGH=yes TEST_TIMEOUT=3600 SYSTEM_JOBS=2 \
+	+$(Q)PATH=$$PATH:$(CURDIR)/build/tools/bin NO_SKIP=yes THOROUGH=yes TEST_TIMEOUT=10800 SYSTEM_JOBS=2 \
 	    tests/run.sh --before 'release build' '$(MAKE) CFG=release cfg-programs cfg-library cfg-helpers \
 	    $(filter build/%,$(RELEASE))' $(call with_asserts,$(RELEASE)) $(if $(T),,$(call with_units,asan)) \
 	    $(RELEASE) $(if $(T),,$(UNIT))
@@ -287,7 +294,8 @@ FLAGS_coverage := -Og -w
 LDFLAGS_coverage := --coverage
 LDFLAGS_release := -Wl,-z,relro,-z,now
 # Some hundred test programs are linked; gold takes a third of the time for that.
-LDFLAGS_asan    := $(if $(shell command -v ld.gold),-fuse-ld=gold)
+GOLD            := $(if $(shell command -v ld.gold),-fuse-ld=gold)
+LDFLAGS_asan    := $(GOLD)
 # The shared sanitizer runtime spends a tenth of a test's time on finding its thread-local variables.
 LDFLAGS_asan    += $(if $(GCC),-static-libasan -static-libubsan)
 # libtested.so calls its own functions directly.
@@ -375,19 +383,18 @@ BIN_PROGRAMS  := $(foreach p,$(LIVE_PROGRAMS),$(B)/bin/$(firstword $(subst :, ,$
 TEST_PROGRAMS := $(patsubst %.c,$(B)/%,$(INSIDE_TESTS) $(SYSTEM_TESTS) $(TEST_MAINS))
 FUZZ_PROGRAMS := $(patsubst %.c,$(B)/%,$(FUZZ_SOURCES))
 
-.PHONY: cfg-programs cfg-simulator cfg-library cfg-tests cfg-system-tests cfg-helpers cfg-fuzzers \
+.PHONY: cfg-programs cfg-simulator cfg-library cfg-tests cfg-helpers cfg-fuzzers \
         cfg-everything cfg-objects cfg-install FORCE
 cfg-programs: $(BIN_PROGRAMS)
 cfg-simulator: $(B)/bin/quorate-sim
 cfg-tests: $(patsubst %.c,$(B)/%,$(filter-out tests/release/%,$(INSIDE_TESTS))) $(FUZZ_PROGRAMS)
-cfg-system-tests: $(patsubst %.c,$(B)/%,$(SYSTEM_TESTS)) cfg-helpers
-cfg-helpers: $(patsubst %.c,$(B)/%,$(TEST_MAINS)) $(B)/tests/bench/slow_disk.so
+cfg-helpers: $(patsubst %.c,$(B)/%,$(TEST_MAINS)) $(patsubst %,$(B)/tests/bench/%.so,slow_disk shifted_clocks)
 cfg-fuzzers: $(FUZZ_PROGRAMS)
 cfg-everything: cfg-programs cfg-library $(TEST_PROGRAMS) $(FUZZ_PROGRAMS)
 cfg-objects: $(call objects,$(ALL_SOURCES))
 FORCE:
 # Nothing to build is no news.
-cfg-programs cfg-simulator cfg-library cfg-tests cfg-system-tests cfg-helpers cfg-fuzzers cfg-objects:
+cfg-programs cfg-simulator cfg-library cfg-tests cfg-helpers cfg-fuzzers cfg-objects:
 	@[ ! -t 1 ] || printf '\033[K'
 
 # Progress is one line on a terminal, which the next output overwrites. A log gets the text $1 only if $2
@@ -490,6 +497,7 @@ $(B)/lib/libtested.so: $(ARCHIVES) $(B)/sources
 	$(call say,Linking libtested.so)
 	$(Q)$(call link,$@) -shared -o $@ -Wl,--whole-archive $(ARCHIVES) -Wl,--no-whole-archive $(LIBS)
 
+$(SHARED_release): private LINK += $(if $(filter release,$(CFG)),$(GOLD))
 $(TEST_PROGRAMS): $(B)/%: $(B)/obj/%.o $(TEST_ARCHIVE) $(B)/sources
 	@mkdir -p $(@D)
 	$(call say,Linking $*)

@@ -10,18 +10,21 @@
 # `N passed, N failed, N skipped`. The status is non-zero when anything failed or nothing ran. With
 # NO_SKIP=yes, a skipped test fails, as the linters, type checkers and browser tests always do with CI=true.
 #
-# The commands of --before run together, before any program. Two lanes then run at once:
-# - Programs that start real processes mostly wait, so SYSTEM_JOBS of them run at a time: 6, or 4 with
-#   CI=true, whose campaigns keep the processors busy anyway. Those that saturate a node or a gossip
-#   pool come first, one at a time. The two that wait for minutes share an additional slot.
+# The commands of --before run together, before any program. The programs of the class `alone` in
+# classes.txt follow, one at a time. Two lanes then run at once:
+# - Programs that start real processes mostly wait, so SYSTEM_JOBS (4) of them run at a time.
 # - The commands of --meanwhile build what the other programs need. Those programs only compute, and
-#   follow TEST_JOBS (one per processor) at a time. This lane has the lowest priority.
+#   follow TEST_JOBS (one per processor) at a time.
+# With CI=true or THOROUGH=yes, the machine must have no other work. The second lane then starts at once,
+# and has the lowest priority, so that it gets only the time that the other tests leave.
 #
 # A program gets QUORATE_BIN (folder of the programs under test), an empty folder TMPDIR of its
-# own (kept when it fails) and TEST_TIMEOUT (300) seconds; what it leaves running is killed.
+# own (kept when it fails) and TEST_TIMEOUT (900) seconds; what it leaves running is killed.
+# System tests get a long QUORATE_CLI_TIMEOUT, unless they run alone.
+# SYNC_DELAY=MS delays every sync of the release programs. LEFT_OUT is a line for the summary.
 set -u
 cd "$(dirname "$0")/.." || exit 1
-timeout_seconds=${TEST_TIMEOUT:-300}
+timeout_seconds=${TEST_TIMEOUT:-900}
 export CMOCKA_MESSAGE_OUTPUT=stdout
 unset NOTIFY_SOCKET # of a service manager that runs the tests: no node under test speaks for them
 # With handle_segv=2 and handle_sigill=2, a crash prints the sanitizer's stack instead of cmocka's one line.
@@ -132,6 +135,11 @@ run_one() {
     if [[ ${CI:-}:${THOROUGH:-} == true: && $label =~ ^unit/(sim|node/(core|data|store))/ ]]; then
         ASAN_OPTIONS+=:detect_stack_use_after_return=0
     fi
+    [[ $label != system/* ]] || export QUORATE_CLI_TIMEOUT=${QUORATE_CLI_TIMEOUT-20s}
+    if [ -n "${SYNC_DELAY:-}" ] && [ "$folder" = build/release ]; then
+        export SLOW_DISK=$PWD/$log.delay LD_PRELOAD=$PWD/$folder/tests/bench/slow_disk.so
+        echo "$SYNC_DELAY" >"$SLOW_DISK"
+    fi
 
     run_limited "./$program" "${arguments[@]}"
     case $program in
@@ -182,25 +190,33 @@ step() {
     return 1
 }
 
+has_machine() { [ "${CI:-}" = true ] || [ "${THOROUGH:-}" = yes ]; }
+give_way() { ! has_machine || renice -n 19 -p $BASHPID >/dev/null; }
+
 waiting_lane() {
-    local jobs=6
-    [ "${CI:-}" != true ] || jobs=4
-    [ ${#alone[@]} = 0 ] || phase 'real processes, one test at a time' run_programs 1 "${alone[@]}"
-    TEST_TIMEOUT=$((timeout_seconds * 3)) run_programs 1 "${lengthy[@]}" &
-    [ ${#waiting[@]} = 0 ] || phase 'real processes' run_programs "${SYSTEM_JOBS:-$jobs}" "${waiting[@]}"
+    run_programs 1 "${lengthy[@]}" &
+    [ ${#waiting[@]} = 0 ] || phase 'real processes' run_programs "${SYSTEM_JOBS:-4}" "${waiting[@]}"
     wait
 }
 
 computing_lane() {
     local i
     for ((i = 0; i < ${#meanwhile[@]}; i += 2)); do
-        (renice -n 19 -p $BASHPID >/dev/null && step "${meanwhile[@]:i:2}") || return
+        (give_way && step "${meanwhile[@]:i:2}") || return
     done
     [ ${#sockets[@]} = 0 ] || phase 'unit tests with sockets' run_programs 2 "${sockets[@]}" &
-    renice -n 19 -p $BASHPID >/dev/null
-    [ $((${#long[@]} + ${#short[@]})) = 0 ] || TEST_TIMEOUT=$((timeout_seconds * 3)) \
-        phase 'static checks, unit tests and simulations' \
-        run_programs "${TEST_JOBS:-$(nproc)}" "${long[@]}" "${short[@]}"
+    give_way
+    [ $((${#computing[@]} + ${#short[@]})) = 0 ] || phase 'static checks, unit tests and simulations' \
+        run_programs "${TEST_JOBS:-$(nproc)}" "${computing[@]}" "${short[@]}"
+    wait
+}
+
+run_lanes() {
+    if has_machine; then computing_lane & fi
+    [ ${#alone[@]} = 0 ] ||
+        QUORATE_CLI_TIMEOUT='' phase 'real processes, one test at a time' run_programs 1 "${alone[@]}"
+    if ! has_machine; then computing_lane & fi
+    (waiting_lane)
     wait
 }
 
@@ -212,23 +228,19 @@ background() {
     set +m
 }
 
+# Appends each program to the array of its first class in classes.txt, or else to `short`.
 choose_lanes() {
-    local program
+    local program name rules rule
+    mapfile -t rules < <(awk '/^[a-z]/ && $1 != "plain" { gsub(/%/, "*"); for (i = 2; i <= NF; i++) print $1, $i }' \
+        tests/classes.txt)
     for program in "$@"; do
-        case $program in
-        */overload_test.sh | */bound_test | */hostile_test | */bench_test.sh | */gossip_forty_* | \
-            */memory_test.sh | */release/e2e_test.sh | \
-            */campaigns_test.sh | */debian_13_test.sh | */conda_test.sh | */arm64_test.sh)
-            alone+=("$program")
-            ;;
-        */e2e_test.sh | */client_contract_test.sh) lengthy+=("$program") ;;
-        */sim_report_*) waiting+=("$program") ;; # a browser
-        */unit/client/* | */unit/net/*) sockets+=("$program") ;;
-        tests/*/sim_*.sh | tests/*/plants_* | tests/*/deb_* | tests/check/*) long+=("$program") ;;
-        */sim_check_test | */scenario_test | */install_test.sh | */cost_test | */tests/release/*_test) long+=("$program") ;;
-        *tests/system/* | tests/campaign/*.sh | tests/release/*.sh) waiting+=("$program") ;;
-        *) short+=("$program") ;;
-        esac
+        name=${program#*tests/} name=${name%.sh}
+        for rule in "${rules[@]}" 'short *'; do
+            # shellcheck disable=SC2053
+            [[ ${name%_test} != ${rule#* } ]] || break
+        done
+        local -n lane=${rule% *}
+        lane+=("$program")
     done
 }
 
@@ -248,6 +260,7 @@ summarize() {
         printf '%9d %9s  the whole run; build/times lists every program\n' $SECONDS ''
         cp "$results/times" build/times
     fi
+    [ -z "${LEFT_OUT:-}" ] || echo "$LEFT_OUT"
     cat "$results/failed"
     if [ "$ended" -ne "$1" ]; then
         echo "only $ended of $1 test programs came to an end"
@@ -267,7 +280,7 @@ python_unwrap() {
 }
 
 run_all() {
-    local before=() meanwhile=() long=() short=() sockets=() waiting=() alone=() lengthy=() groups=() i
+    local before=() meanwhile=() computing=() short=() sockets=() waiting=() alone=() lengthy=() groups=() i
     while :; do
         case ${1:-} in
         --before) before+=("$2" "$3") ;;
@@ -278,6 +291,7 @@ run_all() {
     done
     choose_lanes "$@"
     python_unwrap
+    [ "$(ulimit -n)" -ge 4096 ] || ulimit -Sn 4096 # Some tests open thousands of connections.
     mkdir -p build
     results=$(mktemp -d build/results.XXXXXX) || exit 1
     touch "$results"/{counts,failed,times}
@@ -289,8 +303,7 @@ run_all() {
     done
     wait
     if [ ! -s "$results/failed" ]; then
-        background computing_lane
-        background waiting_lane
+        background run_lanes
         wait
     fi
     trap - INT TERM

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// These tests need the clusters that tests/campaign/client_go_test.sh starts.
+// These tests need the clusters that tests/system/client/client_go_test.sh starts.
 
 package quorate
 

@@ -14,7 +14,8 @@
 
 #include <cmocka.h>
 
-enum { SHOWN_LINES = 40, ASK_MS = 1000 };
+// A busy machine can exceed the default timeout of a request.
+enum { SHOWN_LINES = 40, ASK_MS = 1000, REQUEST_MS = 20000 };
 
 const char *cluster_program(const char *name)
 {
@@ -229,9 +230,12 @@ bool cluster_node_said(const struct cluster *cluster, uint32_t index, const char
 static struct quorate_client *client_open(const struct cluster *cluster, const char *endpoints,
                                           const struct quorate_client_options *options)
 {
+    struct quorate_client_options patient = options ? *options : (struct quorate_client_options){0};
     struct quorate_client *client;
-    int err = quorate_open(endpoints, options, &client);
 
+    if (!patient.timeout_ms)
+        patient.timeout_ms = REQUEST_MS;
+    int err = quorate_open(endpoints, &patient, &client);
     if (err)
         cluster_fail(cluster, "no client of %s: %s", endpoints, quorate_err_name(err));
     return client;
@@ -262,7 +266,7 @@ struct quorate_result *cluster_node_status(struct cluster *cluster, uint32_t ind
 {
     struct quorate_client *client = cluster_node_client(cluster, index);
     struct quorate_result *result;
-    int err = quorate_status(client, NULL, (uint32_t)wait_patience(5000), &result);
+    int err = quorate_status(client, NULL, REQUEST_MS, &result);
 
     quorate_close(client);
     if (err || !result->status)

@@ -8,7 +8,7 @@
 #include "client/quorate.h"
 #include "tests/lib/process.h"
 
-enum { CLUSTER_NODES_MAX = 8, CLUSTER_ADDRESS_SIZE = 80, CLUSTER_WAIT_MS = 30000 };
+enum { CLUSTER_NODES_MAX = 8, CLUSTER_ADDRESS_SIZE = 80, CLUSTER_WAIT_MS = 90000 };
 
 struct cluster_node {
     struct process process;

@@ -18,6 +18,9 @@ fail() {
 says() {
     local wanted=$1 code
     shift
+    # These commands give each member only a second to answer, whatever the default timeout is.
+    [[ -z ${QUORATE_CLI_TIMEOUT:-} || ${FUNCNAME[1]} = soon || "$wanted $*" != @(0 cluster status|[07] access)* ]] ||
+        set -- --timeout "$QUORATE_CLI_TIMEOUT" "$@"
     out=$(timeout "${SAYS_SECONDS:-60}" "${QUORATE_BIN:?}/quorate" "$@" 2>&1 </dev/null)
     code=$?
     [ "$code" = "$wanted" ] || fail "quorate $*: exit code $code instead of $wanted: $out"

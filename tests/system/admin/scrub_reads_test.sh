@@ -6,12 +6,11 @@ set -u
 cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=tests/lib/says.sh
 . tests/lib/says.sh
-need curl gcc
+need curl
 # shellcheck source=tests/lib/nodes.sh
 . tests/lib/nodes.sh
 # shellcheck source=tests/lib/solo.sh
 . tests/lib/solo.sh
-gcc -D_GNU_SOURCE -shared -fPIC -o "${TMPDIR:?}/clocks.so" tests/bench/shifted_clocks.c || exit 1
 cd "$TMPDIR" || exit 1
 if [ "$(stat -fc %T .)" = tmpfs ]; then
     echo 'this file system does not evict pages'
@@ -38,7 +37,7 @@ node_stop 10
 dd if=n1/tree/data.mdb iflag=nocache count=0 status=none
 echo 'scrub-reads = 10' >n1.conf
 truncate -s 24 shifts
-SHIFTED_CLOCKS=$PWD/shifts LD_PRELOAD=$PWD/clocks.so solo_start n1 --config n1.conf --http 127.0.0.1:0
+SHIFTED_CLOCKS=$PWD/shifts LD_PRELOAD=$QUORATE_BIN/../tests/bench/shifted_clocks.so solo_start n1 --config n1.conf --http 127.0.0.1:0
 
 # The first scrub starts after an hour, so the monotonic and boot clocks advance by 4,096 s.
 before=$(reads) SECONDS=0

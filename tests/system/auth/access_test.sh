@@ -178,11 +178,11 @@ const { Client } = require(`${process.env.CLIENT}/index.js`);
 END
 if python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null; then
     out=$(PASSWORD=${passwords[ada]} PYTHONPATH=$root/client/python PYTHONDONTWRITEBYTECODE=1 \
-        timeout 60 python3 ask.py 2>&1)
+        python3 ask.py 2>&1)
     [ "$out" = $'v\nDENIED\nDENIED' ] || fail "Python: $out"
 fi
 if command -v node >/dev/null; then
-    out=$(PASSWORD=${passwords[ada]} CLIENT=$root/client/node timeout 60 node ask.js 2>&1)
+    out=$(PASSWORD=${passwords[ada]} CLIENT=$root/client/node node ask.js 2>&1)
     [ "$out" = $'v\nDENIED\nDENIED' ] || fail "Node.js: $out"
 fi
 

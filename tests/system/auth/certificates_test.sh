@@ -136,7 +136,7 @@ says 0 ping --tls-cert bob.pem
 # A handshake that began before the reload does not finish against the previous list.
 says 0 cert client slow
 says 0 cert revoke slow.pem
-timeout 60 python3 - "$QUORATE_ENDPOINTS" "${pids[n1]}" <<'END' || fail 'a handshake outlives a reload'
+python3 - "$QUORATE_ENDPOINTS" "${pids[n1]}" <<'END' || fail 'a handshake outlives a reload'
 import contextlib, os, signal, socket, ssl, sys, time
 context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
 context.check_hostname, context.verify_mode = False, ssl.CERT_NONE

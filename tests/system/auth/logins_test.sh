@@ -95,7 +95,7 @@ audited "user=\"\" port=http $from result=DENIED reason=\"this port listens on l
 head -c 300000 /dev/zero >large
 status 204 /kv/people/a:1 -u root:open-sesame -T large
 status 204 /kv/people/a:2 "${bearer[@]}" -T - <large
-timeout 120 python3 "$root/tests/system/auth/logins_use.py" "$QUORATE_ENDPOINTS" "$http" "$redis" ||
+python3 "$root/tests/system/auth/logins_use.py" "$QUORATE_ENDPOINTS" "$http" "$redis" ||
     fail 'logins_use.py'
 [ "$(grep -cE "user=\"\" port=client $from result=DENIED" n1.log)" = 2 ] || # one is the get above
     fail 'a large request without a login is not logged'

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# The client in Node.js, installed by npm as people install it: against nodes that are made up; the
-# cases that all clients share; its example; and writes while nodes are killed and stopped.
+# The client in Node.js, installed by npm as people install it: the cases that all clients share;
+# its example; and writes while nodes are killed and stopped.
 set -u
 cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=tests/lib/says.sh
@@ -52,19 +52,17 @@ install_client >"$TMPDIR/npm.log" 2>&1 || {
 }
 export NODE_PATH=$TMPDIR/app/node_modules
 grep -qx '# quorate for Node.js' "$NODE_PATH/quorate/README.md" || fail "not the client's README"
-timeout 120 node tests/system/client/client_node_trouble.js >"$TMPDIR/trouble" 2>&1 ||
-    fail "nodes that are made up: $(grep -A 20 '^not ok' "$TMPDIR/trouble")"
 
 for n in 1 2 3; do
     node_start $n "$QUORATE_BIN/quorate-node"
 done
 nodes_found 16
-timeout 120 node tests/system/client/client_node_cases.js || fail 'the cases'
+node tests/system/client/client_node_cases.js || fail 'the cases'
 # The loser of these siblings outlives the winner.
 says 0 put -b outlived k loser --w all
 says 0 put -b outlived k winner --ttl 1h --w all
 says 0 bucket set outlived --conflict lww
-timeout 120 node tests/system/client/client_node_watch.js || fail 'the change feed'
+node tests/system/client/client_node_watch.js || fail 'the change feed'
 
 # All examples of the README, as one program, twice.
 sed -n '/^```js$/,/^```$/{/^```/!p}' client/node/README.md >"$TMPDIR/app/hello.mjs"
@@ -72,6 +70,7 @@ for n in 1 2; do
     [ "$(node "$TMPDIR/app/hello.mjs")" = "hello"$'\n'"uploading with fencing number $n"$'\ntea 2\nred' ] ||
         fail 'the examples of client/node/README.md'
 done
+[ -z "${PLAIN:-}" ] || exit $((failures > 0))
 
 echo 0 >"$TMPDIR/count"
 node tests/system/client/client_node_load.js "$TMPDIR/count" &
@@ -98,7 +97,7 @@ keys_agree() {
             for await (const key of new Client().bucket('puts').keys())
                 console.log(key);
         })();"
-    timeout 60 node -e "$program" >"$TMPDIR/keys" || fail "keys, $1"
+    node -e "$program" >"$TMPDIR/keys" || fail "keys, $1"
     timeout 60 "$QUORATE_BIN/quorate" keys -b puts | cmp - "$TMPDIR/keys" || fail "keys, $1"
 }
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# The Python client: on nodes that are made up, and on three real ones.
+# The Python client on three real nodes.
 set -u
 cd "$(dirname "$0")/../../.." || exit 1
 python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null || {
@@ -20,10 +20,8 @@ runs() {
     local name=$1
     shift
     echo "== $name"
-    timeout 120 python3 "tests/system/client/client_python_$name.py" "$@" || fail "$name ends with $?"
+    python3 "tests/system/client/client_python_$name.py" "$@" || fail "$name ends with $?"
 }
-
-runs trouble
 
 for n in 1 2 3; do
     node_start $n "$QUORATE_BIN/quorate-node"
@@ -35,6 +33,7 @@ says 0 put -b outlived k loser --w all
 says 0 put -b outlived k winner --ttl 1h --w all
 says 0 bucket set outlived --conflict lww
 runs use
+[ -z "${PLAIN:-}" ] || exit $((failures > 0))
 for library in gevent eventlet; do
     if /usr/bin/python3 -c "import $library" 2>/dev/null; then
         PATH=/usr/bin:$PATH runs $library

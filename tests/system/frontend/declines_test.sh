@@ -23,7 +23,7 @@ soon 0 cluster init --nodes 4 --shards 4 --if-absent
 nodes_finalized
 node_stop 2 3 4
 
-PYTHONPATH=client/python timeout 60 python3 -B - "${node_clients[1]}" <<'END' || fail 'wrong declines'
+PYTHONPATH=client/python python3 -B - "${node_clients[1]}" <<'END' || fail 'wrong declines'
 import socket
 import sys
 import time

@@ -22,7 +22,7 @@ if ! (cd "$folder" && timeout 60 npm install --ignore-scripts --no-save --no-aud
 fi
 
 cluster_begin 3
-NODE_PATH=$folder/node_modules timeout 60 node "$script" "${clients[@]}" || {
+NODE_PATH=$folder/node_modules node "$script" "${clients[@]}" || {
     echo "the client failed with $?"
     exit 1
 }

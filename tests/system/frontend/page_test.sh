@@ -73,6 +73,6 @@ redis_says "$(sed -n 's/^redis=.*://p' "$TMPDIR/ports1")" LPUSH \
     "ERR unknown command 'LPUSH', with args beginning with: "
 
 [ "$failures" = 0 ] && need chromium node
-timeout 200 node tests/system/frontend/page_look.js chromium "$TMPDIR/page.png" "http://$http/" \
+node tests/system/frontend/page_look.js chromium "$TMPDIR/page.png" "http://$http/" \
     "${node_pids[3]}" "${node_pids[2]}" "${node_pids[1]}" || fail "the browser found faults ($?)"
 [ "$failures" = 0 ]

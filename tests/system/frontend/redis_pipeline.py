@@ -115,7 +115,8 @@ def large_programs_keep_their_place(redis, node):
     trim = "return redis.call('zremrangebyscore', KEYS[1], 0, 'inf')"
     add = [["zincrby", "big", 1, "a"]] * 3
     for large in [["eval", trim, 1, "big"]], block(["del", "big"], ["zcard", "big"]):
-        compare(redis, node, [["select", 0], *fill])
+        for command in ["select", 0], *fill:  # as a pipeline, they would share one timeout
+            compare(redis, node, [command])
         compare(redis, node, add + large + add)
 
 

@@ -8,8 +8,7 @@ cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=tests/lib/says.sh
 . tests/lib/says.sh
 need redis-server redis-cli python3
-"${CC:-cc}" -D_GNU_SOURCE -shared -fPIC -o "$TMPDIR/slow_disk.so" tests/bench/slow_disk.c || exit 1
-export SYNC_COUNT=$TMPDIR/syncs SLOW_DISK=$TMPDIR/delay LD_PRELOAD=$TMPDIR/slow_disk.so
+export SYNC_COUNT=$TMPDIR/syncs SLOW_DISK=$TMPDIR/delay LD_PRELOAD=$QUORATE_BIN/../tests/bench/slow_disk.so
 export ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0
 echo 'redis-block-overlap = yes' >"$TMPDIR/node.conf" # until the first node reloads it
 # shellcheck source=tests/lib/redis_nodes.sh

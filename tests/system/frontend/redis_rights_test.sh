@@ -46,10 +46,12 @@ declare -A may=([nothing]='nobody none reader writer both' [login]='none reader 
 sends() {
     local user=$1
     shift
+    out=
     [ "$user" = nobody ] || set -- "AUTH $user $user" "$@"
     exec 9<>"/dev/tcp/${redis%:*}/${redis#*:}"
     printf '%s\r\n' "$@" QUIT >&9
-    out=$(timeout 20 tr -d '\r' <&9 2>/dev/null)
+    IFS='' read -r -d '' -t 20 out <&9 2>/dev/null
+    out=${out//$'\r'/} out=${out%$'\n'}
     exec 9>&-
 }
 

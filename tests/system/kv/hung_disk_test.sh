@@ -7,10 +7,9 @@ set -u
 cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=tests/lib/says.sh
 . tests/lib/says.sh
-need python3 curl gcc
+need python3 curl
 # shellcheck source=tests/lib/nodes.sh
 . tests/lib/nodes.sh
-gcc -D_GNU_SOURCE -shared -fPIC -o "${TMPDIR:?}/slow_disk.so" tests/bench/slow_disk.c || exit 1
 program=$PWD/tests/system/kv/restart_load.py
 cd "$TMPDIR" || exit 1
 
@@ -35,7 +34,7 @@ http=$("$QUORATE_BIN/../tests/system/free_port_main")
 redis=$("$QUORATE_BIN/../tests/system/free_port_main")
 node_start 1 "$QUORATE_BIN/quorate-node" --redis "127.0.0.1:$redis"
 node_start 2 "$QUORATE_BIN/quorate-node"
-SLOW_DISK=$TMPDIR/hang LD_PRELOAD=$TMPDIR/slow_disk.so \
+SLOW_DISK=$TMPDIR/hang LD_PRELOAD=$QUORATE_BIN/../tests/bench/slow_disk.so \
     node_start 3 "$QUORATE_BIN/quorate-node" --http "127.0.0.1:$http"
 nodes_found 8
 soon 0 cluster status

@@ -9,15 +9,11 @@ set -u
 cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=tests/lib/netns.sh
 . tests/lib/netns.sh
+# shellcheck source=tests/lib/says.sh
+. tests/lib/says.sh
 
 quorate=${QUORATE_BIN:?}/quorate
 apart=${QUORATE_APART:-30}
-failures=0
-
-fail() {
-    echo "FAIL: $*"
-    failures=$((failures + 1))
-}
 
 # writer SIDE ADDRESS...: writes until the file `over` is there; what was acknowledged goes to
 # SIDE.acked, the rest is counted.
@@ -56,10 +52,11 @@ writer_a=$!
 writer b -e 10.77.0.3:7400 -e 10.77.0.4:7400 -e 10.77.0.5:7400 &
 writer_b=$!
 sleep "$apart"
+has_written() { [ "$(wc -l <"$TMPDIR/$1.acked")" -gt "$apart" ]; }
+net_wait 'writes on side a' 120 has_written a
+net_wait 'writes on side b' 120 has_written b
 touch "$TMPDIR/over"
 wait "$writer_a" "$writer_b"
-[ "$(wc -l <"$TMPDIR/a.acked")" -gt "$apart" ] || fail "few writes on side a: $(tail -1 "$TMPDIR/a.err")"
-[ "$(wc -l <"$TMPDIR/b.acked")" -gt "$apart" ] || fail "few writes on side b: $(tail -1 "$TMPDIR/b.err")"
 
 net_move b0 3 4 5 b
 started=$EPOCHREALTIME

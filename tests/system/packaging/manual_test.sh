@@ -137,9 +137,10 @@ printf '#!/bin/sh\nexec "%s" --memory 32M --log-segment 256K "$@"\n' "${QUORATE_
 chmod +x "$TMPDIR/bin/quorate-node"
 pages=("$@")
 [ $# -gt 0 ] || pages=(README.md docs/guide/*.md)
+[ -z "${PLAIN:-}" ] || pages=(README.md docs/guide/{start,concepts}.md)
 pids=()
 for page in "${pages[@]}"; do
-    timeout --signal KILL 240 "${isolate[@]}" "$self" --isolated "$page" &
+    timeout --signal KILL 600 "${isolate[@]}" "$self" --isolated "$page" &
     pids+=($!)
 done
 failures=0

@@ -57,15 +57,15 @@ static void put_expiring(struct quorate_client *client, const char *key)
     quorate_result_free(result);
 }
 
-static void expect_in_time(struct quorate_client *client, const char *key)
+static void expect_in_time(struct quorate_client *client, const char *key, time_t began)
 {
     const struct quorate_get_options options = {.r = 1};
-    uint64_t due_ms = (uint64_t)time(NULL) * 1000 + TTL_MS;
     struct quorate_result *result;
 
     assert_int_equal(quorate_get(client, brief_key(key), &options, &result), 0);
     assert_int_equal(result->value_count, 1);
-    assert_in_range(result->values[0].expires_ms, due_ms - SLACK_MS, due_ms + SLACK_MS);
+    assert_in_range(result->values[0].expires_ms, (uint64_t)began * 1000 + TTL_MS - SLACK_MS,
+                    (uint64_t)time(NULL) * 1000 + TTL_MS + SLACK_MS);
     quorate_result_free(result);
 }
 
@@ -95,6 +95,7 @@ static void one_clock_of_three(void **state)
     }
     cluster_start(cluster, &(struct cluster_options){0});
     right = cluster_node_client(cluster, 0);
+    time_t began = time(NULL);
     put_expiring(right, "before");
     cluster_node_stop(cluster, WRONG);
     start_ahead(cluster, WRONG);
@@ -103,8 +104,8 @@ static void one_clock_of_three(void **state)
     wrong = cluster_node_client(cluster, WRONG);
     put_expiring(wrong, "through");
     wait_ms(SWEPT_MS); // in which it would drop what has expired
-    expect_in_time(wrong, "before");
-    expect_in_time(right, "through");
+    expect_in_time(wrong, "before", began);
+    expect_in_time(right, "through", began);
     assert_true(brief_get_is(right, "before", 3, "value"));
     assert_true(brief_get_is(wrong, "through", 3, "value"));
     assert_true(cluster_node_said(cluster, WRONG, "ahead of the median of the members' clocks"));

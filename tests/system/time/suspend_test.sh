@@ -6,10 +6,9 @@ set -u
 cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=tests/lib/says.sh
 . tests/lib/says.sh
-need python3 gcc
+need python3
 # shellcheck source=tests/lib/nodes.sh
 . tests/lib/nodes.sh
-gcc -D_GNU_SOURCE -shared -fPIC -o "${TMPDIR:?}/clocks.so" tests/bench/shifted_clocks.c || exit 1
 program=$PWD/tests/system/time/suspend.py
 cd "$TMPDIR" || exit 1
 
@@ -17,7 +16,7 @@ nodes=()
 for i in 1 2 3; do
     port=$("$QUORATE_BIN/../tests/system/free_port_main")
     truncate -s 24 "shifts$i"
-    SHIFTED_CLOCKS=$PWD/shifts$i LD_PRELOAD=$PWD/clocks.so \
+    SHIFTED_CLOCKS=$PWD/shifts$i LD_PRELOAD=$QUORATE_BIN/../tests/bench/shifted_clocks.so \
         node_start $i "$QUORATE_BIN/quorate-node" --redis "127.0.0.1:$port"
     nodes+=("${node_pids[i]}:$port:shifts$i")
 done

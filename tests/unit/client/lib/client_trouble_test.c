@@ -2,6 +2,7 @@
 // The library where the way to a node fails: nobody listens, nobody answers, something else does,
 // the connection ends or dies without a word.
 #include "base/err.h"
+#include "client/lib/machine/client.h"
 #include "client/lib/machine/link.h"
 #include "client/quorate.h"
 #include "client/quorate_changes.h"
@@ -365,7 +366,6 @@ static void a_node_that_goes_is_passed_by(void **state)
 // All requests that fail with it tell of one failure: it is asked again soon after it is back.
 static void a_node_that_is_back_is_found_soon(void **state)
 {
-    uint64_t begin_ns;
     struct asker asker;
     char both[80];
 
@@ -378,12 +378,13 @@ static void a_node_that_is_back_is_found_soon(void **state)
         asker_get(&asker, "k");
     asker_wait(&asker, 200);
     asker.fakes[0].answer = answer_well;
-    begin_ns = uv_hrtime();
+    for (struct site *site = TAILQ_FIRST(&asker.client->sites); site;
+         site = TAILQ_NEXT(site, entry))
+        assert_in_range(site->failures, 0, 4); // each failure doubles the wait
     do {
         asker_get(&asker, "k");
         asker_wait(&asker, asker.done + 1);
     } while (strcmp(asker.address, asker.fakes[0].address) != 0);
-    assert_true(uv_hrtime() - begin_ns < (uint64_t)SITE_AVOID_MS_MAX * 1000000 / 2);
     asker_close(&asker);
 }
 

@@ -4,7 +4,7 @@
 # The Go client: go vet, and its tests under the race detector. The Go shortener, built outside the
 # checkout from a git URL, must lose no acknowledged link while each node is killed in turn.
 set -u
-cd "$(dirname "$0")/../.." || exit 1
+cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=tests/lib/says.sh
 . tests/lib/says.sh
 need go git curl
@@ -53,14 +53,19 @@ await_more_links() {
     done
 }
 
-(cd client/go && go_with_flags vet && go_with_flags test -vet=off -c -o "$TMPDIR/client.test") &&
-    (cd examples/go && go_with_flags vet) || exit 1
+(cd client/go && go_with_flags test -vet=off -c -o "$TMPDIR/client.test") || exit 1
 
 (cd "$TMPDIR" && "$QUORATE_BIN/quorate" cert init && "$QUORATE_BIN/quorate" cert node n 127.0.0.1) || exit 1
 five_settings=(--tls offered --tls-ca "$TMPDIR/ca.crt" --tls-cert "$TMPDIR/n.pem")
 five_begin
 endpoints=$(IFS=, && echo "${node_webs[*]}")
+if [ -n "${PLAIN:-}" ]; then # only the tests with real nodes, which have long timeouts
+    names=$(grep -oP '^func \KTest\w+' client/go/cluster_test.go | paste -sd '|')
+    QUORATE_TEST_HTTP=$endpoints "$TMPDIR/client.test" -test.run "$names" && [ "$failures" = 0 ]
+    exit
+fi
 QUORATE_TEST_HTTP=$endpoints "$TMPDIR/client.test" || fail 'the tests of the client'
+(cd client/go && go_with_flags vet) && (cd examples/go && go_with_flags vet) || exit 1
 
 build_outside
 [ -x "$TMPDIR/shorten" ] || exit 1
