@@ -6,7 +6,7 @@
 #include <stdint.h>
 
 struct written_key {
-    uint64_t table; // the hash of a bucket or DynamoDB table; 0 for all Redis databases
+    uint64_t table; // the hash of a bucket or table, or a Redis database plus 1; 0: any
     uint64_t item;  // the hash of the key; 0: any key of the table
 };
 

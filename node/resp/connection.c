@@ -273,6 +273,7 @@ static void client_setinfo(struct task *task)
 {
     struct slice value = task->args[3];
 
+    task->session->is_library = true;
     if (word_is(task->args[2], "lib-name")) // frameworks add their own name
         task->session->is_lettuce =
             value.size && memmem(value.data, value.size, "Lettuce", strlen("Lettuce"));

@@ -59,7 +59,8 @@ bool confirm_admits(struct port_conn *conn)
     // If no reply is left to probe with, this write runs, and its reply serves for the next.
     if (!probes->sent_ms && probes->withheld < PROBES_MIN)
         return !conn->port->protocol->is_busy(conn);
-    if (now_ms < conn->end.ms + CLIENT_LINGER_MS || now_ms < probes->sent_ms + PROBE_EVERY_MS)
+    if ((probes->may_linger && now_ms < conn->end.ms + CLIENT_LINGER_MS) ||
+        now_ms < probes->sent_ms + PROBE_EVERY_MS)
         return false;
     if (!probes->withheld)
         conn->client = CLIENT_CONFIRMED;

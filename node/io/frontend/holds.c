@@ -13,13 +13,8 @@ enum { LISTED_PER_MS = 100 }; // limits how often the keys of a large write are 
 struct hold {
     struct written_key key;
     struct port_conn *conn;
-    struct hold *previous, *next; // of the same key
+    struct hold *previous, *next; // of the same item, in any table
 };
-
-static uint64_t id_of(struct written_key key)
-{
-    return key.table * 3 + key.item;
-}
 
 static void hold_remove(struct table *table, const struct hold *hold)
 {
@@ -28,9 +23,9 @@ static void hold_remove(struct table *table, const struct hold *hold)
     if (hold->previous)
         hold->previous->next = hold->next;
     else if (hold->next)
-        table_set(table, id_of(hold->key), hold->next);
+        table_set(table, hold->key.item, hold->next);
     else
-        (void)table_remove(table, id_of(hold->key));
+        (void)table_remove(table, hold->key.item);
 }
 
 static void holds_set(struct port_conn *conn, const struct written_key *keys, size_t count)
@@ -46,10 +41,10 @@ static void holds_set(struct port_conn *conn, const struct written_key *keys, si
     for (size_t i = 0; i < count; i++) {
         struct hold *hold = &conn->holds[i];
 
-        *hold = (struct hold){keys[i], conn, NULL, table_find(table, id_of(keys[i]))};
+        *hold = (struct hold){keys[i], conn, NULL, table_find(table, keys[i].item)};
         if (hold->next)
             hold->next->previous = hold;
-        table_set(table, id_of(keys[i]), hold);
+        table_set(table, keys[i].item, hold);
     }
     if (!table->count)
         table_done(table);
@@ -112,24 +107,23 @@ void holds_forget(struct port_conn *conn)
     followers_wake(conn);
 }
 
-static struct port_conn *other_in(const struct hold *hold, const struct port_conn *conn)
+static struct port_conn *other_in(const struct hold *hold, uint64_t table,
+                                  const struct port_conn *conn)
 {
-    while (hold && hold->conn == conn)
+    while (hold && (hold->conn == conn || (table && hold->key.table && hold->key.table != table)))
         hold = hold->next;
     return hold ? hold->conn : NULL;
 }
 
 static struct port_conn *holder_of(struct written_key key, const struct port_conn *conn)
 {
-    const struct table *table = &conn->port->holds;
-    struct port_conn *other = other_in(table_find(table, id_of(key)), conn);
+    const struct table *holds = &conn->port->holds;
+    struct port_conn *other = other_in(table_find(holds, key.item), key.table, conn);
     const struct hold *hold;
 
-    if (!other)
-        other = other_in(table_find(table, id_of((struct written_key){key.table, 0})), conn);
-    for (size_t at = 0; !other && !key.item && (hold = table_next(table, &at));)
-        other = hold->key.table == key.table ? other_in(hold, conn) : NULL;
-    return other;
+    for (size_t at = 0; !other && !key.item && (hold = table_next(holds, &at));)
+        other = other_in(hold, key.table, conn);
+    return other ? other : other_in(table_find(holds, 0), key.table, conn);
 }
 
 bool holds_admit(struct port_conn *conn, struct slice keys)
