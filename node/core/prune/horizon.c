@@ -15,6 +15,10 @@
 //
 // If its disk is nearly full, a node retains only the strings that the unreachable members can have
 // renewed with a sloppy quorum. Otherwise, one failed node could make the others refuse writes.
+//
+// A member that keeps restarting may never be reachable for a whole round. If all others are
+// settled, the same rule applies to the strings that expired before its previous start, because it
+// has had a whole run to offer their renewals.
 #include "node/core/prune/horizon.h"
 
 #include "node/core/quorum/guest.h"
@@ -27,13 +31,17 @@
 #include "node/core/time/api.h"
 #include "node/data/region.h"
 
+#include <inttypes.h>
 #include <sys/param.h>
 
 enum {
     ROUND_US = 1000000,   // between the starts of rounds, at least
     SETTLE_US = 10000000, // for gossip to spread a change, and for fallback nodes to make offers
     LOOKUP_US = 2000000,  // between lookups of the strict databases
-    WARN_US = 600000000
+    WARN_US = 600000000,
+    RESTARTS_MIN = 3,     // of a member that keeps restarting,
+    STABLE_US = 30000000, // without being reachable for this long
+    REPORT_US = 30000000  // of retention before the first warning
 };
 
 struct horizon {
@@ -41,9 +49,10 @@ struct horizon {
     uint64_t sloppy_ms;  // the same, including those of a sloppy quorum
     uint64_t heard_ms;   // the same, including those that only one member had
     uint64_t next_ms;    // the time that the current round is to prove; 0: no round
-    uint64_t begun_us;   // of the last round
-    uint64_t swept_ms;   // no sweep of this data has used a later horizon, even before a restart
-    bool lacks_quorum;   // the last round could not advance `reached_ms`
+    uint64_t created_us;
+    uint64_t begun_us; // of the last round
+    uint64_t swept_ms; // no sweep of this data has used a later horizon, even before a restart
+    bool lacks_quorum; // the last round could not advance `reached_ms`
 };
 
 // The latest horizon of any shard. It is not the clock mark (time/clocks.c), because a sweep under
@@ -78,6 +87,7 @@ static struct horizon *horizon_of(struct node *node, struct own_copy *own)
     if (!own->horizon) {
         own->horizon = memory_new(sizeof *own->horizon);
         own->horizon->swept_ms = node->replicas->entered ? node->wall_ms : swept_load(node);
+        own->horizon->created_us = node->now_us;
         node->replicas->unsettled_us = node->now_us; // its fallback nodes are not known yet
     }
     if (!store_is_born(node->store, own->shard) ||
@@ -95,30 +105,6 @@ uint64_t horizon_swept_ms(struct node *node, uint32_t shard)
 
 // ---- members ------------------------------------------------------------------------------------
 
-// Updates `unsettled_us`, and returns whether a member is unreachable. Only owners coordinate
-// renewals, but after the loss of a disk, any fallback node can have the last copy.
-static bool members_review(struct node *node)
-{
-    bool has_absent = false;
-
-    for (uint32_t i = 0; i < members_count(node); i++) {
-        uint64_t id = member_at(node, i);
-        const struct peer *peer = peer_find(node, id);
-        bool is_reachable = node_reachable(node, id);
-
-        has_absent |= !is_reachable && !member_is_lost(node, id);
-        if (!peer)
-            continue;
-        // A member that is alive but unreachable from here can still receive writes from others.
-        if ((!is_reachable || peer->is_one_way) && peer->view.state != MEMBER_UNKNOWN &&
-            !state_is_gone(peer->view.state))
-            node->replicas->unsettled_us = node->now_us;
-        if (node->replicas->unsettled_us < peer->changed_us)
-            node->replicas->unsettled_us = peer->changed_us;
-    }
-    return has_absent;
-}
-
 // Whether a member may hold writes that it has not yet offered to this node. One that was
 // removed as dead counts too, because it can have formed a quorum with the others.
 static bool member_is_unheard(const struct node *node, uint64_t id)
@@ -130,12 +116,65 @@ static bool member_is_unheard(const struct node *node, uint64_t id)
     return peer && (peer->is_one_way || node->now_us < peer->changed_us + SETTLE_US);
 }
 
+static uint64_t wall_ms_at(const struct node *node, uint64_t time_us)
+{
+    uint64_t age_ms = (node->now_us - time_us) / 1000;
+
+    return node->wall_ms > age_ms ? node->wall_ms - age_ms : 0;
+}
+
 // No write after this time has reached the members that are unreachable now.
 static uint64_t last_contact_ms(const struct node *node)
 {
-    uint64_t age_ms = (node->now_us - node->replicas->unsettled_us) / 1000;
+    return wall_ms_at(node, node->replicas->unsettled_us) + SETTLE_US / 1000;
+}
 
-    return (node->wall_ms > age_ms ? node->wall_ms - age_ms : 0) + SETTLE_US / 1000;
+void horizons_note_restart(const struct node *node, struct peer *peer)
+{
+    peer->restarts += 1;
+    peer->restarted_us[1] = peer->restarted_us[0];
+    peer->restarted_us[0] = node->now_us;
+}
+
+static bool keeps_restarting(const struct peer *peer)
+{
+    return peer && peer->restarts >= RESTARTS_MIN;
+}
+
+struct review {
+    bool has_absent;     // a member is unreachable
+    uint64_t offered_ms; // all unheard members keep restarting, and have run since then; or 0
+};
+
+// Also updates `unsettled_us`. Only owners coordinate renewals, but after the loss of a disk, any
+// fallback node can have the last copy.
+static struct review members_review(struct node *node)
+{
+    uint64_t offered_ms = UINT64_MAX;
+    bool has_absent = false;
+
+    for (uint32_t i = 0; i < members_count(node); i++) {
+        uint64_t id = member_at(node, i);
+        struct peer *peer = peer_find(node, id);
+        bool is_reachable = node_reachable(node, id);
+
+        has_absent |= !is_reachable && !member_is_lost(node, id);
+        if (member_is_unheard(node, id) && !member_is_lost(node, id))
+            offered_ms = keeps_restarting(peer)
+                             ? MIN(offered_ms, wall_ms_at(node, peer->restarted_us[1]))
+                             : 0;
+        if (!peer)
+            continue;
+        if (is_reachable && node->now_us >= peer->changed_us + STABLE_US)
+            peer->restarts = 0;
+        // A member that is alive but unreachable from here can still receive writes from others.
+        if ((!is_reachable || peer->is_one_way) && peer->view.state != MEMBER_UNKNOWN &&
+            !state_is_gone(peer->view.state))
+            node->replicas->unsettled_us = node->now_us;
+        if (node->replicas->unsettled_us < peer->changed_us)
+            node->replicas->unsettled_us = peer->changed_us;
+    }
+    return (struct review){has_absent, offered_ms == UINT64_MAX ? 0 : offered_ms};
 }
 
 // ---- rounds -------------------------------------------------------------------------------------
@@ -191,7 +230,7 @@ static void sloppy_advance(const struct node *node, struct own_copy *own)
         horizon->sloppy_ms = horizon->reached_ms - SETTLE_US / 1000;
 }
 
-static void horizon_continue(struct node *node, struct own_copy *own, bool has_absent)
+static void horizon_continue(struct node *node, struct own_copy *own, struct review review)
 {
     bool is_complete = true;
 
@@ -206,17 +245,20 @@ static void horizon_continue(struct node *node, struct own_copy *own, bool has_a
     own->horizon->lacks_quorum = unheard_have_quorum(node, own);
     if (!own->horizon->lacks_quorum)
         own->horizon->reached_ms = own->horizon->next_ms;
-    if (!has_absent &&
+    if (!review.has_absent &&
         (!guests_exist(node) || node->now_us >= node->replicas->unsettled_us + SETTLE_US))
         own->horizon->heard_ms = own->horizon->reached_ms;
     sloppy_advance(node, own);
+    if (node->now_us >= own->horizon->created_us + SETTLE_US)
+        own->horizon->heard_ms =
+            MAX(own->horizon->heard_ms, MIN(own->horizon->sloppy_ms, review.offered_ms));
     own->horizon->next_ms = 0;
     if (own->horizon->swept_ms < own->horizon->reached_ms)
         own->horizon->swept_ms = own->horizon->reached_ms;
     swept_save(node, own->horizon->swept_ms);
 }
 
-static void horizon_advance(struct node *node, struct own_copy *own, bool has_absent)
+static void horizon_advance(struct node *node, struct own_copy *own, struct review review)
 {
     struct horizon *horizon = own->horizon;
     bool serves = node_serves(node, own->shard);
@@ -226,7 +268,7 @@ static void horizon_advance(struct node *node, struct own_copy *own, bool has_ab
     if (serves && !horizon->next_ms && node->now_us >= horizon->begun_us + ROUND_US)
         horizon_begin(node, own);
     if (horizon->next_ms)
-        horizon_continue(node, own, has_absent);
+        horizon_continue(node, own, review);
     store_limit_sweep(node->store, own->shard, EXPIRY_RENEWABLE, horizon->reached_ms);
 }
 
@@ -238,6 +280,38 @@ static void shortage_warn(struct node *node)
         node_log(node, LOG_WARNING,
                  "the disk is nearly full, so expired Redis strings are retained only if a quorum "
                  "of unreachable nodes may have renewed them; restore or remove those nodes");
+}
+
+// Names the members for which strings have been retained for longer than a normal restart takes.
+static void retention_warn(struct node *node)
+{
+    struct retention *retention = &node->replicas->retention;
+    struct store_totals totals = {0};
+    struct buffer causes = {0};
+
+    if (node->now_us < retention->active_until_us)
+        store_totals(node->store, &totals);
+    if (!totals.retained)
+        retention->began_us = 0;
+    else if (!retention->began_us)
+        retention->began_us = node->now_us;
+    if (!totals.retained || node->now_us < retention->began_us + REPORT_US)
+        return;
+    for (uint32_t i = 0; i < members_count(node); i++) {
+        uint64_t id = member_at(node, i);
+
+        if (member_is_unheard(node, id) && !member_is_lost(node, id))
+            buffer_add_format(&causes, "%s%s %s", causes.size ? ", " : "", node_name_of(node, id),
+                              keeps_restarting(peer_find(node, id)) ? "keeps restarting"
+                              : node_reachable(node, id)            ? "has only just returned"
+                                                                    : "is unreachable");
+    }
+    if (causes.size && node_once_in(node, &retention->reported_us, WARN_US))
+        node_log(node, LOG_WARNING,
+                 "retaining expired Redis strings (about %" PRIu64
+                 ") that another node may have renewed: %.*s",
+                 totals.retained, (int)causes.size, (const char *)causes.data);
+    buffer_done(&causes);
 }
 
 // Strict databases have no sloppy quorums. Their waiver briefly outlasts the shortage, because each
@@ -261,7 +335,8 @@ static void waiver_update(struct node *node, bool is_needed, strict_lookup *stri
 }
 
 // Returns whether the shard is stalled: even a nearly full disk cannot remove its expired strings.
-static bool shard_advance(struct node *node, struct own_copy *own, bool has_absent, bool is_tight)
+static bool shard_advance(struct node *node, struct own_copy *own, struct review review,
+                          bool is_tight)
 {
     struct retention *retention = &node->replicas->retention;
     const struct horizon *horizon = horizon_of(node, own);
@@ -269,11 +344,11 @@ static bool shard_advance(struct node *node, struct own_copy *own, bool has_abse
 
     if (!retains && !store_has_expired(node->store, own->shard, EXPIRY_RENEWABLE, node->expiry_ms))
         return false;
-    horizon_advance(node, own, has_absent);
+    horizon_advance(node, own, review);
     store_limit_sweep(node->store, own->shard, EXPIRY_RETAINED,
                       is_tight ? horizon->sloppy_ms : horizon->heard_ms);
     // After a restart or a transfer, the store does not know which strings were retained.
-    if (has_absent || retains ||
+    if (review.has_absent || retains ||
         store_has_expired(node->store, own->shard, EXPIRY_RENEWABLE,
                           node->expiry_ms - SETTLE_US / 1000))
         retention->active_until_us = node->now_us + SETTLE_US;
@@ -286,24 +361,26 @@ void horizons_advance(struct node *node, strict_lookup *strict_databases)
 {
     struct retention *retention = &node->replicas->retention;
     bool is_ready = repair_ready(node), is_stalled = false;
-    bool has_absent = is_ready && members_review(node);
+    struct review review = is_ready ? members_review(node) : (struct review){0};
     bool is_tight =
         is_ready && node->now_us < retention->active_until_us && store_is_nearly_full(node->store);
 
     if (is_ready)
-        waiver_update(node, is_tight && has_absent && guests_exist(node), strict_databases);
+        waiver_update(node, is_tight && review.has_absent && guests_exist(node), strict_databases);
     for (uint32_t shard = 0; shard < store_shards(node->store); shard++) {
         struct own_copy *own = is_ready ? own_copy_find(node, shard) : NULL;
 
         store_limit_sweep(node->store, shard, EXPIRY_RENEWABLE, 0);
         store_limit_sweep(node->store, shard, EXPIRY_RETAINED, 0);
         if (own && own->owned)
-            is_stalled |= shard_advance(node, own, has_absent, is_tight);
+            is_stalled |= shard_advance(node, own, review, is_tight);
     }
     if (!is_stalled || !retention->releasable_ms || retention->releasable_ms > node->expiry_ms)
         retention->releasable_ms = node->expiry_ms;
-    if (has_absent && is_tight)
+    if (review.has_absent && is_tight)
         shortage_warn(node);
+    if (is_ready)
+        retention_warn(node);
     store_retain(node->store, last_contact_ms(node), retention->waiver);
 }
 

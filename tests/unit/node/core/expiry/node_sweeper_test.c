@@ -160,7 +160,32 @@ static void older_strings_wait_without_being_examined_again(void **state)
     world_run(world, 30 * SECOND_US);
     assert_int_equal(sweep_of(0)->examined, examined);
     assert_int_equal(status_of(0)->expiring_keys, 50);
+    assert_int_equal(status_of(0)->retained_strings, 50);
     cause_expect("none");
+    world_run(world, 40 * SECOND_US); // includes a survey
+    assert_int_equal(status_of(0)->retained_strings, 50);
+    world_restart(world, 2);
+    world_run(world, 10 * SECOND_US);
+    assert_int_equal(status_of(0)->retained_strings, 0);
+}
+
+static void a_restarting_node_retains_a_bounded_number_of_strings(void **state)
+{
+    enum { BATCH = 20 };
+
+    (void)state;
+    world = world_new(&(struct world_settings){.nodes = 4, .seed = 1, .delay_us_max = 200});
+    assert_int_equal(world_init(world, 8, 3), 0);
+    world_run(world, 3 * SECOND_US);
+    for (int round = 0; round < 14; round++) {
+        node_lose(3);
+        put_many(STRINGS, BATCH, 500);
+        world_run(world, 6 * SECOND_US);
+        assert_in_range(status_of(0)->retained_strings, 1, 3 * BATCH);
+        world_restart(world, 3);
+        world_run(world, round < 7 ? SECOND_US / 10 : 3 * SECOND_US);
+    }
+    assert_in_range(status_of(0)->keys, 1, 3 * BATCH);
 }
 
 static void retained_strings_do_not_count_towards_the_quota(void **state)
@@ -260,6 +285,7 @@ int main(void)
         cmocka_unit_test_teardown(every_kind_of_key_is_removed_promptly, end),
         cmocka_unit_test_teardown(only_hashes_wait_for_a_lost_owner, end),
         cmocka_unit_test_teardown(older_strings_wait_without_being_examined_again, end),
+        cmocka_unit_test_teardown(a_restarting_node_retains_a_bounded_number_of_strings, end),
         cmocka_unit_test_teardown(retained_strings_do_not_count_towards_the_quota, end),
         cmocka_unit_test_teardown(the_quota_still_limits_strings_that_cannot_be_swept, end),
         cmocka_unit_test_teardown(the_processes_of_one_host_are_no_quorum, end),
