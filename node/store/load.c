@@ -180,6 +180,21 @@ static void tail_load(struct store *store, struct slice body)
         dot_load(store, body.data + at, body.data + at + DOT_KEY_SIZE);
 }
 
+// A run with more memory can leave more dots than fit. This evicts them without loading them. The
+// list of their records is limited too, so later starts may have to remove the rest.
+static bool dot_evict(struct store *store, const uint8_t key[DOT_KEY_SIZE])
+{
+    struct dot_log *log = &store->dot_log;
+    uint32_t shard = bytes_u32_big(key);
+
+    if (log->count < log->count_max || shard >= store->shards ||
+        replica_keeps_dots(&store->replicas[shard]))
+        return false;
+    if (log->gone.size < store->settings.dot_log_bytes)
+        buffer_add(&log->gone, key, DOT_KEY_SIZE);
+    return true;
+}
+
 static int dots_load(struct store *store, struct store_found *found)
 {
     struct slice after = {0};
@@ -194,7 +209,7 @@ static int dots_load(struct store *store, struct store_found *found)
         after = record[0];
         found->dots_damaged += !sound;
         if (sound && after.size == DOT_KEY_SIZE && body.size == TREE_KEY_SIZE)
-            saved += dot_load(store, after.data, body.data);
+            saved += !dot_evict(store, after.data) && dot_load(store, after.data, body.data);
         else if (sound && slice_is(after, DOT_TAIL_NAME))
             tail_load(store, body);
     }

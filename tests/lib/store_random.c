@@ -19,15 +19,20 @@ uint64_t random_below(struct world *world, uint64_t bound)
 
 void random_start(struct world *world)
 {
+    struct store_settings settings;
     uint64_t position;
     int err;
 
     world->settings.actor = 100 + ++world->lives;
     memset(world->issued, 0, sizeof world->issued);
-    err = store_open(&world->settings, world->disk, world->tree, &world->store, &world->found);
+    settings = world->settings;
+    if (world->lives % 3 == 0) // a spool then does not fit
+        settings.memtable_bytes = 3 << 10;
+    err = store_open(&settings, world->disk, world->tree, &world->store, &world->found);
     if (err)
         print_error("open: %s %s\n", err_code(err), world->found.error);
     assert_int_equal(err, 0);
+    world->store->settings.memtable_bytes = world->settings.memtable_bytes;
     if (world->lives > 1) // the block checksums change their format
         store_finalize(world->store, 6);
     if (store_shards(world->store) == 0) {

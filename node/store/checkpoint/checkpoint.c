@@ -193,10 +193,10 @@ static void dots_gather(struct store *store, struct checkpoint_load *load)
     store->dot_log.gone = (struct buffer){0};
 }
 
-static void objects_gather(struct store *store, struct checkpoint_load *load)
+static void objects_gather(const struct memtable *table, struct checkpoint_load *load)
 {
-    load->objects = memory_new(memtable_keys(store->frozen) * sizeof *load->objects);
-    load->object_count = memtable_list(store->frozen, load->objects);
+    load->objects = memory_new(memtable_keys(table) * sizeof *load->objects);
+    load->object_count = memtable_list(table, load->objects);
 }
 
 // A spool has the records once more. That pays where they are less than the pages that one
@@ -222,7 +222,7 @@ void checkpoint_freeze(struct store *store)
     *load = (struct checkpoint_load){.position = log_cut(&store->log)};
     store->frozen = store->active;
     store->active = memtable_new(&store->extents);
-    objects_gather(store, load);
+    objects_gather(store->frozen, load);
     dots_gather(store, load);
     replicas_gather(store, load);
     index_gather(store, &load->index);
@@ -280,8 +280,9 @@ void checkpoint_state_done(struct store *store)
 bool checkpoint_is_behind(const struct store *store)
 {
     return log_end(&store->log) > store->covered || memtable_keys(store->active) > 0 ||
-           sums_behind(store) || index_is_behind(store) || compression_is_behind(store) ||
-           recount_is_behind(store) || store->checkpointer->reclaim.is_unsaved;
+           (store->spool.bytes && !store->frozen) || sums_behind(store) || index_is_behind(store) ||
+           compression_is_behind(store) || recount_is_behind(store) ||
+           store->checkpointer->reclaim.is_unsaved;
 }
 
 // A full memtable waits for a running sweep, so that its expired keys never reach the data file.
@@ -364,6 +365,16 @@ static bool spool_leave(struct store *store)
     return true;
 }
 
+static void objects_adopt(struct store *store, struct checkpoint_load *load)
+{
+    broken_take(store, buffer_slice(&load->sums.broken));
+    absence_adopt_all(store, &load->sums.cuts);
+    absence_adopt_deferred(store);
+    if (store->sums && !key_set_count(&store->broken))
+        sums_merge(store->sums, store->shards);
+    load->from = load->to;
+}
+
 // Takes over what a job has done. Returns whether another one follows, which is prepared then.
 static bool step_adopt(struct store *store)
 {
@@ -378,12 +389,7 @@ static bool step_adopt(struct store *store)
         sums_adopt(store->sums);
     if (checkpoint->step != STEP_OBJECTS)
         position_adopt(store);
-    broken_take(store, buffer_slice(&load->sums.broken));
-    absence_adopt_all(store, &load->sums.cuts);
-    absence_adopt_deferred(store);
-    if (store->sums && !key_set_count(&store->broken))
-        sums_merge(store->sums, store->shards);
-    load->from = load->to;
+    objects_adopt(store, load);
     if (load->from < load->object_count) {
         if (spool_leave(store))
             return false;
@@ -467,6 +473,54 @@ void checkpoint_begin(struct store *store)
     store->log.want_sync = true;
     if (store->log.synced >= checkpoint->load.needs_synced)
         run(store);
+}
+
+static int place_step(struct store *store, struct checkpoint *checkpoint)
+{
+    struct tree *tree = store->tree;
+
+    checkpoint->load.sums.head.size = 0;
+    sums_gather(store, store->covered, &checkpoint->load.sums);
+    tree->calls->submit(tree, &checkpoint->job);
+    do
+        tree->calls->wait(tree);
+    while (!tree->calls->poll(tree));
+    if (checkpoint->job.err) {
+        sums_cancel(store->sums);
+        return checkpoint->job.err == ERR_MAP_FULL ? tree->calls->grow(tree) : checkpoint->job.err;
+    }
+    sums_adopt(store->sums);
+    objects_adopt(store, &checkpoint->load);
+    return 0;
+}
+
+int checkpoint_place_spooled(struct store *store)
+{
+    struct checkpoint *checkpoint = &store->checkpointer->checkpoint;
+    struct checkpoint_load *load = &checkpoint->load;
+    int err = 0;
+
+    views_end(store);
+    *checkpoint = (struct checkpoint){
+        .job.work = checkpoint_work,
+        .tree = store->tree,
+        .sums = store->sums,
+        .step = STEP_OBJECTS,
+        .spread = {.step_bytes = store->settings.step_bytes, .filled = SPREAD_WHOLE},
+        .load = {.is_part = true, .prefetches = store->tree->calls->prefetch != NULL}};
+    objects_gather(store->active, load);
+    memtable_sort(load->objects, load->object_count);
+    while (!err && load->from < load->object_count)
+        err = place_step(store, checkpoint);
+    for (size_t i = 0; err && i < load->object_count; i++)
+        load->objects[i].entry->beneath = true;
+    checkpoint_done(checkpoint);
+    if (err)
+        return err;
+    index_drop_notes(store);
+    memtable_free(store->active);
+    store->active = memtable_new(&store->extents);
+    return 0;
 }
 
 void checkpoint_hurry(struct store *store)

@@ -292,7 +292,7 @@ static int objects_step(struct checkpoint *checkpoint)
     if (err)
         return err;
     err = objects_write(tree, load, step_bytes);
-    if (!err && load->to == load->object_count)
+    if (!err && load->to == load->object_count && !load->is_part)
         err = position_write(tree, load, NULL);
     if (!err)
         err = sums_commit(checkpoint);

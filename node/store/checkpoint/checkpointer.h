@@ -44,6 +44,7 @@ struct checkpoint_load {
     uint64_t position;
     bool prefetches;       // the data file is not fully cached
     size_t prefetched;     // objects whose pages have been requested
+    bool is_part;          // of a spool, which the position must continue to name
     bool is_tidy;          // STEP_TIDY found room for its transactions
     uint64_t needs_synced; // the position, or the end of the erasures that were logged again
 };

@@ -5,6 +5,7 @@
 
 #include "base/err.h"
 #include "node/data/sorted/score.h"
+#include "node/store/checkpoint/checkpoint.h"
 #include "node/store/checkpoint/checkpointer.h"
 #include "node/store/index/index.h"
 #include "node/store/read/lookup.h"
@@ -190,6 +191,7 @@ int spool_load(struct store *store)
 {
     const struct spool *spool = &store->spool;
     struct buffer bytes = {0};
+    bool is_full = false;
     int err = spool->bytes && !store->shards ? ERR_DAMAGED : 0;
 
     for (uint64_t at = 0; at < spool->bytes && !err; at += PIECE_BYTES) {
@@ -204,6 +206,11 @@ int spool_load(struct store *store)
         if (!err) {
             buffer_add_slice(&bytes, piece);
             err = objects_load(store, &bytes);
+        }
+        if (!err && !is_full && !room_fits_start(store, memtable_bytes(store->active))) {
+            err = checkpoint_place_spooled(store);
+            is_full = err == ERR_DISK_FULL;
+            err = is_full ? 0 : err;
         }
     }
     if (!err && bytes.size)

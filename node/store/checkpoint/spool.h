@@ -30,7 +30,8 @@ int spools_remove(struct tree *tree);
 bool spool_has_name(struct slice name);
 
 // The objects of the tree's spool come into the active memtable. The tree has counted them already.
-// ERR_DAMAGED, ERR_IO.
+// If they do not fit, as after a run with more memory, it places them in parts. On a full disk, the
+// rest stays in memory. ERR_DAMAGED, ERR_IO.
 int spool_load(struct store *store);
 
 #endif

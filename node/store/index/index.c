@@ -242,6 +242,11 @@ void index_note_range(struct store *store, const struct key_range *range)
     }
 }
 
+void index_drop_notes(struct store *store)
+{
+    index_notes_done(&store->index->active);
+}
+
 void index_stale(struct store *store, struct slice name)
 {
     if (store->index->stale.count < STALE_MAX)

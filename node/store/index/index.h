@@ -54,6 +54,10 @@ void index_expired_note(struct store *store, const struct key *key, const uint8_
 // them lacks their names.
 void index_note_range(struct store *store, const struct key_range *range);
 
+// Forgets the names of spooled objects that a start has placed. An index that is whole has them
+// already, and a rebuild finds them in the data file.
+void index_drop_notes(struct store *store);
+
 // At the freezing of a checkpoint; in its job; when the tree has it.
 void index_gather(struct store *store, struct index_load *load);
 void index_write(struct index_load *load);

@@ -77,6 +77,11 @@ uint64_t store_disk_free(const struct store *store)
     return bytes == UINT64_MAX ? 0 : bytes + !bytes;
 }
 
+bool room_fits_start(const struct store *store, uint64_t bytes)
+{
+    return bytes <= 2 * store->settings.memtable_bytes + store->settings.memtable_bytes / 4;
+}
+
 // The next memtable then comes on top of two, which the reserve for a full disk does not cover.
 bool room_may_postpone(const struct store *store, uint64_t copied, uint64_t bytes)
 {
@@ -85,7 +90,7 @@ bool room_may_postpone(const struct store *store, uint64_t copied, uint64_t byte
     struct tree *tree = store->tree;
 
     return copied > (tree_is_partial(tree) ? 2 * store->settings.step_bytes : CACHED_BYTES_MIN) &&
-           bytes <= 2 * budget + budget / 4 && !room_is_short(store) &&
+           room_fits_start(store, bytes) && !room_is_short(store) &&
            tree->calls->disk_free(tree) / FREE_MEMTABLES > budget;
 }
 

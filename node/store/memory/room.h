@@ -85,6 +85,9 @@ uint64_t room_copied(const struct store *store, const struct memtable *table);
 // A log without another segment gets one back from the next checkpoint, unless that has no room.
 int room_append_refusal(const struct store *store, int err);
 
+// Whether a start may keep a memtable of this size.
+bool room_fits_start(const struct store *store, uint64_t bytes);
+
 // Whether a start or a stop should leave a checkpoint for when the node serves. It would
 // copy `copied` bytes of pages, and its records take `bytes` of memory.
 bool room_may_postpone(const struct store *store, uint64_t copied, uint64_t bytes);

@@ -173,6 +173,15 @@ static void sums_next_key(struct sums *sums, const uint8_t tree_key[TREE_KEY_SIZ
     }
 }
 
+void sums_cancel(struct sums *sums)
+{
+    for (uint32_t i = 0; i < sums->count; i++) {
+        piece_begin(&sums->pieces[i]);
+        sums->pieces[i].next = false;
+    }
+    sums->ahead = false;
+}
+
 void sums_adopt(struct sums *sums)
 {
     if (!sums->ahead)

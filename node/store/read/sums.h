@@ -75,6 +75,9 @@ void sums_merge(struct sums *sums, uint32_t shards);
 // The tree has now what a checkpoint made; nothing when that has been said already.
 void sums_adopt(struct sums *sums);
 
+// Undoes sums_gather, after a transaction that has failed and will not be repeated.
+void sums_cancel(struct sums *sums);
+
 // ---- in the tree
 
 struct store;

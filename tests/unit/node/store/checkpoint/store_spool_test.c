@@ -300,6 +300,67 @@ static void test_a_stop_leaves_its_objects_in_the_spool(void **state)
     }
 }
 
+// The given commit of the start fails. Returns how many spooled objects have stayed in memory.
+static uint32_t start_with_less_memory(uint32_t commit, int failure)
+{
+    struct store_list list = {.seed = 7, .bucket = slice_of_text("b"), .items_max = KEYS};
+    struct store_listed page = {0};
+    struct kit kit;
+    uint32_t loaded;
+    int err;
+
+    crash_behind_the_head(&kit);
+    kit.settings.memtable_bytes = 4 << 10;
+    kit.settings.indexed = true;
+    tree_memory_fail(kit.tree, commit, failure, failure != ERR_MAP_FULL);
+    err = kit_open(&kit);
+    assert_int_equal(err, failure == ERR_IO ? ERR_IO : 0);
+    tree_memory_fail(kit.tree, 0, 0, false);
+    if (err)
+        assert_int_equal(kit_open(&kit), 0);
+    loaded = memtable_keys(kit.store->active);
+    all_is_right(&kit);
+    for (int i = 0; i < 100 || store_list(kit.store, &list, &kit.arena, &page); i++) {
+        assert_true(i < 10000);
+        kit_turn(&kit);
+    }
+    assert_int_equal(page.count, LEFT);
+    nothing_is_left(&kit);
+    assert_false(store_suspects_strays(kit.store));
+    kit_done(&kit);
+    return loaded;
+}
+
+static void test_a_spool_that_does_not_fit_is_placed_in_parts(void **state)
+{
+    (void)state;
+    assert_in_range(start_with_less_memory(0, 0), 0, 80);
+    for (uint32_t commit = 1; commit < 5; commit++) {
+        assert_in_range(start_with_less_memory(commit, ERR_IO), 0, 80);
+        assert_in_range(start_with_less_memory(commit, ERR_MAP_FULL), 0, 80);
+        assert_in_range(start_with_less_memory(commit, ERR_DISK_FULL), 80, 280);
+    }
+}
+
+static void test_a_start_loads_only_the_dots_that_fit(void **state)
+{
+    struct kit kit;
+
+    (void)state;
+    kit_changed(&kit);
+    for (uint32_t shard = 0; shard < KIT_SHARDS; shard++)
+        assert_int_equal(store_set_born(kit.store, shard, &(uint64_t){0}), 0);
+    kit.store->dot_log.count_max = 2 * KEYS; // few of them then fit into the tail
+    assert_int_equal(store_close(kit.store), 0);
+    kit.settings.dot_log_bytes = 8 << 10;
+    assert_int_equal(kit_open(&kit), 0);
+    assert_in_range(kit.store->dot_log.used, 1, KEYS / 4);
+    assert_int_equal(kit_put(&kit, "key0", slice_of_text(value_of(0))), 0);
+    checkpoint_to_its_end(&kit);
+    nothing_is_left(&kit);
+    kit_done(&kit);
+}
+
 // ---- LMDB ---------------------------------------------------------------------------------------
 
 static uint64_t site_checkpoint(struct site *site)
@@ -467,6 +528,8 @@ int main(void)
         cmocka_unit_test(test_a_full_disk_holds_a_step_up),
         cmocka_unit_test(test_a_start_ends_what_was_begun),
         cmocka_unit_test(test_a_damaged_spool_stops_the_start),
+        cmocka_unit_test(test_a_spool_that_does_not_fit_is_placed_in_parts),
+        cmocka_unit_test(test_a_start_loads_only_the_dots_that_fit),
         cmocka_unit_test(test_a_new_index_has_spooled_names),
         cmocka_unit_test(test_a_stop_leaves_its_objects_in_the_spool),
         cmocka_unit_test(test_the_file_hardly_grows),
