@@ -31,6 +31,7 @@ struct delivery {
     uint64_t default_ttl_ms;         // with is_merged: for values without an expiry
     bool is_unknown;                 // the last put may have taken effect
     bool was_unknown;                // an earlier one
+    bool is_blind;                   // nothing is read before the put
     bool is_forced;                  // see struct writer
     bool is_new;                     // the same
     bool only_compares, is_follower; // the same
@@ -101,7 +102,7 @@ static void delivery_end(struct delivery *delivery)
         (void)table_remove(&writer->by_key, delivery->hash);
     writer->count--;
     writer->bytes -= delivery->size;
-    if (delivery->was_unknown && delivery->count == 1 && !writer->blind &&
+    if (delivery->was_unknown && delivery->count == 1 && !delivery->is_blind &&
         writer->doubtful_bytes < DOUBTFUL_BYTES_MAX) {
         delivery->next = writer->doubtful;
         writer->doubtful = delivery;
@@ -211,7 +212,7 @@ static void context_pass_on(struct delivery *delivery, const struct quorate_resu
 {
     struct delivery *after = delivery->after;
 
-    if (!after || delivery->writer->blind || delivery->writer->if_absent || delivery->was_unknown ||
+    if (!after || after->is_blind || delivery->writer->if_absent || delivery->was_unknown ||
         delivery->count > 1 || delivery->is_follower || after->is_follower)
         return;
     buffer_add(&after->context, result->context.data, result->context.size);
@@ -467,6 +468,11 @@ static void get_answered(void *data, const struct quorate_result *result)
         delivery_skip(delivery, &writer->counts.kept, 1);
         return;
     }
+    if (result->err == ERR_DENIED && writer->blind && !delivery->is_blind) {
+        delivery->is_blind = true; // a blind load needs no permission to read
+        delivery_put(delivery);
+        return;
+    }
     if (result->err) {
         delivery_failed(delivery, result);
         return;
@@ -495,7 +501,7 @@ static void get_answered(void *data, const struct quorate_result *result)
         return;
     } else {
         delivery->has_read = true;
-        writer->counts.replaced += result->found;
+        writer->counts.replaced += result->found && !writer->blind;
         buffer_add(&delivery->context, result->context.data, result->context.size);
         for (size_t i = 0; i < result->value_count; i++)
             buffer_add(&delivery->dots, &result->values[i].dot, sizeof result->values[i].dot);
@@ -506,9 +512,9 @@ static void get_answered(void *data, const struct quorate_result *result)
 static void delivery_go_on(struct delivery *delivery)
 {
     struct writer *writer = delivery->writer;
-    bool overwrites = writer->blind && writer->put.blind == QUORATE_BLIND_OVERWRITE;
+    bool overwrites = delivery->is_blind && writer->put.blind == QUORATE_BLIND_OVERWRITE;
 
-    if (delivery->is_unknown ? overwrites : writer->blind || delivery->has_read)
+    if (delivery->is_unknown ? overwrites : delivery->is_blind || delivery->has_read)
         delivery_put(delivery);
     else if (delivery->outcome)
         ask(delivery, ask_get_latest(NULL, delivery->key, NULL), get_answered);
@@ -625,13 +631,38 @@ static struct delivery *delivery_new(struct writer *writer, const struct record 
     return delivery;
 }
 
+// A blind overwrite can reach a coordinator that lacks an earlier record of the key, so a repeated
+// key needs a causal context. The writer keeps fingerprints of the last few million keys.
+static bool repeats_overwrite(struct writer *writer, uint64_t hash)
+{
+    enum { SETS = 1 << 19, WAYS = 8 };
+    uint32_t fingerprint = (uint32_t)(hash >> 32) | 1, *set;
+    int way = 0;
+    bool is_found;
+
+    if (!writer->blind || writer->put.blind != QUORATE_BLIND_OVERWRITE || writer->import ||
+        writer->follows)
+        return false;
+    if (!writer->recent_keys)
+        writer->recent_keys = memory_new(sizeof *set * SETS * WAYS);
+    set = writer->recent_keys + hash % SETS * WAYS;
+    while (way < WAYS - 1 && set[way] != fingerprint)
+        way++;
+    is_found = set[way] == fingerprint;
+    memmove(set + 1, set, (size_t)way * sizeof *set);
+    set[0] = fingerprint;
+    return is_found;
+}
+
 void writer_add(struct writer *writer, const struct record *record, uint64_t line)
 {
     struct delivery *delivery = delivery_new(writer, record);
     struct delivery *before = table_find(&writer->by_key, delivery->hash);
+    bool is_repeated = repeats_overwrite(writer, delivery->hash);
 
     delivery->line = line;
-    delivery->is_forced = writer->forces;
+    delivery->is_blind = writer->blind && !is_repeated;
+    delivery->is_forced = writer->forces || is_repeated;
     delivery->refreshes_before_ms = writer->refreshes_before_ms;
     delivery->only_compares = writer->compares;
     delivery->is_follower = writer->follows;
@@ -658,4 +689,5 @@ void writer_done(struct writer *writer)
     check(writer->count == 0);
     uv_close((uv_handle_t *)&writer->pause, NULL);
     table_done(&writer->by_key);
+    free(writer->recent_keys);
 }

@@ -71,6 +71,7 @@ struct writer {
     bool stop;           // nothing is tried again any more
     struct table by_key; // the last record of each key, by the key's hash
     uint64_t last_hash;
+    uint32_t *recent_keys;     // see repeats_overwrite
     struct delivery *again;    // to be tried again when the pause is over
     bool crowded;              // one of them for want of room
     struct delivery *doubtful; // written, after a put whose answer was lost

@@ -62,6 +62,20 @@ check_blind() {
     says 6 get both --format raw
 }
 
+# A load changes coordinators as it learns the topology. Even then, a line replaces all earlier ones.
+check_blind_repeats() {
+    local round
+    for round in 1 2 3 4 5 6 7 8; do
+        seq 0 399 | awk -v r=$round '{ print r "-" int($1 / 5) "\t" ($1 % 5 == 4 ? "last" : "earlier") }' >lines
+        says 0 load lines -b repeats --blind overwrite
+        has '400 written'
+    done
+    printf '{"key":"k","values":[%s]}\n' '{"value":"earlier"}' '{"value":"a"},{"value":"b"}' >lines
+    says 0 load lines -b repeats --blind overwrite --window 1
+    says 0 dump -b repeats
+    ! grep earlier <<<"$out" || fail 'an earlier line has survived'
+}
+
 # One node dies, another one hangs, each while records are under way.
 check_losses() {
     local load code n
@@ -124,6 +138,7 @@ nodes_found 64
 check_again
 check_order
 check_blind
+check_blind_repeats
 check_losses
 check_alone
 node_stop 1 2 3
