@@ -150,6 +150,10 @@ void report_diagnose(struct report *report)
             member->contact = row->seen->has_refused ? CONTACT_REFUSED : CONTACT_SILENT;
         member->host = row->meta.host;
         member->slow = row->seen->state <= MEMBER_SUSPECT ? row->meta.slow : 0;
+        for (size_t k = 0; newest && member->name && k < report->count; k++)
+            member->has_namesake |= !diagnosis->members[k].name &&
+                                    report->rows[k].seen->state == MEMBER_ALIVE &&
+                                    strcmp(row_name(&report->rows[k]), member->name) == 0;
         has_witness |= member->name && member->contact == CONTACT_ANSWERED;
     }
     for (size_t i = 0; i < report->count; i++)

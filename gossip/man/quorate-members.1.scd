@@ -150,7 +150,7 @@ _members_
 _diagnosis_
 	The _summary_, which is empty without a fault. _faults_, each with its _members_ and a _kind_: partition,
 	down, silent (down or cut off), unreachable, stopped, starting, loopback, old_release, packet_loss, link_timeouts,
-	gossip_port, peer_port, lost_link, one_way_link, certificate or,
+	other_directory, gossip_port, peer_port, lost_link, one_way_link, certificate or,
 	in *quorate cluster status*, no_answer. During a fault, the _sides_ that can serve requests
 	separately, each with its _members_ that answered and its number of shards _without_quorum_, if known. _notes_, each with a _label_ and a _text_.
 

@@ -44,8 +44,8 @@ void replace_note(struct known *known, const struct topology *topology, const st
 
     if (namesake)
         log_warning("%s is already a member, with another data directory, so this node is waiting. "
-                    "If that directory is lost, restart this node with --replace %.*s. Otherwise, "
-                    "give this node another name",
+                    "First check that the data volume is mounted. If that directory is lost, "
+                    "restart this node with --replace %.*s. If this is a new node, rename it",
                     self->name, processes_node_size(settings, self->name), self->name);
     known->changed |= namesake != known->namesake;
     known->namesake = namesake;

@@ -209,6 +209,10 @@ static void statuses_diagnose(struct cluster_report *report)
             if (slice_is(member->status.slow_cause, slow_reason_words[reason]))
                 input->slow = reason;
         }
+        for (uint32_t k = diagnosis->count; k < report->count; k++)
+            input->has_namesake |=
+                report->members[k].view.state == MEMBER_ALIVE &&
+                strcmp(cluster_member_name(&report->members[k]), input->name) == 0;
         table_set(&by_id, member->view.member.id, input);
     }
     for (uint32_t i = 0; i < diagnosis->count; i++) {

@@ -119,7 +119,9 @@ static void absent_diagnose(struct diagnosis *diagnosis, uint32_t index, const u
         member->is_running |= is_reached(reports[i], member->contact);
         has_stopped |= reports[i] >> REACH_STOPPED & 1;
     }
-    if (!member->is_running)
+    if (!member->is_running && member->has_namesake)
+        member->faults |= 1U << FAULT_OTHER_DIRECTORY;
+    else if (!member->is_running)
         member->faults |= 1U << (has_stopped ? FAULT_STOPPED : kinds[member->contact]);
     else if (diagnosis->needs_answers && member->contact != CONTACT_UNASKED)
         member->faults |= 1U << FAULT_NO_ANSWER;

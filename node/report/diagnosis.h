@@ -18,8 +18,9 @@ enum fault_kind {
     FAULT_SILENT,      // it answers neither its peers nor the caller
     FAULT_UNREACHABLE, // its peers cannot reach it, and the caller did not try
     FAULT_STOPPED,
-    FAULT_STARTING,  // it has just started, and some of its links are still down
-    FAULT_NO_ANSWER, // its peers have links to it, but see `needs_answers`
+    FAULT_OTHER_DIRECTORY, // see `has_namesake`
+    FAULT_STARTING,        // it has just started, and some of its links are still down
+    FAULT_NO_ANSWER,       // its peers have links to it, but see `needs_answers`
     FAULT_LOOPBACK,
     FAULT_OLD_RELEASE,
     FAULT_PACKET_LOSS,
@@ -50,6 +51,7 @@ struct diagnosed_member {
     uint8_t *symptoms;           // a set of enum symptom for each member
     const char *host;            // its label, which the processes of a node share
     bool is_on_loopback;         // it advertises such an address to other machines
+    bool has_namesake;           // a running node outside the topology has its name
     // diagnose fills in the rest.
     uint32_t node;   // the index of its node's first process
     unsigned recent; // the loss, timeouts and resets of enum symptom that its node causes

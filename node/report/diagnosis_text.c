@@ -30,6 +30,10 @@ static const struct {
                            "--all asks every member"},
     [FAULT_STOPPED] = {"stopped", "", " stopped gracefully", " stopped gracefully",
                        "start the node again, or remove it from the cluster"},
+    [FAULT_OTHER_DIRECTORY] = {"other_directory", "", " runs with another data directory",
+                               " run with other data directories",
+                               "check that its volume is mounted, and restart the node; if its "
+                               "data is lost, add --replace"},
     [FAULT_STARTING] = {"starting", "", " is starting", " are starting",
                         "ask again in a few seconds, when the links have had time to connect"},
     [FAULT_NO_ANSWER] = {"no_answer", "", " does not answer", " do not answer",

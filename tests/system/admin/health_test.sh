@@ -39,6 +39,15 @@ has 'degraded: n3 stopped gracefully; every shard has a quorum'
 has 'link    n3 is unreachable from n1'
 cut_off
 
+# n3 starts before its volume is mounted.
+mv n3 volume
+start 3 a --zone old
+SOON_HAS='degraded: n3 runs with another data directory*volume is mounted' soon 3 cluster status --timeout 30s
+out=$("$QUORATE_BIN/quorate-members" --all --format json --timeout 30s "127.0.0.1:${node_gossips[1]}")
+has '{"kind":"other_directory","members":["n3"]}'
+node_stop 3
+rm -r n3 && mv volume n3
+
 start 3 b --zone old
 SOON_HAS='n3 is unreachable from n1, n2: *cluster-key*n1 is unreachable from n3: *n2 is unreachable from n3' \
     soon 3 cluster status --timeout 30s
