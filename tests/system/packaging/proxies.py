@@ -170,6 +170,12 @@ for front in HTTP:
     answer = web(front, "PUT", old, "v", {"Quorate-Context": long_context(front, old)})
     assert answer[0] == 204, answer
 
+# Both proxies probe idle Redis clients. In /proc/net/tcp, timer 2 is the keepalive timer.
+for front in REDIS:
+    with socket.create_connection(("127.0.0.1", front), 90) as idle:
+        ends = rf":{front:04X} \w+:{idle.getsockname()[1]:04X} 01 \S+ 02:0000[01]"
+        until(lambda row=ends: re.search(row, Path("/proc/net/tcp").read_text()))
+
 # A node learns that its client has given up, and HAProxy still serves one that half-closes.
 *uploads, script = (socket.create_connection(("127.0.0.1", port), 60)
                     for port in HTTP + HTTP[1:] * 2)
