@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Progress is measured as the disk traffic of the process, which covers every part of the work. A
 // hung disk has none, so it does not extend the service manager's timeout.
+//
+// The kernel counts a page as written when it becomes dirty, so a long sync shows no traffic. Each
+// extension therefore also allows one second for each MiB that the phase has written.
 #include "node/io/slow_phase.h"
 
 #include "base/check.h"
@@ -15,7 +18,7 @@
 #include <sys/resource.h>
 #include <time.h>
 
-enum { REPORT_S = 5, EXTENSION_US = 60000000, BLOCKS_PER_MIB = 2048, STACK_BYTES = 256 << 10 };
+enum { REPORT_S = 5, EXTENSION_S = 60, BLOCKS_PER_MIB = 2048, STACK_BYTES = 256 << 10 };
 
 struct slow_phase {
     const char *what;
@@ -47,14 +50,14 @@ static void *phase_report(void *data)
 
     while (!end_await(phase) && getrusage(RUSAGE_SELF, &now) == 0) {
         bool has_moved = now.ru_inblock != last.ru_inblock || now.ru_oublock != last.ru_oublock;
+        long written_mib = (now.ru_oublock - phase->first.ru_oublock) / BLOCKS_PER_MIB;
 
         seconds += REPORT_S;
         (void)snprintf(text, sizeof text, "still %s after %d s: %ld MiB read, %ld MiB written",
                        phase->what, seconds,
-                       (now.ru_inblock - phase->first.ru_inblock) / BLOCKS_PER_MIB,
-                       (now.ru_oublock - phase->first.ru_oublock) / BLOCKS_PER_MIB);
-        (void)snprintf(state, sizeof state, "STATUS=%s\nEXTEND_TIMEOUT_USEC=%d", text,
-                       EXTENSION_US);
+                       (now.ru_inblock - phase->first.ru_inblock) / BLOCKS_PER_MIB, written_mib);
+        (void)snprintf(state, sizeof state, "STATUS=%s\nEXTEND_TIMEOUT_USEC=%ld000000", text,
+                       EXTENSION_S + written_mib);
         log_info("%s", text);
         if (has_moved)
             notify_send(state);

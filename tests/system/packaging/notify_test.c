@@ -104,7 +104,7 @@ static void a_slow_phase_that_writes_extends_the_timeout(void **state)
     getrusage(RUSAGE_SELF, &before);
     snprintf(name, sizeof name, "%s/file", cluster->folder);
     file = fopen(name, "w");
-    assert_true(file && fputs("text", file) >= 0 && fclose(file) == 0);
+    assert_true(file && fprintf(file, "%*s", 2 << 20, "") > 0 && fclose(file) == 0);
     getrusage(RUSAGE_SELF, &after);
     if (after.ru_oublock > before.ru_oublock)
         assert_true(recv(fd, text, sizeof text - 1, 0) > 0);
@@ -114,7 +114,8 @@ static void a_slow_phase_that_writes_extends_the_timeout(void **state)
     if (!text[0])
         skip(); // a file system in memory counts no writes
     assert_non_null(strstr(text, "STATUS=still testing after "));
-    assert_non_null(strstr(text, "\nEXTEND_TIMEOUT_USEC=60000000"));
+    assert_non_null(strstr(text, "\nEXTEND_TIMEOUT_USEC="));
+    assert_in_range(strtoull(strrchr(text, '=') + 1, NULL, 10), 62000000, 70000000);
 }
 
 int main(void)
