@@ -536,7 +536,7 @@ $(B)/lib/libquorate.so: $(LIBRARY_OBJECTS) $(B)/sources
 	$(call say,Linking libquorate.so)
 	@echo '{ global: quorate_*; local: *; };' >$(B)/lib/libquorate.map
 	$(Q)$(call link,$@) -shared -Wl,-soname,$(SONAME) -Wl,--version-script=$(B)/lib/libquorate.map \
-	    -Wl,-z,defs -Wl,--as-needed -o $@ $(LIBRARY_OBJECTS) $(LIBS)
+	    -Wl,-z,defs,-z,nodelete -Wl,--as-needed -o $@ $(LIBRARY_OBJECTS) $(LIBS)
 
 # ---------------------------------------------------------------- install
 LIBDIR      ?= $(PREFIX)/lib

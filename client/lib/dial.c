@@ -5,6 +5,7 @@
 #include "base/err.h"
 #include "base/text.h"
 #include "client/lib/loop.h"
+#include "net/name_lookup.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,11 +22,12 @@ struct dial {
     struct alarm alarm; // starts the next address
     struct link *link;
     struct turn *turn;
-    uv_getaddrinfo_t lookup;
+    struct name_lookup *lookup;
+    uv_async_t wakeup; // for the end of the lookup; its `data` is NULL once it has closed
     const struct addrinfo *next;
     LIST_HEAD(, racer) racers;
     struct stream *winner;
-    bool is_looking_up, is_closing;
+    bool is_closing;
     char host[256];
     char why[TLS_WHY_SIZE]; // of the last failure
 };
@@ -35,12 +37,25 @@ static void dial_try_free(struct dial *dial)
 {
     struct turn *turn = dial->turn;
 
-    if (dial->is_looking_up || !LIST_EMPTY(&dial->racers))
+    if (!dial->is_closing || dial->wakeup.data || !LIST_EMPTY(&dial->racers))
         return;
-    uv_freeaddrinfo(dial->lookup.addrinfo);
     link_free(dial->link);
     free(dial);
     turn_release(turn);
+}
+
+static void wakeup_closed(uv_handle_t *wakeup)
+{
+    struct dial *dial = wakeup->data;
+
+    wakeup->data = NULL;
+    dial_try_free(dial);
+}
+
+static void wakeup_close(struct dial *dial)
+{
+    if (dial->wakeup.data && !uv_is_closing((uv_handle_t *)&dial->wakeup))
+        uv_close((uv_handle_t *)&dial->wakeup, wakeup_closed);
 }
 
 static void race_end(struct dial *dial, struct stream *winner)
@@ -62,8 +77,8 @@ void dial_close(struct link *link)
 
     dial->is_closing = true;
     race_end(dial, NULL);
-    if (dial->is_looking_up)
-        (void)uv_cancel((uv_req_t *)&dial->lookup); // its callback comes in any case
+    name_lookup_free(dial->lookup);
+    wakeup_close(dial);
     dial_try_free(dial);
 }
 
@@ -102,8 +117,7 @@ static void closed(struct stream *stream)
     }
     LIST_REMOVE(racer, entry);
     free(racer);
-    if (dial->is_closing)
-        dial_try_free(dial);
+    dial_try_free(dial);
 }
 
 static void race_next(struct alarm *alarm)
@@ -134,48 +148,48 @@ static void race_next(struct alarm *alarm)
         stream_connect(&racer->stream, at->ai_addr);
 }
 
-static void looked_up(uv_getaddrinfo_t *request, int status, struct addrinfo *found)
+static void looked_up(struct dial *dial)
 {
-    struct dial *dial = request->data;
-
-    dial->is_looking_up = false;
-    dial->next = found;
-    if (dial->is_closing) {
-        dial_try_free(dial);
-    } else if (found) {
+    dial->next = dial->lookup ? name_lookup_addresses(dial->lookup) : NULL;
+    wakeup_close(dial);
+    if (dial->next) {
         loop_stamp(dial->link->client);
         link_resolved(dial->link);
         race_next(&dial->alarm);
     } else { // the alarm reports it, because dial_connect must not
-        (void)snprintf(dial->why, sizeof dial->why, "%s", uv_strerror(status));
+        (void)snprintf(dial->why, sizeof dial->why, "%s",
+                       dial->lookup ? name_lookup_error(dial->lookup) : uv_strerror(UV_EINVAL));
         alarm_set(dial->turn, &dial->alarm, 0);
     }
 }
 
-// A numeric address is parsed at once. A thread of libuv looks up a name.
+static void wake(void *wakeup)
+{
+    (void)uv_async_send(wakeup);
+}
+
+static void woken(uv_async_t *wakeup)
+{
+    looked_up(wakeup->data);
+}
+
 void dial_connect(struct link *link, const char *address)
 {
-    struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICHOST};
     struct dial *dial = memory_new(sizeof *dial);
     struct turn *turn = &loop_of(link->client)->turn;
-    uint16_t number = 0;
-    char port[8];
-    int err = text_read_address(address, 0, dial->host, &number) ? UV_EINVAL : 0;
+    uint16_t port = 0;
 
-    link->io = dial->lookup.data = dial;
+    link->io = dial->wakeup.data = dial;
     dial->link = link;
     dial->turn = turn;
     dial->alarm.ring = race_next;
     turn_hold(turn);
     loop_reload_tls(loop_of(link->client));
-    (void)snprintf(port, sizeof port, "%u", (unsigned)number);
-    if (!err && uv_getaddrinfo(turn->loop, &dial->lookup, NULL, dial->host, port, &hints)) {
-        hints.ai_flags = 0;
-        err = uv_getaddrinfo(turn->loop, &dial->lookup, looked_up, dial->host, port, &hints);
-        dial->is_looking_up = !err;
-    }
-    if (!dial->is_looking_up)
-        looked_up(&dial->lookup, err, dial->lookup.addrinfo);
+    check(uv_async_init(turn->loop, &dial->wakeup, woken) == 0);
+    if (text_read_address(address, 0, dial->host, &port) == 0)
+        dial->lookup = name_lookup_new(dial->host, port, AF_UNSPEC, wake, &dial->wakeup);
+    if (!dial->lookup || name_lookup_has_ended(dial->lookup))
+        looked_up(dial);
 }
 
 struct buffer *dial_output(struct link *link)

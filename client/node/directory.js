@@ -25,6 +25,7 @@ class Directory {
         this.way = way;
         this.region = region; // as the application named it
         this.endpoints = addresses.map((address) => new Site(address, way));
+        this.endpoints[0].isSole = addresses.length === 1;
         this.others = new Map();
         this.feedSite = null; // sent the last page of a feed
         this.forget();

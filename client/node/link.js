@@ -9,13 +9,13 @@
 'use strict';
 
 const { X509Certificate } = require('crypto');
-const dns = require('dns');
 const fs = require('fs');
 const net = require('net');
 const tls = require('tls');
 const { resolve } = require('path');
 const { performance } = require('perf_hooks');
 const { setTimeout: sleep } = require('timers/promises');
+const { lookUp, probeAndLookUp } = require('./lookup');
 const { QuorateError, pack, readMessage, stamp } = require('./wire');
 
 const REPLY_MAX = 256 << 20;
@@ -58,6 +58,7 @@ class Link {
         this.wanted = 1;
         this.arriving = 0; // the id of that answer, if it is known
         this.arrivingSince = 0;
+        this.ended = new AbortController();
         this.connect(site);
     }
 
@@ -69,7 +70,7 @@ class Link {
         };
         const lookup = (name, options, done) => {
             [this.until, this.obstacle] = [Infinity, 'the name lookup has not finished'];
-            this.site.lookUp(options).then((results) => {
+            this.site.lookUp(options, this.ended.signal).then((results) => {
                 allowTime([results[1]].flat().length);
                 done(...results);
             });
@@ -318,6 +319,7 @@ class Link {
             this.site.failed();
         this.questions.clear();
         this.socket.destroy();
+        this.ended.abort();
         for (const operation of asked)
             operation.wayFailed(code, text, isAnswer);
     }
@@ -411,6 +413,8 @@ class Site {
         this.host = v6 || name;
         this.port = Number(port);
         this.link = null;
+        this.isSole = false; // it is the only endpoint
+        this.wantedAt = 0; // when its name was first needed
         this.lookup = null; // in progress
         this.resolved = null; // the results of the last successful one
         this.clusterId = ''; // of the node that was met here last
@@ -431,10 +435,11 @@ class Site {
 
     // Gives the arguments for the callback of dns.lookup. A lookup outlives its link, so that a
     // later one can connect while a name server is down.
-    lookUp(options) {
-        this.lookup = this.lookup || new Promise((done) => {
-            dns.lookup(this.host, options, (...results) => done(results));
-        }).then((results) => {
+    lookUp(options, signal) {
+        const start = this.isSole || this.resolved ? lookUp : probeAndLookUp;
+        this.wantedAt = this.wantedAt || performance.now();
+        const waitedMs = performance.now() - this.wantedAt;
+        this.lookup = this.lookup || start(this.host, options, signal, waitedMs).then((results) => {
             [this.lookup, this.resolved] = [null, results[0] ? this.resolved : results];
             return results;
         });

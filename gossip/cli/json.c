@@ -89,7 +89,7 @@ static void add_teller(struct buffer *out, const struct report *report, const st
     add_text(out, "address", teller->text);
     add_text(out, "name", report_teller_name(report, teller));
     if (teller->err) {
-        add_text(out, "error", err_code(teller->err));
+        add_text(out, "error", err_code(teller->err == ERR_AGAIN ? ERR_NOT_FOUND : teller->err));
     } else {
         if (teller->rtt_us)
             json_number(out, "rtt_us", teller->rtt_us);

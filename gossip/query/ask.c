@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "base/text.h"
+#include "net/name_lookup.h"
 
 #include <errno.h>
 #include <netdb.h>
@@ -19,6 +20,7 @@
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/eventfd.h>
 #include <sys/random.h>
 #include <sys/socket.h>
 #include <time.h>
@@ -37,8 +39,8 @@ struct racer {
 struct call {
     struct question *question;
     enum stage stage;
-    struct addrinfo *found; // all addresses of the host
-    struct addrinfo *next;  // to try
+    struct name_lookup *lookup;
+    const struct addrinfo *next; // to try
     int socket;
     struct racer racers[RACERS_MAX];
     size_t racer_count;
@@ -47,16 +49,13 @@ struct call {
     size_t sent;
     struct buffer received;
     struct intake intake;
-    char host[256];
-    char port[8];
-    struct addrinfo hints;
-    struct gaicb lookup;
 };
 
 struct asking {
     struct call *calls;
     size_t count;
-    size_t under_way;
+    size_t under_way, finished;
+    int wakeup; // readable when a lookup has ended
     uint64_t deadline_us;
     const struct ask_how *how;
 };
@@ -71,70 +70,19 @@ uint64_t ask_now_us(void)
 
 // --- Names ---------------------------------------------------------------------------------------
 
-static void prepare(struct call *call)
+static void wake(void *asking)
 {
+    (void)eventfd_write(((struct asking *)asking)->wakeup, 1);
+}
+
+static void prepare(struct asking *asking, struct call *call)
+{
+    char host[256];
     uint16_t port;
 
-    check(text_read_address(call->question->text, ASK_PORT, call->host, &port) == 0);
-    snprintf(call->port, sizeof call->port, "%u", port);
-    call->hints = (struct addrinfo){
-        .ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICHOST};
+    check(text_read_address(call->question->text, ASK_PORT, host, &port) == 0);
     call->socket = -1;
-    if (getaddrinfo(call->host, call->port, &call->hints, &call->found))
-        call->found = NULL;
-    call->hints.ai_flags = 0;
-    call->lookup =
-        (struct gaicb){.ar_name = call->host, .ar_service = call->port, .ar_request = &call->hints};
-}
-
-static bool is_looking_up(struct gaicb **lookups, size_t count)
-{
-    for (size_t i = 0; i < count; i++) {
-        if (gai_error(lookups[i]) == EAI_INPROGRESS)
-            return true;
-    }
-    return false;
-}
-
-static void await_names(struct gaicb **lookups, size_t count, uint64_t deadline_us)
-{
-    uint64_t now = ask_now_us();
-
-    while (is_looking_up(lookups, count) && now < deadline_us) {
-        struct timespec left = {.tv_sec = (time_t)((deadline_us - now) / 1000000),
-                                .tv_nsec = (long)((deadline_us - now) % 1000000 * 1000)};
-
-        gai_suspend((const struct gaicb *const *)lookups, (int)count, &left);
-        now = ask_now_us();
-    }
-}
-
-// Those that are no plain addresses. A look-up that cannot be given up keeps its call's memory.
-static bool look_up_names(struct asking *asking)
-{
-    struct gaicb **lookups = memory_new((asking->count + 1) * sizeof *lookups);
-    size_t count = 0;
-    bool stuck = false;
-
-    for (size_t i = 0; i < asking->count; i++) {
-        if (!asking->calls[i].found)
-            lookups[count++] = &asking->calls[i].lookup;
-    }
-    if (count && getaddrinfo_a(GAI_NOWAIT, lookups, (int)count, NULL) == 0)
-        await_names(lookups, count, asking->deadline_us);
-    for (size_t i = 0; i < asking->count; i++) {
-        struct call *call = &asking->calls[i];
-
-        if (call->found)
-            continue;
-        if (gai_error(&call->lookup) == 0)
-            call->found = call->lookup.ar_result;
-        else
-            stuck |= gai_cancel(&call->lookup) == EAI_NOTCANCELED;
-        call->question->err = call->found ? 0 : ERR_NOT_FOUND;
-    }
-    free(lookups);
-    return stuck;
+    call->lookup = name_lookup_new(host, port, AF_UNSPEC, wake, asking);
 }
 
 // --- One call ------------------------------------------------------------------------------------
@@ -181,6 +129,7 @@ static void finish(struct asking *asking, struct call *call, int err)
         call->question->rtt_us = rtt_of(call->socket);
     hang_up(asking, call);
     racers_close(call);
+    asking->finished += 1;
     call->stage = DONE;
     call->question->err = err;
     call->question->took_us = ask_now_us() - call->started_us;
@@ -200,7 +149,7 @@ static struct swim_address address_of(const struct sockaddr *address)
 static void dial(struct asking *asking, struct call *call)
 {
     while (call->next && call->socket < 0) {
-        struct addrinfo *info = call->next;
+        const struct addrinfo *info = call->next;
 
         call->next = info->ai_next;
         call->socket =
@@ -318,13 +267,13 @@ static void start_some(struct asking *asking)
     for (size_t i = 0; i < asking->count && asking->under_way < ASK_AT_ONCE; i++) {
         struct call *call = &asking->calls[i];
 
-        if (call->stage != WAITING)
+        if (call->stage != WAITING || !name_lookup_has_ended(call->lookup))
             continue;
-        call->next = call->found;
-        if (call->found)
+        call->next = name_lookup_addresses(call->lookup);
+        if (call->next)
             dial(asking, call);
         else
-            finish(asking, call, call->question->err);
+            finish(asking, call, ERR_NOT_FOUND);
     }
 }
 
@@ -361,12 +310,14 @@ static bool wait_once(struct asking *asking, struct pollfd *polls, struct call *
     size_t all = count;
     uint64_t now = ask_now_us();
 
-    if (count == 0 || now >= asking->deadline_us)
+    if (asking->finished == asking->count || now >= asking->deadline_us)
         return false;
     if (asking->how->aside)
         polls[all++] = (struct pollfd){.fd = asking->how->aside->descriptor, .events = POLLIN};
+    polls[all++] = (struct pollfd){.fd = asking->wakeup, .events = POLLIN};
     if (poll(polls, all, due_us > now ? (int)((due_us - now) / 1000 + 1) : 0) <= 0)
         return true;
+    (void)eventfd_read(asking->wakeup, &(eventfd_t){0});
     for (size_t i = 0; i < count; i++) {
         if (polls[i].revents)
             go_on(asking, calls[i], polls[i].fd);
@@ -376,7 +327,7 @@ static bool wait_once(struct asking *asking, struct pollfd *polls, struct call *
 
 static void carry_out(struct asking *asking)
 {
-    struct pollfd *polls = memory_new((POLLS_MAX + 1) * sizeof *polls);
+    struct pollfd *polls = memory_new((POLLS_MAX + 2) * sizeof *polls);
     struct call **calls = memory_new(POLLS_MAX * sizeof *calls);
 
     do
@@ -384,7 +335,8 @@ static void carry_out(struct asking *asking)
     while (wait_once(asking, polls, calls));
     for (size_t i = 0; i < asking->count; i++) {
         if (asking->calls[i].stage != DONE)
-            finish(asking, &asking->calls[i], ERR_TIMEOUT);
+            finish(asking, &asking->calls[i],
+                   name_lookup_has_ended(asking->calls[i].lookup) ? ERR_TIMEOUT : ERR_AGAIN);
     }
     free(polls);
     free(calls);
@@ -401,8 +353,7 @@ static void write_request(const struct guard *guard, struct buffer *out)
 
 static void call_done(struct call *call)
 {
-    if (call->found)
-        freeaddrinfo(call->found);
+    name_lookup_free(call->lookup);
     buffer_done(&call->request);
     buffer_done(&call->received);
     intake_done(&call->intake);
@@ -413,19 +364,19 @@ void ask_all(const struct ask_how *how, struct question *questions, size_t count
     struct asking asking = {.count = count,
                             .deadline_us = ask_now_us() + how->timeout_ms * 1000,
                             .how = how,
+                            .wakeup = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK),
                             .calls = memory_new((count + 1) * sizeof *asking.calls)};
-    bool stuck;
 
     for (size_t i = 0; i < count; i++) {
         asking.calls[i].question = &questions[i];
         asking.calls[i].intake.dialled = true;
         write_request(how->guard, &asking.calls[i].request);
-        prepare(&asking.calls[i]);
+        prepare(&asking, &asking.calls[i]);
     }
-    stuck = look_up_names(&asking);
     carry_out(&asking);
     for (size_t i = 0; i < count; i++)
         call_done(&asking.calls[i]);
-    if (!stuck)
-        free(asking.calls);
+    if (asking.wakeup >= 0)
+        close(asking.wakeup);
+    free(asking.calls);
 }

@@ -35,6 +35,7 @@ struct ask_how {
 
 // Sets all but `text` and asks; questions must be zeroed but for it. `err` is then 0 or
 //      ERR_NOT_FOUND   no such host
+//      ERR_AGAIN       the lookup of its name has not ended in time
 //      ERR_CONNECT     refused or unreachable
 //      ERR_TIMEOUT     no answer in time
 //      ERR_CLOSED      closed before the answer was complete

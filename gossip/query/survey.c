@@ -265,6 +265,7 @@ static const struct {
     const char *to_do;
 } problems[] = {
     {ERR_NOT_FOUND, "no such host", "check the name"},
+    {ERR_AGAIN, "the name lookup has not finished", "check the name and the name server"},
     {ERR_CONNECT, "cannot connect",
      "check that a member is running there, and that this is its gossip address"},
     {ERR_TIMEOUT, "no answer in time", "check that this is a gossip address, or raise --timeout"},

@@ -410,13 +410,6 @@ static void say_end(int code)
         log_info("stopped; everything is on disk");
 }
 
-// The resolver may take half a minute to say that it does not know; even exit() waits for it.
-_Noreturn static void leave_now(int code)
-{
-    say_end(code);
-    _exit(code);
-}
-
 // Also takes apart what a failed start has built. Returns the exit code.
 static int take_apart(struct service *service, int code)
 {
@@ -438,8 +431,6 @@ static int take_apart(struct service *service, int code)
         log_warning("the store was not closed cleanly: the next start replays its log");
         code = EXIT_FAILURE_CODE;
     }
-    if (service->ring.is_stuck)
-        leave_now(code);
     if (loop_done(&service->loop))
         log_warning("some handles were left open");
     web_done(&service->web);

@@ -8,7 +8,7 @@ BEGIN {
     rule("net", "base")
     rule("gossip", "base")
     rule("node/data", "base")
-    rule("gossip/query", "base gossip node/wire")
+    rule("gossip/query", "base net gossip node/wire")
     rule("gossip/cli", "base gossip gossip/query node/data node/wire node/report")
     rule("node/wire", "base node/data")
     rule("node/observe", "base node/data")

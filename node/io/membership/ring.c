@@ -512,7 +512,7 @@ int ring_start(struct ring *ring, const struct ring_start *start)
     ring->timer_due_ms = UINT64_MAX;
     ring->backoff = (struct backoff){.min_ms = ALONE_MIN_MS, .max_ms = ALONE_MAX_MS};
     rng_init(&ring->rng, rng_mix(start->seed));
-    seeds_init(&ring->seeds, ring->uv, start->settings->join, start->settings->join_count);
+    seeds_init(&ring->seeds, start->settings->join, start->settings->join_count);
     ring->seeds.family = ring->listener.address.ss_family;
     ring->seeds.self = start->self;
     swim_settings_init(&settings, SWIM_LAN);
@@ -550,7 +550,7 @@ void ring_close(struct ring *ring)
     if (!ring->is_bound || ring->stopped)
         return;
     ring->stopped = true;
-    ring->is_stuck = !seeds_close(&ring->seeds);
+    seeds_close(&ring->seeds);
     listener_stop(&ring->listener);
     while ((one = table_next(&ring->streams, &at))) {
         one->number = 0;

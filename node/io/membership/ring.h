@@ -67,7 +67,6 @@ struct ring {
     bool reported;        // that joining fails
     bool is_bound;
     bool stopped;
-    bool is_stuck; // after ring_close: a look-up cannot be given up (seeds_close)
     uint8_t datagram[64 << 10];
 };
 

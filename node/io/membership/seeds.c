@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/io/membership/seeds.h"
 
+#include "net/name_lookup.h"
 #include "node/io/config/address.h"
 #include "node/io/config/log_text.h"
 
@@ -8,16 +9,14 @@
 #include <netdb.h>
 #include <stdio.h>
 
-void seeds_init(struct seeds *seeds, uv_loop_t *uv, const struct endpoint *join, size_t count)
+void seeds_init(struct seeds *seeds, const struct endpoint *join, size_t count)
 {
     struct sockaddr_storage address;
     char host[SETTINGS_HOST_MAX + 16];
 
     memset(seeds, 0, sizeof *seeds);
-    seeds->uv = uv;
     seeds->count = count;
     for (size_t i = 0; i < count; i++) {
-        seeds->list[i].seeds = seeds;
         seeds->list[i].endpoint = join[i];
         snprintf(host, sizeof host, strchr(join[i].host, ':') ? "[%s]:%u" : "%s:%u", join[i].host,
                  join[i].port);
@@ -27,32 +26,14 @@ void seeds_init(struct seeds *seeds, uv_loop_t *uv, const struct endpoint *join,
 }
 
 // The next of the addresses in turn: one that does not answer must not hide the others.
-static struct sockaddr *choose(struct seed *seed, struct addrinfo *found)
+static const struct sockaddr *choose(struct seed *seed, const struct addrinfo *found)
 {
-    struct addrinfo *one = found;
+    const struct addrinfo *one = found;
     uint32_t left = seed->turn++;
 
     for (; left > 0; left--)
         one = one->ai_next ? one->ai_next : found;
     return one->ai_addr;
-}
-
-static void on_lookup(uv_getaddrinfo_t *lookup, int status, struct addrinfo *found)
-{
-    struct seed *seed = lookup->data;
-    struct sockaddr *address;
-
-    seed->looking = false;
-    if (status == 0) {
-        address = choose(seed, found);
-        address_set_port(address, seed->endpoint.port);
-        seed->address = address_to_swim(address);
-        seed->seeds->has_news = true;
-    } else if (!seed->seeds->reported && status != UV_ECANCELED) {
-        log_warning("gossip: %s: %s: trying again", seed->endpoint.host, uv_strerror(status));
-        seed->seeds->reported = true;
-    }
-    uv_freeaddrinfo(found);
 }
 
 static bool is_number(const char *host)
@@ -64,26 +45,33 @@ static bool is_number(const char *host)
 
 void seeds_look_up(struct seeds *seeds)
 {
-    struct addrinfo hints = {.ai_socktype = SOCK_STREAM,
-                             .ai_family = seeds->family == AF_INET ? AF_INET : AF_UNSPEC};
-    struct seed *seed;
-
-    for (size_t i = 0; i < seeds->count; i++) {
-        seed = &seeds->list[i];
-        if (seed->looking || is_number(seed->endpoint.host))
-            continue;
-        seed->lookup.data = seed;
-        seed->looking = uv_getaddrinfo(seeds->uv, &seed->lookup, on_lookup, seed->endpoint.host,
-                                       NULL, &hints) == 0;
+    for (struct seed *seed = seeds->list; seed < seeds->list + seeds->count; seed++) {
+        if (!seed->lookup && !is_number(seed->endpoint.host))
+            seed->lookup =
+                name_lookup_new(seed->endpoint.host, seed->endpoint.port,
+                                seeds->family == AF_INET ? AF_INET : AF_UNSPEC, NULL, NULL);
     }
 }
 
 bool seeds_take_news(struct seeds *seeds)
 {
-    bool news = seeds->has_news;
+    bool has_news = false;
 
-    seeds->has_news = false;
-    return news;
+    for (struct seed *seed = seeds->list; seed < seeds->list + seeds->count; seed++) {
+        if (!seed->lookup || !name_lookup_has_ended(seed->lookup))
+            continue;
+        if (name_lookup_addresses(seed->lookup)) {
+            seed->address = address_to_swim(choose(seed, name_lookup_addresses(seed->lookup)));
+            has_news = true;
+        } else if (!seeds->reported) {
+            log_warning("gossip: %s: %s: trying again", seed->endpoint.host,
+                        name_lookup_error(seed->lookup));
+            seeds->reported = true;
+        }
+        name_lookup_free(seed->lookup);
+        seed->lookup = NULL;
+    }
+    return has_news;
 }
 
 size_t seeds_list(const struct seeds *seeds, const struct known *known, bool all,
@@ -105,12 +93,8 @@ size_t seeds_list(const struct seeds *seeds, const struct known *known, bool all
     return count;
 }
 
-bool seeds_close(struct seeds *seeds)
+void seeds_close(struct seeds *seeds)
 {
-    bool all = true;
-
-    for (size_t i = 0; i < seeds->count; i++)
-        if (seeds->list[i].looking && uv_cancel((uv_req_t *)&seeds->list[i].lookup))
-            all = false;
-    return all;
+    while (seeds->count)
+        name_lookup_free(seeds->list[--seeds->count].lookup);
 }

@@ -7,30 +7,24 @@
 #include "node/io/config/known.h"
 #include "node/io/config/settings.h"
 
-#include <uv.h>
-
 enum { SEEDS_LIST_MAX = SETTINGS_JOIN_MAX + 256 };
 
 struct seed {
-    struct seeds *seeds;
     struct endpoint endpoint;
-    uv_getaddrinfo_t lookup;
-    bool looking;
+    struct name_lookup *lookup; // NULL: none is running
     uint32_t turn; // look-ups so far: each takes another of the addresses that a name has
     struct swim_address address; // size 0: not known yet
 };
 
 struct seeds {
-    uv_loop_t *uv;
     int family;    // of our own socket
     uint64_t self; // node id: never called
     struct seed list[SETTINGS_JOIN_MAX];
     size_t count;
-    bool has_news; // a look-up found something
     bool reported; // that a look-up failed
 };
 
-void seeds_init(struct seeds *seeds, uv_loop_t *uv, const struct endpoint *join, size_t count);
+void seeds_init(struct seeds *seeds, const struct endpoint *join, size_t count);
 
 // Resolves all host names again: a name may appear late, or move to another address.
 void seeds_look_up(struct seeds *seeds);
@@ -43,8 +37,7 @@ bool seeds_take_news(struct seeds *seeds);
 size_t seeds_list(const struct seeds *seeds, const struct known *known, bool all,
                   struct swim_address *out);
 
-// Gives up look-ups under way. False when one cannot be given up: the resolver was asked and has
-// not answered, and the loop does not run out before it has.
-bool seeds_close(struct seeds *seeds);
+// Abandons the running lookups.
+void seeds_close(struct seeds *seeds);
 
 #endif

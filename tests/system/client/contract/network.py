@@ -4,9 +4,10 @@ import asyncio
 import contextlib
 import socket
 import struct
+from asyncio.subprocess import PIPE
 from types import SimpleNamespace
 
-from cluster import BIN, IS_ISOLATED, WORK, Node, Proxy, eventually, run
+from cluster import BIN, IS_ISOLATED, WORK, Node, Proxy, eventually, run, spawn
 from table import Table, skip
 
 HOST, DEAD_HOSTS = "10.77.0.15", [f"10.77.0.{number}" for number in range(8, 13)]
@@ -14,15 +15,17 @@ LARGE = "x" * 3000000
 
 
 class NameServer(asyncio.DatagramProtocol):
-    """Answers late for slow.test. The first addresses of every other name are dead."""
+    """Answers late for slow.test, and never for gone*.test. many.test has dead addresses first."""
 
     def connection_made(self, transport):
         self.transport = transport
 
     def datagram_received(self, query, sender):
+        if b"gone" in query:
+            return
         end, is_slow = query.index(0, 12) + 5, b"\4slow" in query
         records = [b"\xc0\x0c\0\1\0\1\0\0\0\5\0\4" + socket.inet_aton(host)
-                   for host in ([HOST] if is_slow else [*DEAD_HOSTS, HOST]) if query[end - 3] == 1]
+                   for host in [*DEAD_HOSTS * (b"many" in query), HOST] if query[end - 3] == 1]
         head = query[:2] + struct.pack(">5H", 0x8180, 1, len(records), 0, 0) + query[12:end]
         asyncio.get_running_loop().call_later(3 * is_slow, self.transport.sendto,
                                               b"".join([head, *records]), sender)
@@ -65,6 +68,19 @@ async def slow_handshake(table):
                       timeout=250, discover=0, secrets="secrets/admin", keys=1, without="cli go")
 
 
+async def silent_seeds(seeds):
+    """Only the last name resolves. The other lookups outlast every timeout of this test."""
+    async def is_listed():
+        members = await spawn(BIN / "quorate-members", "--timeout=1s", *seeds, stdout=PIPE)
+        assert b"joiner" in (await members.communicate())[0]
+
+    node = Node("joiner", "10.77.0.100")
+    node.settings += [f"--join={seed}" for seed in seeds]
+    await node.start()
+    await eventually(is_listed)
+    await node.stop()
+
+
 async def names(table):
     async def until_ok(ask, call, key):
         first = await ask()
@@ -78,7 +94,7 @@ async def names(table):
         return [SimpleNamespace(addresses={port: at.replace(HOST, name) for port, at in addresses})]
 
     await asyncio.get_running_loop().create_datagram_endpoint(NameServer, ("127.0.0.1", 53))
-    (WORK / "resolv.conf").write_text("nameserver 127.0.0.1\noptions timeout:20\n")
+    (WORK / "resolv.conf").write_text("nameserver 127.0.0.1\noptions timeout:30 attempts:5\n")
     (WORK / "nsswitch.conf").write_text("hosts: files dns\n")
     for name in "resolv.conf", "nsswitch.conf":
         await run("mount", "--bind", name, f"/etc/{name}")
@@ -86,6 +102,9 @@ async def names(table):
         await run("ip", "neighbour", "add", host, "lladdr", "02:00:00:00:00:ff", "dev", "b0")
     await table.check("dead_addresses", named("many.test"), timeout=4000)
     await run(BIN / "quorate-members", "--timeout=20s", named("many.test")[0].addresses["gossip"])
+    silent = [*named("gone1.test"), *named("gone2.test"), *named("up.test")]
+    await table.check("silent_names", silent)
+    await silent_seeds([one.addresses["gossip"] for one in silent])
     await table.check("slow_lookup", named("slow.test"))
     await table.check("late_lookup", named("slow.test"), until_ok, timeout=2000,
                       without="cli")
@@ -120,7 +139,8 @@ async def network(clients):
     if IS_ISOLATED:
         await names(table)
     else:
-        skip("namespaces cannot be created here", "dead_addresses", "slow_lookup", "late_lookup")
+        skip("namespaces cannot be created here", "dead_addresses", "silent_names", "slow_lookup",
+             "late_lookup")
     await table.audit()
     await table.admin.close()
     await node.stop()
