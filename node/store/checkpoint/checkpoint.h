@@ -28,8 +28,8 @@ void checkpoint_freeze(struct store *store);
 int checkpoint_poll(struct store *store, uint64_t now_ms);
 void checkpoint_begin(struct store *store);
 
-// At a start, before the replay: moves the memtable, which holds only spooled objects, into the data
-// file. The spool stays, so a crash does no harm. After an error, the memtable is unchanged.
+// Moves a memtable of spooled objects into the data file, at a start and before the replay. The
+// spool stays, so a crash does no harm. After an error, the memtable is unchanged.
 int checkpoint_place_spooled(struct store *store);
 
 // Tells the running one how much time it has, or that it has none. It begins with none.
