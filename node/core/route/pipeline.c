@@ -9,8 +9,8 @@ static bool is_local(const struct node *node, const struct request *request, uin
     return locality_of(node, request, shard).allowed != RANKS_ALL;
 }
 
-// A request must not keep a lock that the earlier write has yet to get. Claims are granted in the
-// order of their ids.
+// A request must not keep a lock that the earlier write has yet to get. A shared claim with a
+// lower id is granted no later.
 static void claim_yield(struct node *node, struct origin *origin, const struct origin *earlier)
 {
     const struct claim_event event = {origin->claim, !origin->is_applied, true, true};

@@ -37,14 +37,22 @@ void queue_insert_after(const struct waiter *before, struct waiter *waiter, stru
     insert(before->queue, waiter, op, before->next);
 }
 
+// Requests of one loop iteration have the same age, and a restarted one must return to its place.
+static bool is_younger(const struct op *op, const struct op *other)
+{
+    if (op->started_us != other->started_us)
+        return op->started_us > other->started_us;
+    return (int32_t)(op->origin.arrival - other->origin.arrival) > 0;
+}
+
 // Searches from both ends: a new request belongs near the end, and a restarted one near the front.
 void queue_insert_by_age(struct wait_queue *queue, struct waiter *waiter, struct op *op)
 {
     struct waiter *front = queue->first;
     struct waiter *back = front ? front->previous : NULL;
 
-    while (front && front->op->started_us <= op->started_us) {
-        if (back->op->started_us <= op->started_us) {
+    while (front && !is_younger(front->op, op)) {
+        if (!is_younger(back->op, op)) {
             front = back->next;
             break;
         }

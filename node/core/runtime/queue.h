@@ -18,7 +18,7 @@ struct waiter {
 void queue_append(struct wait_queue *queue, struct waiter *waiter, struct op *op);
 void queue_prepend(struct wait_queue *queue, struct waiter *waiter, struct op *op);
 void queue_insert_after(const struct waiter *before, struct waiter *waiter, struct op *op);
-// Keeps a queue sorted by `started_us`. Operations of the same age stay in the order of insertion.
+// Keeps a queue sorted by `started_us`, and then by `origin.arrival`.
 void queue_insert_by_age(struct wait_queue *queue, struct waiter *waiter, struct op *op);
 
 void queue_remove(struct waiter *waiter); // does nothing if it is in no queue

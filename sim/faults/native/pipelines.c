@@ -14,7 +14,7 @@
 #include <stdlib.h>
 
 enum { PIPELINES = 16, WRITES_MAX = 3, PAUSE_US = 250000, TTL_MS = 86400000 };
-enum { FLOOD_GETS = 320, SCRIPT_DATABASE = 9, SCRIPT_US = 10000000 };
+enum { FLOOD_GETS = 320, SLOW_GETS = 64, SCRIPT_DATABASE = 9, SCRIPT_US = 10000000 };
 
 static const char full_bucket[] = "pipelined-full", redis_bucket[] = "$redis.9";
 
@@ -172,9 +172,9 @@ static void share_exhaust(struct pipeliner *client)
 
     request_init(&get, METHOD_GET);
     get.key = buffer_slice(&client->key);
-    get.r = LEVEL_ALL;
     for (uint32_t i = 0; i <= FLOOD_GETS; i++) {
         get.bucket = i < FLOOD_GETS ? client->bucket : slice_of_text("pipelined-light");
+        get.r = i < SLOW_GETS ? LEVEL_ALL : 1; // too many in flight would overload the node
         other_send(client, &get);
     }
 }
@@ -186,7 +186,7 @@ static void pipeline_send(void *data, uint64_t unused)
              replacing = rng_below(&client->rng, count);
 
     (void)unused;
-    if (!rng_below(&client->rng, 8))
+    if (!rng_below(&client->rng, 4))
         share_exhaust(client);
     for (uint64_t i = 0; i < count; i++) {
         enum step step = (enum step)rng_below(&client->rng, STEP_REPLACE);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Which requests wait behind a write that waits for its key's lock, and what that costs.
-#include "node/core/runtime/machine.h"
+#include "node/core/runtime/queue.h"
 #include "node/data/typed.h"
 #include "tests/lib/query.h"
 
@@ -37,13 +37,13 @@ static uint64_t ask_at(uint32_t rank, enum method method, const char *text)
     return world_request(world, owners[rank], &request);
 }
 
-static void lock(uint64_t id, bool releases)
+static uint64_t lock(uint64_t id, bool releases)
 {
     struct request request = request_of(METHOD_GET, NULL);
 
     request.lock =
         (struct lock_use){.id = id, .mode = LOCK_EXCLUSIVE, .is_bare = true, .releases = releases};
-    (void)world_request(world, owners[0], &request);
+    return world_request(world, owners[0], &request);
 }
 
 static void expect(uint64_t get, char letter)
@@ -100,16 +100,16 @@ static void a_pipeline_runs_in_order_in_one_turn_of_the_lock(void **state)
 // The delete reads first, so it queues for the lock after the put and the second holder.
 static void a_write_gives_up_a_lock_that_an_earlier_one_needs(void **state)
 {
-    uint64_t removal = ask_at(0, METHOD_DELETE, NULL);
+    uint64_t removal = ask_at(0, METHOD_DELETE, NULL), second;
 
     (void)state;
     lock(1, false);
     ask_at(0, METHOD_PUT, "b");
-    lock(2, false);
-    for (uint64_t id = 1; id <= 2; id++) {
-        world_run(world, 20000);
-        lock(id, true);
-    }
+    second = lock(2, false);
+    lock(1, true);
+    world_run(world, 20000);
+    assert_true(world_reply(world, second).came);
+    lock(2, true);
     expect(ask_at(0, METHOD_GET, NULL), 'b');
     assert_int_equal(world_wait(world, removal).err, 0);
 }
@@ -168,6 +168,21 @@ static void a_long_pipeline_shares_its_reads_and_restarts_rarely(void **state)
     assert_in_range(node->next_op - before, ROUNDS, 20 * ROUNDS);
 }
 
+// Otherwise the writes that follow it would block the front of the queue for room.
+static void a_restarted_write_returns_to_its_place_among_those_of_its_age(void **state)
+{
+    struct op ops[] = {
+        {.origin.arrival = 0}, {.origin.arrival = 1}, {.origin.arrival = UINT32_MAX}};
+    struct waiter waiters[3] = {0};
+    struct wait_queue queue = {0};
+
+    (void)state;
+    for (int i = 0; i < 3; i++)
+        queue_insert_by_age(&queue, &waiters[i], &ops[i]);
+    assert_ptr_equal(queue_first(&queue), &ops[2]);
+    assert_ptr_equal(queue_last(&queue), &ops[1]);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -178,6 +193,7 @@ int main(void)
         TEST(a_client_with_the_same_port_on_another_host_does_not_wait),
         TEST(a_forwarded_read_follows_a_native_write_but_no_redis_command),
         TEST(a_long_pipeline_shares_its_reads_and_restarts_rarely),
+        cmocka_unit_test(a_restarted_write_returns_to_its_place_among_those_of_its_age),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
