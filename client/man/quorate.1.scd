@@ -41,6 +41,7 @@ quorate - read and write keys of a quorate cluster, and administer it
 *quorate* *cluster can-stop* [OPTION...] [NODE...]++
 *quorate* *cluster finalize* [OPTION...]++
 *quorate* *verify* [OPTION...]++
+*quorate* *members* [OPTION...]++
 *quorate* *top* [*--limit* COUNT] [*--once*] [OPTION...]++
 *quorate* *slow* [*--limit* COUNT] [*--reset*] [OPTION...]++
 *quorate* *compact* [OPTION...]++
@@ -50,6 +51,7 @@ quorate - read and write keys of a quorate cluster, and administer it
 *quorate* *user* [OPTION...] *keys*|*key* NAME|*remove-key* NAME ID++
 *quorate* *access* [OPTION...] *on*|*off*|*check*|*seal*|*seal-only*|*unseal*++
 *quorate* *bench* [OPTION...] WORKLOAD++
+*quorate* *shell* [OPTION...]++
 *quorate* *demo* [OPTION...]++
 *quorate* *ping* [OPTION...]
 
@@ -58,6 +60,10 @@ quorate - read and write keys of a quorate cluster, and administer it
 Data goes to standard output, and everything else to standard error. On a terminal, data is shown as a
 table. In a pipe, *get* writes only the value, and *put*, *del* and *expire* write the key's causal
 context, which tables label _token_ and options call TOKEN. Colour and progress appear only on terminals.
+
+Scripts should read the formats _json_, _raw_, _tsv_ and _csv_, which are stable; JSON objects may gain members. The
+format _text_ is for people. Its piped tables keep their columns, but its other lines vary. For example, they name
+fallback nodes during an outage.
 
 *get* KEY...
 	Reads keys in parallel. Concurrent writes leave several values, called siblings, which are shown
@@ -305,6 +311,10 @@ context, which tables label _token_ and options call TOKEN. Colour and progress 
 	numbers are estimates and are marked with _~_. They are also estimates while a member is down or has corrupt
 	records. Estimates can omit small buckets. A hash or set counts as one key. Requires read permission for all buckets.
 
+	*-l*, *--properties* adds each bucket's conflict rule, levels, strictness, TTL and quotas, and includes the empty
+	buckets that have properties. A _-_ stands for the default level, or for none. Typed buckets have no conflict rule, so
+	a terminal shows none. This option needs release 0.9 on every node.
+
 *bucket drop* BUCKET
 	Deletes all keys of a bucket, and keeps its properties and grants. It asks for the bucket's name as
 	confirmation, unless *--yes* is given. The command is not atomic: keys that are written meanwhile may
@@ -324,6 +334,9 @@ context, which tables label _token_ and options call TOKEN. Colour and progress 
 	*quorate-members*(1) does, and warns 30 days before the certificate of a node or of the caller expires. A member whose peer links are
 	down is shown as _cut off_. Like *keys*, *dump* and *verify*, the command needs only one reachable
 	endpoint, which relays its requests to the other members.
+
+	A terminal also shows each node's free disk space and release. It omits the zones if there are none, the
+	epochs if they are all current, and the bytes if the table does not fit. In JSON, the two additions are _disk_free_bytes_ and _build_.
 
 	Labelled lines follow the table, and members in the same state share a line.
 	_region_ gives a region's replicas, and its round-trip time and lag to each other region. _loss_ says what
@@ -418,6 +431,10 @@ context, which tables label _token_ and options call TOKEN. Colour and progress 
 	JSON, for *quorate-sim forecast*. It needs read permission for all buckets. The exit code is 3 if a
 	member did not report.
 
+*members*
+	Asks an endpoint for its gossip address, and runs *quorate-members*(1) there. It has that program's output,
+	exit codes and options, except *--key*. For a node before release 0.9, it assumes gossip port 7401.
+
 *top*
 	Shows the busiest keys, shards, buckets, clients and members of the last 10 to 20 seconds, and says
 	whether a balance or more shards would help. On a terminal it refreshes every two seconds, unless
@@ -509,6 +526,9 @@ context, which tables label _token_ and options call TOKEN. Colour and progress 
 *bench* WORKLOAD
 	Measures the cluster's throughput and latency. See *BENCHMARKING*.
 
+*shell*
+	Runs commands at a prompt. See *SHELL*.
+
 *demo* [*--nodes*=COUNT] [*--keep*=DIR]
 	Starts a local cluster to experiment with. See *DEMO CLUSTER*.
 
@@ -579,7 +599,7 @@ In a cluster without regions, _local_ means _quorum_.
 	The bucket, by default _default_. *dump* exports only this bucket, and *load* writes all records to it.
 
 *--context*=TOKEN
-	The causal context; see *put*. It is valid only for its own key.
+	The causal context; see *put*. It is valid only for its own key. For _last_, see *SHELL*.
 
 *--if-absent*, *--if-present*, *--if*=TOKEN
 	Conditions for *put*. *del* also accepts *--if*. These options and *--context* are mutually exclusive.
@@ -822,7 +842,7 @@ _field_encoding_ for buckets and fields.
 	(bucket for its own properties, cluster for the defaults, or unknown if the node does not report it).
 
 *bucket list*
-	One object per bucket: _bucket_, _keys_, _bytes_, _approximate_.
+	One object per bucket: _bucket_, _keys_, _bytes_, _approximate_. *--properties* adds the members of *bucket show*.
 
 *bucket drop*
 	_bucket_, _deleted_.
@@ -883,13 +903,49 @@ _field_encoding_ for buckets and fields.
 	where _us_each_ is the CPU time per operation. _seconds_ describes the operations that ended in each
 	second (_operations_, _failed_, _max_us_, _p99_us_).
 
+# SHELL
+
+*quorate shell* accepts every *quorate* command without the program name. Its connection options apply to all
+of them, and it asks for a password once. While no endpoint answers, commands go to other members of the same cluster,
+except for *ping*, *compact*, *bench* and *get --latest*. Tab completes commands, options and buckets. Ctrl-C interrupts the
+running command.
+
+Quotes and backslashes group words, and _#_ begins a comment. Nothing is expanded, and there are no pipes or
+redirections. A line has up to 64 words, each below 128 KiB.
+
+The shell remembers the causal context of each key that *get* has read. *put* and *del* use it with *--context* _last_ or
+*--if* _last_, and fail with exit code 2 if there is none. A successful write with that context replaces it with its
+own. A *put* without a context still adds a sibling.
+
+*\\set* [NAME VALUE]...
+	Change settings, or show them. The names are _r_, _w_, _pr_ and _pw_ (a level), _strict_ (yes or no), _bucket_, and
+	_node_ (a name or HOST:PORT, which then gets all requests). The prompt shows what differs from the default, and an option
+	on a command wins. Settings apply only to *get*, *put*, *del*, *expire*, *keys*, *watch*, *counter*, *set* and *hash*.
+	The last three ignore a bucket that is not typed.
+
+*\\unset* [NAME...]
+	Return these settings, or all of them and *\\trace*, to their defaults.
+
+*\\trace* *on*|*off*
+	Time those commands, and add *--explain* where they have it. Each command connects anew, and its time includes that.
+
+*\\help*, *\\quit*
+	List these commands, or exit (also Ctrl-D).
+
+If standard input is not a terminal, it runs as a script. The first command that fails ends the script and
+sets the exit code. *!* before a command means that it is expected to fail. Commands on keys print _text_ unless they have
+*--format*, and no command can read standard input.
+
+The history omits unknown commands, usage errors, *user add*, *user password*, and lines that seem to hold a password or
+an encryption key. It does store the values that you write, unless the line begins with a space.
+
 # DEMO CLUSTER
 
 *quorate demo* starts five nodes (*--nodes*, 1 to 9) on separate addresses in 127.0.0.0/8 and shows a prompt.
 However the demo ends, the nodes stop and their data is removed. With *--keep* DIR, the data and logs stay
 in DIR, and a later demo resumes from them.
 
-The prompt accepts every *quorate* command without the program name, and these demo commands:
+The prompt is that of *quorate shell*. It saves no history, uses the format _text_ by default, and adds these commands:
 
 *\\kill* NODE, *\\stop* NODE, *\\start* NODE
 	Kill a node (SIGKILL), stop it gracefully, or restart it with its old data. Nodes are named _n1_, _n2_
@@ -915,12 +971,6 @@ The prompt accepts every *quorate* command without the program name, and these d
 
 *\\on* NODE|*any*
 	Send further key requests to this node.
-
-*\\help*, *\\quit*
-	List these commands, or exit (also Ctrl-D). Ctrl-C interrupts the running command.
-
-If standard input is not a terminal, it runs as a script. The first command that fails ends the script and
-sets the exit code. *!* before a command means that it is expected to fail, and _#_ begins a comment.
 
 # EXIT CODES
 
@@ -951,6 +1001,9 @@ A command with several keys or members may have written some of them. It exits w
 
 *QUORATE_ENDPOINTS*
 	Endpoints, separated by commas, used if there is no *-e*. The default is 127.0.0.1:7400.
+
+*QUORATE_HISTORY*
+	The history file of *shell*, by default _~/.quorate_history_. If it is empty, no history is saved.
 
 *QUORATE_DISCOVER*
 	If the endpoints cannot reach enough owners of a key, a command asks the owners directly. With _no_, and for

@@ -17,7 +17,8 @@ shows the membership that they report. Queries are read-only and do not join the
 pool. Any pool that uses the memberlist protocol can be queried, including those
 of Serf and Consul. Members that are not quorate nodes show their tags, and _-_ in
 the columns that do not apply. On a terminal, if the default address does not answer, the hosts in
-*QUORATE_ENDPOINTS* are tried at port 7401, except with *--wait*.
+*QUORATE_ENDPOINTS* are tried at port 7401, except with *--wait*. *quorate members* finds the gossip
+address of any client endpoint, even in a pipe.
 
 For a table on a terminal, it also queries every other member, including those that are
 reported dead. It does so for a table in a pipe only if the given addresses disagree or report a flaky link. A member
