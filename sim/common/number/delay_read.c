@@ -13,7 +13,8 @@
 #include <assert.h>
 
 #define FORMS                                                                                      \
-    "const:MS, exp:RATE, pareto:XM,ALPHA, uniform:LOW,HIGH, lognormal:MEDIAN,SIGMA or file:PATH"
+    "10ms, 2s, const:MS, exp:RATE, pareto:XM,ALPHA, uniform:LOW,HIGH, lognormal:MEDIAN,SIGMA or "  \
+    "file:PATH"
 
 static_assert(DELAY_PARTS_MAX == 8, "a sentence below says it");
 
@@ -86,6 +87,15 @@ static bool take(struct slice *text, const char *word)
     return true;
 }
 
+// Takes a unit if there is one, and converts the value to milliseconds.
+static bool unit_take(struct slice *text, double *value)
+{
+    if (!take(text, "s"))
+        return take(text, "ms");
+    *value *= 1000;
+    return true;
+}
+
 static int check_limit(const struct reading *reading, const struct limit *limit, double value)
 {
     if (value >= limit->min && value <= limit->max)
@@ -148,8 +158,8 @@ static int read_numbers(struct reading *reading, const struct form *form, struct
                                  form->numbers == 1 ? "a number" : "two numbers", form->text);
         }
     }
-    if (form->numbers == 1 && take(&reading->rest, "ms") && form->shape == DELAY_EXPONENTIAL &&
-        numbers[0] > 0)
+    if (form->numbers == 1 && unit_take(&reading->rest, numbers) &&
+        form->shape == DELAY_EXPONENTIAL && numbers[0] > 0)
         numbers[0] = 1 / numbers[0]; // the mean was given instead of the rate
     for (unsigned i = 0; i < form->numbers && !err; i++)
         err = check_limit(reading, &form->limits[i], numbers[i]);
@@ -168,7 +178,7 @@ static int read_shape(struct reading *reading, struct delay_part *part)
     struct slice number = reading->rest;
 
     part->shape = DELAY_CONSTANT;
-    if (decimal_read(&number, &(double){0}) && take(&number, "ms"))
+    if (decimal_read(&number, &(double){0}) && unit_take(&number, &(double){0}))
         return read_numbers(reading, &forms[0], part);
     for (unsigned i = 0; i < sizeof forms / sizeof forms[0]; i++) {
         struct slice rest = reading->rest;

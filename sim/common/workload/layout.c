@@ -304,6 +304,13 @@ static int columns_name(const char *columns, const struct sample *sample, struct
 
 // ---- found out ----------------------------------------------------------------------------------
 
+// A date without a time does not count, because it is often a part of a key.
+static bool is_number_or_time(struct slice text)
+{
+    text = field_trimmed(text);
+    return column_takes(COLUMN_TIME, text) && !(text.size == 10 && text.data[7] == '-');
+}
+
 // Columns that have numbers in all lines; the first may have names.
 static unsigned numbers_of(const struct sample *sample, char separator, unsigned columns)
 {
@@ -315,7 +322,7 @@ static unsigned numbers_of(const struct sample *sample, char separator, unsigned
     for (unsigned i = sample->count > 1; i < sample->count; i++) {
         fields_split(&fields, sample->lines[i], separator);
         for (unsigned at = 0; at < columns && at < LAYOUT_COLUMNS_MAX; at++)
-            is_number[at] = is_number[at] && column_takes(COLUMN_TIME, fields.list[at]);
+            is_number[at] = is_number[at] && is_number_or_time(fields.list[at]);
     }
     for (unsigned at = 0; at < columns && at < LAYOUT_COLUMNS_MAX; at++)
         numbers += is_number[at];

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 enum { ODD_KEYS_MAX = 3, KEYS_PER_ODD_KEY = 10 }; // in each window
+enum { RARE_FACTOR = 4 }; // an average initial has over so many times the keys of a rare one
 
 struct entry {
     struct slice text;
@@ -101,14 +102,36 @@ static void initials_read(struct entry *entries, size_t count, struct slice pref
     }
 }
 
+// Tells apart ASCII letters, digits, other ASCII characters, and blocks of UTF-8 such as Cyrillic.
+static unsigned alphabet_of(const struct entry *entry)
+{
+    uint8_t first = (uint8_t)(entry->value >> 24);
+
+    if (first >= 0x80)
+        return first & ~1U;
+    return first >= 'a' && first <= 'z' ? 'a' : is_digit(first);
+}
+
+// Each initial in the alphabet of the median key gets a number. Other initials share a neighbour's
+// number if they are rare, so that they do not stretch the key space.
 static void initials_number(struct entry *sorted, size_t count)
 {
-    uint64_t previous = sorted->value, index = 0;
+    unsigned alphabet = alphabet_of(&sorted[count / 2]);
+    uint64_t keys = 0, initials = 0, numbered = 0;
 
-    for (struct entry *entry = sorted; entry < sorted + count; entry++) {
-        index += entry->value != previous;
-        previous = entry->value;
-        entry->value = index;
+    for (size_t i = 0; i < count; i++) {
+        if (alphabet_of(&sorted[i]) != alphabet)
+            continue;
+        keys += 1;
+        initials += i == 0 || sorted[i].value != sorted[i - 1].value;
+    }
+    for (size_t i = 0, end = 0; i < count;) {
+        while (end < count && sorted[end].value == sorted[i].value)
+            end += 1;
+        numbered +=
+            alphabet_of(&sorted[i]) == alphabet || RARE_FACTOR * (end - i) * initials >= keys;
+        while (i < end)
+            sorted[i++].value = numbered ? numbered - 1 : 0;
     }
 }
 

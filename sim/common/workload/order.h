@@ -13,7 +13,8 @@
 struct key_place {
     uint64_t rank; // among the distinct keys of all windows
     // Ignores how many keys are nearby. Numbers are scaled from the smallest to the largest. For
-    // text, each character that follows the common prefix in some key gets an equal part.
+    // text, each character that follows the common prefix gets an equal part, except for rare ones
+    // from another alphabet.
     uint64_t alphabet;
 };
 

@@ -128,20 +128,21 @@ static double days_of(double year, double month, double day)
 }
 
 // "2024-02-29T12:30:00.5", with a blank for the T, with a Z or +01:00 behind, which is passed over.
+// A date without a time means midnight.
 static bool date_of(struct slice text, double *out)
 {
     static const uint8_t starts[] = {0, 5, 8, 11, 14};
     static const uint8_t sizes[] = {4, 2, 2, 2, 2};
-    double parts[5], seconds;
+    double parts[5] = {0}, seconds = 0;
+    bool has_time = text.size >= 19 && text.data[13] == ':';
 
-    if (text.size < 19 || text.data[4] != '-' || text.data[7] != '-' || text.data[13] != ':')
+    if ((!has_time && text.size != 10) || text.data[4] != '-' || text.data[7] != '-')
         return false;
-    for (unsigned i = 0; i < 5; i++) {
+    for (unsigned i = 0; i < (has_time ? 5U : 3U); i++) {
         if (!number_of(slice_of(text.data + starts[i], sizes[i]), &parts[i]) || parts[i] < 0)
             return false;
     }
-    text = slice_of(text.data + 17, text.size - 17);
-    if (!decimal_read(&text, &seconds))
+    if (has_time && !decimal_read(&(struct slice){text.data + 17, text.size - 17}, &seconds))
         return false;
     *out = ((days_of(parts[0], parts[1], parts[2]) * 24 + parts[3]) * 60 + parts[4]) * 60 + seconds;
     return true;

@@ -98,7 +98,7 @@ struct options {
 };
 
 #define HELP_DELAY                                                                                 \
-    "A DELAY is in milliseconds: const:5, exp:RATE, pareto:XM,ALPHA, uniform:MIN,MAX, "            \
+    "A DELAY is in milliseconds: 5ms, 2s, const:5, exp:RATE, pareto:XM,ALPHA, uniform:MIN,MAX, "   \
     "lognormal:MEDIAN,SIGMA, file:PATH, a mixture like 0.9*exp:1+0.1*const:20, or any of these "   \
     "after a constant, like 40+exp:1."
 

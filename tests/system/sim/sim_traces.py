@@ -263,6 +263,24 @@ class Inputs(unittest.TestCase):
                 for letter in string.ascii_lowercase]
         self.assertAlmostEqual(self.peak(["customer", *keys]), 1, delta=0.02)
 
+    def test_rare_initials_join_a_neighbour(self):
+        letters = string.ascii_lowercase
+        latin = [f"{initial}{number}x" for initial in letters for number in range(99)]
+        self.assertAlmostEqual(self.peak([*latin, *"'(12ÁÅÄÇÉÎŁÑÖØŠŞÜŽ"]), self.peak(latin),
+                               delta=0.04)
+        # The rare half of this alphabet keeps its ranges, but the Latin initials get none.
+        cyrillic = [f"{initial}{number}x" for initial in "абвгд" for number in range(400)]
+        self.assertAlmostEqual(self.peak([*cyrillic, *"цчшэю", *letters]), 2, delta=0.05)
+
+    def test_a_date_is_a_time(self):
+        days = [(f"1990-01-0{day}", f"k{key}") for day in (8, 9) for key in range(50)]
+        options = "--columns time,key --every 24h -s static --repetitions 1"
+        self.assertEqual(len(peaks(study(options, days), "static", from_s=86400)), 1)
+
+    def test_a_delay_takes_seconds(self):
+        text = run("placement staleness --trials 100 --leg W=exp:10s --leg A=10s")
+        self.assertIn("exp:10s averages 10000 ms", text.replace("\n", " "))
+
     def test_no_output_replaces_an_input(self):
         (FOLDER / "input").write_text("1\n")
         for command in ("placement --trace input --table-csv", "cluster --trace input --csv",

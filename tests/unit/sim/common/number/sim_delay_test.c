@@ -107,7 +107,7 @@ static void refusals(void **state)
 {
     (void)state;
 #define ONE_OF                                                                                     \
-    "a delay must be one of const:MS, exp:RATE, pareto:XM,ALPHA, uniform:LOW,HIGH, "               \
+    "a delay must be one of 10ms, 2s, const:MS, exp:RATE, pareto:XM,ALPHA, uniform:LOW,HIGH, "     \
     "lognormal:MEDIAN,SIGMA or file:PATH"
 #define SHARES "each part of a mixture must have a share, as in 0.4*exp:1+0.6*const:5"
     refused("", ONE_OF);
