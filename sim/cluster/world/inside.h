@@ -39,10 +39,11 @@ struct happening {
     uint64_t number;           // life of the host, connection, attempt, serial, ticket
     enum message_kind message; // message
     bool corrupt;
-    bool served;    // has been through the queue of its host
-    uint64_t sum;   // of the bytes before they were damaged
-    bool silent;    // break: by silence
-    uint64_t about; // request: which is none of a client's
+    bool served;        // has been through the queue of its host
+    uint64_t sum;       // of the bytes before they were damaged
+    bool silent;        // break: by silence
+    uint64_t about;     // request: which is none of a client's
+    bool *is_declining; // request: as in struct event
     struct buffer bytes;
     void (*call)(void *data, uint64_t number);
     void *data;
@@ -75,6 +76,7 @@ struct wire {
     uint64_t last_us;    // when the newest message arrives
     uint64_t sent_us;    // when the last byte of it leaves
     struct net_limit limit;
+    struct tcp_stream stream;
     struct happenings held;
     uint64_t reordered_us; // when the last forwarded request that left the order arrives
 };
@@ -134,6 +136,8 @@ struct host {
     uint64_t topology_epoch;
     uint64_t cluster;
     bool clients_cut;
+    double packet_loss;
+    struct tcp_stream requests, replies; // the callers of sim_ask share one connection
     struct happenings parked;
     char why[STORE_ERROR_SIZE]; // the last start failed
     struct disk *image_disk;    // of host_save

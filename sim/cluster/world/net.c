@@ -246,6 +246,7 @@ void net_set_link(struct sim *sim, uint32_t who, uint32_t about, bool up)
     wire->failures = 0;
     wire->life = sim->hosts[about].life;
     wire->last_us = wire->sent_us = sim->now_us;
+    wire->stream.held_us = 0;
     tell_link(sim, who, about, true);
 }
 
@@ -295,7 +296,11 @@ static void launch(struct sim *sim, struct wire *wire, struct happening *happeni
 {
     uint64_t at_us =
         transmit(sim, wire, happening->bytes.size) + leg_us(sim, wire, happening->message);
+    double passing = (1 - sim->hosts[happening->other].packet_loss) *
+                     (1 - sim->hosts[happening->host].packet_loss);
 
+    at_us = tcp_arrival_us(&wire->stream, (struct tcp_packet){sim->now_us, at_us, 1 - passing},
+                           &wire->rng);
     if (sim->settings.unordered) {
         happening_add(sim, happening, at_us);
         return;
@@ -587,6 +592,11 @@ void net_slow(struct sim *sim, uint32_t from, uint32_t to, uint32_t factor)
              to + 1, factor);
 }
 
+void net_lose_packets(struct sim *sim, uint32_t node, double share)
+{
+    sim->hosts[node].packet_loss = share;
+}
+
 void net_hold(struct sim *sim, uint32_t from, uint32_t to, uint64_t until_us)
 {
     struct wire *wire = wire_of(sim, from, to);
@@ -629,6 +639,7 @@ void net_heal(struct sim *sim)
     sim->settings.loss = sim->settings.duplicate = 0;
     sim->settings.reorder = sim->settings.corrupt = 0;
     for (uint32_t from = 0; from < sim->settings.nodes; from++) {
+        net_lose_packets(sim, from, 0);
         for (uint32_t to = 0; to < sim->settings.nodes; to++) {
             wire_of(sim, from, to)->slow = 0;
             net_limit(sim, from, to, (struct net_limit){0});

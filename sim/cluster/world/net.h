@@ -13,6 +13,9 @@ void net_cut(struct sim *sim, uint32_t from, uint32_t to, bool cut);
 // Messages take so many times as long (1: as ever).
 void net_slow(struct sim *sim, uint32_t from, uint32_t to, uint32_t factor);
 
+// This share of the packets to and from the node is lost and sent again (tcp.h), until net_heal.
+void net_lose_packets(struct sim *sim, uint32_t node, double share);
+
 // What is sent from now on arrives no sooner than at this time, and in order.
 void net_hold(struct sim *sim, uint32_t from, uint32_t to, uint64_t until_us);
 

@@ -183,17 +183,35 @@ uint64_t sim_client_delay_us(const struct sim *sim, struct rng *rng)
     return 50 + rng_below(rng, 1 + sim->settings.delay_us);
 }
 
-void sim_ask(struct sim *sim, uint32_t node, uint64_t ticket, const struct request *request)
+uint64_t sim_client_arrival_us(struct sim *sim, uint32_t node, struct tcp_stream *stream)
 {
-    struct happening *happening = happening_new(sim, HAPPEN_REQUEST, node);
+    struct tcp_packet packet = {sim->now_us,
+                                sim->now_us + sim_client_delay_us(sim, &sim->client_rng),
+                                sim->hosts[node].packet_loss};
 
-    check(node < sim->settings.nodes && ticket_method(ticket) == request->method);
-    happening->number = ticket;
+    return tcp_arrival_us(stream, packet, &sim->client_rng);
+}
+
+void sim_ask_at(struct sim *sim, struct sim_arrival arrival, const struct request *request)
+{
+    struct happening *happening = happening_new(sim, HAPPEN_REQUEST, arrival.node);
+
+    happening->number = arrival.ticket;
     happening->about = request->about;
-    request_encode((uint32_t)ticket, request, &happening->bytes);
+    happening->is_declining = arrival.is_declining;
+    request_encode((uint32_t)arrival.ticket, request, &happening->bytes);
     sim->counts.traffic[SIM_TRAFFIC_REQUEST].count += 1;
     sim->counts.traffic[SIM_TRAFFIC_REQUEST].bytes += happening->bytes.size;
-    happening_add(sim, happening, sim->now_us + sim_client_delay_us(sim, &sim->client_rng));
+    happening_add(sim, happening, arrival.at_us);
+}
+
+void sim_ask(struct sim *sim, uint32_t node, uint64_t ticket, const struct request *request)
+{
+    struct sim_arrival arrival = {.node = node, .ticket = ticket};
+
+    check(node < sim->settings.nodes && ticket_method(ticket) == request->method);
+    arrival.at_us = sim_client_arrival_us(sim, node, &sim->hosts[node].requests);
+    sim_ask_at(sim, arrival, request);
 }
 
 void sim_cut_clients(struct sim *sim, uint32_t node, bool cut)
@@ -213,7 +231,9 @@ static void reply_leave(struct sim *sim, struct happening *happening)
     hash_add(sim, happening->bytes.data, happening->bytes.size);
     sim->counts.traffic[SIM_TRAFFIC_REPLY].count += 1;
     sim->counts.traffic[SIM_TRAFFIC_REPLY].bytes += happening->bytes.size;
-    happening_add(sim, happening, sim->now_us + sim_client_delay_us(sim, &sim->client_rng));
+    happening_add(
+        sim, happening,
+        sim_client_arrival_us(sim, happening->host, &sim->hosts[happening->host].replies));
 }
 
 // Offers a get as a batch, as the driver does. Returns false if it must become a request.
@@ -254,7 +274,7 @@ static void request_arrive(struct sim *sim, struct happening *happening)
         return;
     }
     sim->counts.requests += 1;
-    if (get_arrive(sim, host, happening))
+    if (!(event.ticket & SIM_TICKET_LOCAL) && get_arrive(sim, host, happening))
         return;
     check(request_decode(buffer_slice(&happening->bytes), &host->turn.decoder, &request) == 0);
     check(!request.refused);
@@ -262,6 +282,7 @@ static void request_arrive(struct sim *sim, struct happening *happening)
     if (request.request.method == METHOD_CHANGES) // some Redis runs turn access control on
         event.who.user = slice_of_text("root");
     event.request = &request.request;
+    event.is_declining = happening->is_declining;
     host_event(sim, host, &event);
 }
 

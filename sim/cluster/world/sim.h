@@ -17,6 +17,7 @@
 #include "base/rng.h"
 #include "node/core/node.h"
 #include "sim/cluster/world/probe.h"
+#include "sim/cluster/world/tcp.h"
 #include "sim/common/number/delay.h"
 
 enum { SIM_NODES_MAX = 128, SIM_TICKET_METHOD_BITS = 5 };
@@ -166,6 +167,18 @@ void sim_call(struct sim *sim, uint64_t at_us, void (*call)(void *data, uint64_t
 // A client sends a request. The ticket is unique and has the method in its lowest bits.
 uint64_t sim_ticket(uint64_t number, enum method method);
 void sim_ask(struct sim *sim, uint32_t node, uint64_t ticket, const struct request *request);
+
+// The same for a client that models its own connection. The request joins the node's queue at
+// `at_us`, and its ticket has SIM_TICKET_LOCAL.
+struct sim_arrival {
+    uint32_t node;
+    uint64_t ticket, at_us;
+    bool *is_declining; // as in struct event
+};
+void sim_ask_at(struct sim *sim, struct sim_arrival arrival, const struct request *request);
+
+// Draws when a message that leaves now arrives, between a client and this node.
+uint64_t sim_client_arrival_us(struct sim *sim, uint32_t node, struct tcp_stream *stream);
 
 // The clients cannot reach the node, nor it them.
 void sim_cut_clients(struct sim *sim, uint32_t node, bool cut);

@@ -8,7 +8,7 @@
 #include "node/core/runtime/peers.h"
 #include "sim/cluster/world/host.h"
 #include "sim/cluster/world/net.h"
-#include "sim/faults/native/sockets.h"
+#include "sim/faults/native/faulty.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -16,7 +16,7 @@
 
 #define BUCKET "library"
 #define complain(all, ...)                                                                         \
-    verdict_add((all)->sockets.frontend->setup.verdict, VERDICT_CLIENT, __VA_ARGS__)
+    verdict_add((all)->faulty.frontend->setup.verdict, VERDICT_CLIENT, __VA_ARGS__)
 
 enum { CLIENTS_MAX = 8, CALLS_MAX = 4096, FAULTY_CALLS_MAX = 3000, KEYS = 4, PAUSE_US = 100000 };
 
@@ -33,7 +33,7 @@ struct call {
 };
 
 struct library {
-    struct sockets sockets;
+    struct faulty faulty;
     struct sim *sim;
     struct socket_client clients[CLIENTS_MAX];
     struct call calls[CALLS_MAX]; // from 1
@@ -43,20 +43,20 @@ struct library {
 
 static uint32_t draw(struct library *all, uint32_t below)
 {
-    return (uint32_t)rng_below(&all->sockets.rng, below);
+    return (uint32_t)rng_below(&all->faulty.sockets.rng, below);
 }
 
-static void put_answered(struct sockets *sockets, uint64_t tag, const struct reply *reply)
+static void put_answered(struct faulty *faulty, uint64_t tag, const struct reply *reply)
 {
-    struct call *call = &((struct library *)sockets)->calls[tag];
+    struct call *call = &((struct library *)faulty)->calls[tag];
 
     call->effects += !reply->err || err_outcome_unknown(reply->err);
     call->was_refused |= reply->err && !reply->owners.needed;
 }
 
-static void put_arrived(struct sockets *sockets, uint64_t tag)
+static void put_arrived(struct faulty *faulty, uint64_t tag)
 {
-    struct library *all = (struct library *)sockets;
+    struct library *all = (struct library *)faulty;
 
     all->calls[tag].arrival = ++all->arrivals;
 }
@@ -89,8 +89,9 @@ static void call_done(void *data, const struct quorate_result *result)
     call->err = result->err;
     call->is_unknown = result->unknown;
     call->is_found = result->found;
-    call->node = *result->address ? sockets_node_at(&all->sockets, result->address) : UINT32_MAX;
-    all->sockets.frontend->done += !result->err;
+    call->node =
+        *result->address ? sockets_node_at(&all->faulty.sockets, result->address) : UINT32_MAX;
+    all->faulty.frontend->done += !result->err;
     if (result->elapsed_us / 1000 > call->timeout_ms + CLIENT_GRACE_MS)
         complain(all, "call %td has ended after its deadline", call - all->calls);
     if (result->err == ERR_INVALID)
@@ -108,8 +109,8 @@ static struct call *call_start(struct library *all, uint64_t client, enum method
                                uint32_t key)
 {
     struct call *call = &all->calls[++all->call_count];
-    bool varies = all->sockets.is_faulty || all->is_pipelining;
-    uint32_t long_ms = all->sockets.stall_tag ? TIMEOUT_MS_MAX : TIMEOUT_MS_DEFAULT;
+    bool varies = all->faulty.is_on || all->is_pipelining;
+    uint32_t long_ms = all->faulty.stall_tag ? TIMEOUT_MS_MAX : TIMEOUT_MS_DEFAULT;
     struct ask ask = ask_of(method, varies && !draw(all, 4) ? 1 + draw(all, 300) : long_ms);
     struct buffer value = {0};
     char name[16];
@@ -126,11 +127,11 @@ static struct call *call_start(struct library *all, uint64_t client, enum method
         ask.request.r = ask.request.w = varies ? LEVEL_DEFAULT - (int)draw(all, 4) : LEVEL_QUORUM;
     }
     if (method == METHOD_PUT)
-        ask.request.write = (struct write_params){.value = sockets_pad(&all->sockets, &value),
+        ask.request.write = (struct write_params){.value = faulty_pad(&all->faulty, &value),
                                                   .blind = BLIND_OVERWRITE};
     sim_tell(all->sim, -1, "library call %" PRIu32 ": %s %s", all->call_count, method_name(method),
              name);
-    all->sockets.frontend->operations += 1;
+    all->faulty.frontend->operations += 1;
     sockets_call(&all->clients[client], ask, quorate_done(call_done, call));
     buffer_done(&value);
     return call;
@@ -142,13 +143,13 @@ static struct call *call_start(struct library *all, uint64_t client, enum method
 static void tick(void *data, uint64_t client)
 {
     struct library *all = data;
-    uint64_t nodes = all->sockets.frontend->nodes, some = nodes & rng_u64(&all->sockets.rng);
+    uint64_t nodes = all->faulty.frontend->nodes, some = nodes & rng_u64(&all->faulty.sockets.rng);
     uint32_t key;
 
-    if (!all->sockets.is_faulty || all->call_count >= FAULTY_CALLS_MAX)
+    if (!all->faulty.is_on || all->call_count >= FAULTY_CALLS_MAX)
         return;
     if (!all->clients[client].sockets || !draw(all, 60))
-        sockets_reopen(&all->sockets, &all->clients[client], some ? some : nodes);
+        sockets_reopen(&all->faulty.sockets, &all->clients[client], some ? some : nodes);
     key = draw(all, KEYS); // compilers evaluate arguments in different orders
     (void)call_start(all, client, draw(all, 2) ? METHOD_PUT : METHOD_GET, key);
     sim_call(all->sim, sim_now_us(all->sim) + 1 + draw(all, 2 * PAUSE_US), tick, all, client);
@@ -158,11 +159,11 @@ static void phase_begin(void *data, enum frontend_phase phase)
 {
     struct library *all = data;
 
-    all->sockets.is_faulty = phase == FRONTEND_FAULTS;
-    all->sockets.old_nodes =
-        all->sockets.is_faulty && !draw(all, 4) ? rng_u64(&all->sockets.rng) : 0;
-    for (uint32_t i = 0; i < all->sockets.frontend->setup.clients; i++) {
-        sockets_reopen(&all->sockets, &all->clients[i], 0);
+    all->faulty.is_on = phase == FRONTEND_FAULTS;
+    all->faulty.sockets.old_nodes =
+        all->faulty.is_on && !draw(all, 4) ? rng_u64(&all->faulty.sockets.rng) : 0;
+    for (uint32_t i = 0; i < all->faulty.frontend->setup.clients; i++) {
+        sockets_reopen(&all->faulty.sockets, &all->clients[i], 0);
         tick(all, i);
     }
 }
@@ -239,7 +240,7 @@ static const struct call *pipeline_start(struct library *all, uint64_t nodes, ui
 {
     enum { PUTS = 6 };
 
-    sockets_reopen(&all->sockets, &all->clients[1], nodes & -nodes);
+    sockets_reopen(&all->faulty.sockets, &all->clients[1], nodes & -nodes);
     all->is_pipelining = true;
     for (uint32_t i = 0; i < PUTS; i++)
         (void)call_start(all, 1, METHOD_PUT, key);
@@ -261,7 +262,7 @@ static void pipeline_check(struct library *all, const struct call *call)
             complain(all, "the put of call %td has overtaken an earlier one", call - all->calls);
         arrival = call->arrival;
     }
-    sockets_reopen(&all->sockets, &all->clients[1], 0);
+    sockets_reopen(&all->faulty.sockets, &all->clients[1], 0);
 }
 
 // The partition heals while the connection stalls between a declined put and the next.
@@ -270,11 +271,12 @@ static void healing_check(struct library *all, uint64_t members, uint64_t right,
     enum { STALL_US = 3000000 };
     const struct call *first;
 
-    all->sockets.stall_tag = all->call_count + 1;
+    all->faulty.stall_tag = all->call_count + 1;
     first = pipeline_start(all, members & ~right ? members & ~right : members, key);
     sim_run(all->sim, sim_now_us(all->sim) + STALL_US);
     partition_set(all, members, 0);
-    sockets_resume(&all->sockets);
+    all->faulty.stall_tag = 0;
+    sockets_resume(&all->faulty.sockets);
     pipeline_check(all, first);
 }
 
@@ -284,9 +286,9 @@ static void partition_check(struct library *all, const struct node *node, uint64
     uint64_t side = 0;
 
     while (__builtin_popcountll(side) != __builtin_popcountll(members) / 2)
-        side = members & rng_u64(&all->sockets.rng);
+        side = members & rng_u64(&all->faulty.sockets.rng);
     for (uint64_t rest = members; rest; rest &= rest - 1) { // each learns the bucket's properties
-        sockets_reopen(&all->sockets, all->clients, rest & -rest);
+        sockets_reopen(&all->faulty.sockets, all->clients, rest & -rest);
         (void)call_wait(all, METHOD_GET, KEYS);
     }
     partition_set(all, members, side);
@@ -299,7 +301,7 @@ static void partition_check(struct library *all, const struct node *node, uint64
             complain(all, "call %td or the next did not use the reachable majority of the owners",
                      put - all->calls);
         if (!draw(all, 4))
-            sockets_reopen(&all->sockets, all->clients,
+            sockets_reopen(&all->faulty.sockets, all->clients,
                            draw(all, 2) ? members : members & -members);
         if (members & ~right && !draw(all, 4))
             pipeline_check(all, pipeline_start(all, members & ~right, key));
@@ -312,7 +314,7 @@ static void silence_check(struct library *all, uint64_t members)
     enum { PUTS = 12, PINGS_MAX = 600 };
     uint32_t paused, lost = 0, pings = 0;
 
-    sockets_reopen(&all->sockets, all->clients, members);
+    sockets_reopen(&all->faulty.sockets, all->clients, members);
     paused = call_wait(all, METHOD_PING, 0)->node;
     host_pause(all->sim, paused);
     for (uint32_t key = KEYS; key < KEYS + PUTS; key++) {
@@ -347,7 +349,7 @@ void library_check_choices(struct frontend *list)
     }
     partition_check(all, member, members);
     silence_check(all, members);
-    sockets_reopen(&all->sockets, all->clients, 0);
+    sockets_reopen(&all->faulty.sockets, all->clients, 0);
 }
 
 static void crashed(void *data, uint32_t node)
@@ -360,10 +362,13 @@ static void *create(struct frontend *frontend)
     struct library *all = memory_new(sizeof *all);
 
     check(frontend->setup.clients <= CLIENTS_MAX);
-    all->sockets = (struct sockets){
-        .frontend = frontend, .put_answered = put_answered, .put_arrived = put_arrived};
+    all->faulty =
+        (struct faulty){.sockets = {.sim = frontend->setup.sim, .carrier = &faulty_carrier},
+                        .frontend = frontend,
+                        .put_answered = put_answered,
+                        .put_arrived = put_arrived};
     all->sim = frontend->setup.sim;
-    rng_init(&all->sockets.rng, rng_mix(frontend->setup.seed) ^ 0xc11e);
+    rng_init(&all->faulty.sockets.rng, rng_mix(frontend->setup.seed) ^ 0xc11e);
     return all;
 }
 
