@@ -3,6 +3,7 @@
 #include "base/err.h"
 #include "base/signals.h"
 #include "base/version.h"
+#include "sim/cluster/conflicts/command.h"
 #include "sim/cluster/experiment/cluster.h"
 #include "sim/cluster/experiment/detection.h"
 #include "sim/faults/campaign/command.h"
@@ -25,6 +26,7 @@ static const char help[] =
     "              latency, lookup cost and read staleness\n"
     "  cluster     run the node's code as a cluster in virtual time, and measure\n"
     "              latency, throughput, staleness, load per node and traffic\n"
+    "  conflicts   compare last-write-wins, vector clocks, sets and compare-and-set\n"
     "  gossip      measure failure detection by pool size and packet loss\n"
     "  forecast    forecast the load of a live cluster after changes\n"
     "  story       run a scenario: a script of commands to a small simulated cluster\n"
@@ -39,6 +41,8 @@ int main(int argc, char **argv)
         return placement_main(argc - 1, argv + 1);
     if (argc > 1 && strcmp(argv[1], "cluster") == 0)
         return cluster_main(argc - 1, argv + 1);
+    if (argc > 1 && strcmp(argv[1], "conflicts") == 0)
+        return conflicts_main(argc - 1, argv + 1);
     if (argc > 1 && strcmp(argv[1], "gossip") == 0)
         return detection_main(argc - 1, argv + 1);
     if (argc > 1 && strcmp(argv[1], "forecast") == 0)

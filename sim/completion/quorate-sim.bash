@@ -7,7 +7,7 @@ _quorate_sim() {
     local current=${COMP_WORDS[COMP_CWORD]} previous=${COMP_WORDS[COMP_CWORD - 1]} words='' head=''
 
     if [ "$COMP_CWORD" = 1 ]; then
-        mapfile -t COMPREPLY < <(compgen -W 'explore placement cluster gossip forecast story check reproduce --help --version' -- "$current")
+        mapfile -t COMPREPLY < <(compgen -W 'explore placement cluster conflicts gossip forecast story check reproduce --help --version' -- "$current")
         return
     fi
     if [ "${COMP_WORDS[1]}" = explore ]; then
@@ -47,7 +47,7 @@ _quorate_sim() {
     fi
     # Lists are completed at their last word.
     case $previous in
-    -s | --scheme | --workload | --distribution | --legs | --latency | --event | --columns)
+    -s | --scheme | --strategy | --workload | --distribution | --legs | --latency | --event | --columns)
         case $current in *,*) head=${current%,*}, current=${current##*,} ;; esac
         ;;
     esac
@@ -59,7 +59,8 @@ _quorate_sim() {
     --workload | --distribution) words='uniform zipf zipf-scrambled hotspot latest trace' ;;
     --layout) words='lines twitter meta oracleGeneral cloudphysics wikipedia wikibench pageviews' ;;
     --columns) words='key time time-ms time-us size op count -' ;;
-    --route) words='owner first any' ;;
+    --route) words='owner first any client' ;;
+    --strategy) words='lww union set cas' ;;
     --level) words='quorum local each' ;;
     --profile) words='lan wan local' ;;
     --hedge) words='none' ;;

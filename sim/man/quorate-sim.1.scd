@@ -14,6 +14,8 @@ quorate-sim - simulate quorate clusters and compare placement schemes
 
 *quorate-sim cluster* [_OPTION_...]
 
+*quorate-sim conflicts* [_OPTION_...]
+
 *quorate-sim gossip* [_OPTION_...]
 
 *quorate-sim forecast* _FILE_ [_OPTION_...]
@@ -45,6 +47,8 @@ repetitions. *--format* csv or json gives all results.
 *quorate-sim cluster* runs the code of *quorate-node*(1) as a cluster in virtual
 time, with a given workload, placement, latency model and faults. It reports
 latency, throughput, staleness, load per node and traffic. See *CLUSTER* below.
+
+*quorate-sim conflicts* compares ways to resolve concurrent updates. See *CONFLICTS* below.
 
 *quorate-sim gossip* measures failure detection. See *GOSSIP* below.
 
@@ -244,7 +248,8 @@ share of the data, and little else moves, except where noted.
 	One fixed range of keys for each node. It divides the initial characters that occur
 	after the keys' common prefix, or the numbers from the smallest to the largest, into
 	equal parts. These come from the whole trace, as if the operator knew the key space in
-	advance. A join divides them again.
+	advance. A join divides them again. A rare initial from another alphabet shares its
+	neighbour's part.
 
 *custom*
 	Your own table of owners, which *--owners* _FILE_ adds to the comparison. See
@@ -350,7 +355,7 @@ standard error. The following options need more explanation.
 *--charts* _FOLDER_
 	Write each chart as an SVG file.
 
-A _DELAY_ is in milliseconds: const:5 or 5ms; exp:10ms, which has a mean of 10 ms;
+A _DELAY_ is in milliseconds: const:5, 5ms or 2s; exp:10ms, which has a mean of 10 ms;
 exp:RATE, which has a mean of 1/RATE ms; pareto:XM,ALPHA,
 uniform:MIN,MAX, lognormal:MEDIAN,SIGMA, file:PATH (a number per line); a
 mixture 0.9\*exp:1+0.1\*const:20; or any of these after a constant, 40+exp:1.
@@ -375,7 +380,7 @@ Keys over 2048 bytes are skipped and counted. The limits are 50 million keys, 4 
 key text, 2^32 - 1 requests and 1000 windows. For a longer trace, pipe in a prefix.
 
 *--columns* _LIST_
-	The type of each column, in order: *key*; *time* (seconds, or a date and time),
+	The type of each column, in order: *key*; *time* (seconds, or a date with an optional time),
 	*time-ms* or *time-us*; *size* (of the value, in bytes); *op* (a common name for
 	a read or a write); *count* (the number of requests that the line represents); or
 	*-* to ignore the column. Further columns are ignored. Several *key* columns are
@@ -470,9 +475,11 @@ script can balance static shards with the event *balance*.
 	*--rate* is an open loop: operations arrive randomly at this rate, regardless of
 	replies. *--clients* is a closed loop: each client has one request in flight.
 
-*--route* owner|first|any
+*--route* owner|first|any|client
 	Send each request to a random owner of the key, to its first owner, or to any
-	node, which forwards it.
+	node, which forwards it. With client, the C library's state machine routes, retries
+	and hedges, as in a real application. There is one such client for each initial node,
+	in that node's region. Use it for partitions. It needs the static scheme.
 
 *--strict*
 	Use strict quorums: no fallback node replaces an owner that is down.
@@ -522,6 +529,7 @@ script can balance static shards with the event *balance*.
 
 *--script* _FILE_, *--every* _TIME_
 	Run a fault script, and give a time series with this interval (100ms). See *SCRIPTS*.
+	Without a script, *--every* adds a table over time, with at most 1,000 intervals.
 
 *--t* _LIST_, *--probes* _COUNT_
 	Probes measure staleness. Each probe writes its own key once, and reads it t ms
@@ -545,6 +553,14 @@ reads: stale, behind, stale-versions at k, hedges, repairs
 	acknowledged before the read began. behind is the number of such writes per stale
 	read, and stale-versions is the share of reads that lack k or more. hedges and
 	repairs are counted per read.
+
+reads: missed-last
+	With *--route* client: the share of reads that lack the last acknowledged write. A write
+	on the other side of a partition keeps a key's reads stale, but counts here only
+	until the key's next write.
+
+interval: succeeded, stale-reads, read-p99, write-p99 at s
+	With *--every*: the results of the interval that starts at second s.
 
 p-consistent at t
 	The share of probes that saw the write.
@@ -578,18 +594,29 @@ An event must begin before the run ends. The events are:
 kill n1 for=2s, start n1    kills or starts a process
 restart n1..n3 for=1s apart=5s
 power n1 for=2s             also loses unsynced data
+replace n1 for=2s           loses the disk, and starts on a new one
+loss n1 share=0.05 for=2s   loses packets to and from a node
 pause n1 for=1s, resume n1  suspends or resumes a process
 slow n1 factor=10 for=2s    slows a node and its disk
 stall n1 for=1s             stalls a disk
 pause n1 for=1s every=5s    repeats until a resume; stall repeats forever
 cut eu, cut n1 | n2 for=2s  partitions from all others, or from n2
 oneway n1 | n2 n3 for=2s    blocks the messages that n1 sends
-heal                        ends all partitions
+heal                        ends all partitions and packet loss
 join n10, leave n2, double  a new node takes the next free number
 copies 2, copies eu=3,us=2  changes the number of replicas
 balance                     by the requests since the last balance
 rate 20k                    changes the request rate
 ```
+
+After *replace*, the table says when the node has all its shards again, and what clients
+saw until then. JSON lists these times as recoveries. The transfer obeys the node's repair
+limits, but disks and links have unlimited bandwidth.
+
+With *loss*, each message is one TCP packet, and later messages wait behind a lost one. It
+is sent again one round trip after its connection's next packet would be due, or after
+200 ms. Each further loss costs a timeout, which starts at 200 ms and doubles. Congestion
+control and false suspicions are not modelled.
 
 Scripts have their own defaults: scheme static, theta 0.99, read-share 0.9, rate 2000,
 seconds 10, latency 0.1+exp:20, disk-us 200 and probes 0. A client is in the zone of the
@@ -621,6 +648,44 @@ siblings
 
 load, options
 	The requests and messages that the node handled; in CSV, the command line's options.
+
+# CONFLICTS
+
+Shoppers arrive at random, at *--rate* per second, and choose one of *--keys* carts by
+*--theta*. Each reads the cart, waits for *--think* ms, and adds a new item or removes one
+that it saw. *--remove-share* of them try to remove, and no item is removed twice. They
+use the clients of *--route* client. The other options mean the same as in *CLUSTER*.
+
+*--strategy* lww,union,set,cas
+	lww uses a last-write-wins bucket. union keeps siblings, and merges them by their union.
+	set uses a replicated set. cas uses compare-and-set, which ignores *--r* and *--w*. It
+	makes up to 100 attempts with backoff, and does not think again. If no owner answers
+	the read, only union goes on to write.
+
+*--partition* _LIST_
+	For so many seconds in the middle of the run, the largest minority of the nodes and
+	their clients are cut off from the others.
+
+*--clock-skew* _LIST_
+	The wall clocks of that minority are so many ms ahead, from the warm-up on.
+
+The final carts are read after the replicas have converged. The rows are those of *OUTPUT*,
+with the strategy as the scheme, and with think_ms, partition_s and clock_skew_ms at the end.
+
+updates, additions, removals, majority, minority: started, lost, refused, unknown
+	The number of updates of that kind or side. lost is the share of the acknowledged ones
+	that the final cart does not descend from, or whose item has vanished without a removal.
+	refused and unknown are shares of all. A refused update wrote nothing.
+
+removals: reappeared
+	The share of acknowledged removals whose item is in the final cart.
+
+updates: retries, mean, p50, p99, p99.9
+	Retries per update, and the latency of acknowledged updates without the think time.
+
+reads: one-version, two-versions, more-versions, siblings, context
+	Shares of the reads that found a cart, and the mean size of their causal context. A set
+	has neither versions nor a context.
 
 # GOSSIP
 

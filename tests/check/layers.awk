@@ -50,7 +50,7 @@ BEGIN {
     subsystems("node/dynamo", "values expressions schema operations transactions .", "dynamo store")
     subsystems("sim/common", "number workload output", "")
     subsystems("sim/study", "scheme question placement forecast reproduce", "")
-    subsystems("sim/cluster", "swarm world experiment", "")
+    subsystems("sim/cluster", "swarm world experiment conflicts", "")
     subsystems("sim/scenario", "story explore", "")
     subsystems("sim/faults", "frontend redis native dynamo check campaign", "")
     subsystems("client", ". lib/machine lib cli cli/data cli/security cli/cluster cli/transfer cli/backup cli/observe", "")

@@ -250,7 +250,7 @@ static uint32_t behind(struct fresh *fresh, const struct clock *context, uint64_
 
     token_encode(read.bucket, read.name, context, &token);
     read.token = buffer_slice(&token);
-    found = fresh_behind(fresh, &read);
+    found = fresh_behind(fresh, &read, &(bool){false});
     buffer_done(&token);
     return found;
 }

@@ -7,6 +7,7 @@
 #include "node/data/planner/step.h"
 #include "node/data/region.h"
 #include "node/data/repair.h"
+#include "sim/cluster/experiment/recovery.h"
 #include "sim/cluster/experiment/regions.h"
 #include "sim/cluster/world/host.h"
 #include "sim/cluster/world/net.h"
@@ -90,12 +91,10 @@ static uint32_t record_follow(struct play *play)
 
 void acts_found(struct play *play)
 {
-    uint32_t founders = play->setup->script ? play->setup->founders : play->trial->nodes;
-
     check(sim_init(play->sim, play->trial->setup.shards, play->trial->setup.replicas) == 0);
-    for (uint32_t i = founders; i < play->trial->nodes; i++)
+    for (uint32_t i = play->founders; i < play->trial->nodes; i++)
         check(host_start(play->sim, i) == 0);
-    for (int i = 0; i < FOUND_ROUNDS_MAX && record_follow(play) < founders; i++)
+    for (int i = 0; i < FOUND_ROUNDS_MAX && record_follow(play) < play->founders; i++)
         sim_run(play->sim, sim_now_us(play->sim) + FOUND_US);
 }
 
@@ -210,6 +209,10 @@ static void node_begin(struct play *play, const struct act *act, uint32_t node)
         host_stop(play->sim, node, HOST_KILLED);
     else if (act->kind == ACT_POWER)
         host_stop(play->sim, node, HOST_POWER_OFF);
+    else if (act->kind == ACT_REPLACE)
+        recovery_begin(play, node);
+    else if (act->kind == ACT_LOSS)
+        net_lose_packets(play->sim, node, act->share);
     else if (act->kind == ACT_START)
         (void)host_start(play->sim, node);
     else if (act->kind == ACT_PAUSE)
@@ -224,8 +227,10 @@ static void node_begin(struct play *play, const struct act *act, uint32_t node)
 
 static void node_end(struct play *play, const struct act *act, uint32_t node)
 {
-    if (act->kind == ACT_KILL || act->kind == ACT_POWER)
+    if (act->kind == ACT_KILL || act->kind == ACT_POWER || act->kind == ACT_REPLACE)
         (void)host_start(play->sim, node);
+    else if (act->kind == ACT_LOSS)
+        net_lose_packets(play->sim, node, 0);
     else if (act->kind == ACT_PAUSE)
         host_resume(play->sim, node);
     else if (act->kind == ACT_SLOW)
@@ -302,7 +307,7 @@ static void act_schedule(struct play *play, unsigned which)
         if (!once && !node_set_has(&act->nodes, node))
             continue;
         sim_call(play->sim, at_us, act_begins, play, call_number(which, node));
-        if (act->for_us)
+        if (act->for_us || act->kind == ACT_REPLACE)
             sim_call(play->sim, at_us + act->for_us, act_ends, play, call_number(which, node));
         at_us += act->apart_us;
     }
@@ -391,7 +396,7 @@ void acts_message(struct play *play, uint32_t from, uint32_t to, const struct me
 {
     struct series *series = play->setup->series;
 
-    if (!series || !play->measuring)
+    if (!play->setup->script || !play->measuring)
         return;
     if (message->kind == MESSAGE_SYNCED || message->kind == MESSAGE_FILLED)
         page_count(play, from, message);

@@ -4,7 +4,7 @@
 //
 // What has failed is tried again by the rules of the client library (retry.h): at
 // another owner, after a pause, if it can do no harm. A node that cannot be connected to is left
-// out for half a second.
+// out for half a second. With ROUTE_CLIENT, the library itself routes and retries.
 #include "sim/cluster/experiment/acts.h"
 
 #include "base/check.h"
@@ -138,6 +138,43 @@ static void request_fill(const struct play *play, const struct ask *ask, struct 
 }
 
 static void ask_timed_out(void *data, uint64_t ticket);
+static void ask_end(struct play *play, struct ask *ask, const struct reply *reply);
+
+static void coordinator_count(struct play *play, const struct ask *ask)
+{
+    if (row_has(owners_of_key(play, ask->key), play->owners.replicas, (uint16_t)ask->node))
+        play->work[ask->node].coordinated += 1;
+}
+
+struct library_call {
+    struct play *play;
+    uint32_t slot;
+};
+
+static void library_returned(void *data, const struct quorate_result *result)
+{
+    struct library_call *call = data;
+    struct ask *ask = &call->play->asks[call->slot];
+    struct reply reply = {.err = result->err,
+                          .kv = {.version_count = (uint32_t)result->value_count,
+                                 .token = slice_of(result->context.data, result->context.size),
+                                 .dot = {result->dot.actor, result->dot.counter}}};
+
+    ask->node = clients_node_of(call->play->clients, result);
+    coordinator_count(call->play, ask);
+    ask_end(call->play, ask, &reply);
+    free(call);
+}
+
+static void library_send(struct play *play, uint32_t slot, const struct request *request)
+{
+    struct library_call *call = memory_new(sizeof *call);
+
+    *call = (struct library_call){play, slot};
+    play->asks[slot].node = NOWHERE;
+    clients_call(play->clients, (uint32_t)rng_below(&play->route_rng, play->founders), request,
+                 NULL, quorate_done(library_returned, call));
+}
 
 static void ask_send(struct play *play, uint32_t slot)
 {
@@ -154,15 +191,18 @@ static void ask_send(struct play *play, uint32_t slot)
         sim_ask(play->sim, ask->node, ticket_of(play, slot), &request);
         return;
     }
-    ask->node = target_of(play, ask);
-    ask->attempts += 1;
     if (play->requests)
         play->requests[workload_key_hash(play->trial->workload, play->key_seed, ask->key) %
                        SHARDS_MAX] += 1;
     request_fill(play, ask, &request);
     request.key = workload_key_name(play->trial->workload, ask->key, number);
-    if (row_has(owners_of_key(play, ask->key), play->owners.replicas, (uint16_t)ask->node))
-        play->work[ask->node].coordinated += 1;
+    if (play->clients && ask->kind != ASK_FILL) {
+        library_send(play, slot, &request);
+        return;
+    }
+    ask->node = target_of(play, ask);
+    ask->attempts += 1;
+    coordinator_count(play, ask);
     if (ask->kind == ASK_LOAD)
         sim_call(play->sim, ask->began_us + play->setup->timeout_ms * UINT64_C(1000), ask_timed_out,
                  play, ticket_of(play, slot));
@@ -256,7 +296,7 @@ void ask_replied(void *data, uint64_t ticket, const struct reply *reply)
 void ask_refused(void *data, uint64_t ticket)
 {
     struct play *play = data;
-    struct ask *ask = ask_of(play, ticket);
+    struct ask *ask = ticket & SIM_TICKET_LOCAL ? NULL : ask_of(play, ticket);
     struct failure failure = {.err = ERR_CONNECT};
 
     if (!ask || ask->node == NOWHERE)
@@ -271,6 +311,7 @@ void asks_closed(void *data, uint32_t node)
     struct play *play = data;
     uint32_t room = play->ask_room; // new ones go to others
 
+    clients_crashed(play->clients, node);
     play->avoid_until_us[node] = sim_now_us(play->sim) + AVOID_US;
     for (uint32_t slot = 0; slot < room; slot++) {
         struct ask *ask = &play->asks[slot];

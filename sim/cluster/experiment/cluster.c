@@ -21,6 +21,10 @@ static bool refuses_scheme(struct grid *grid, const struct cluster_options *opti
         return option_refuse(options->shared.every_scheme ? &grid->left_out : why,
                              "%s does not place replicas by region: give --scheme static%s",
                              kind->name, options->shared.every_scheme ? "\n" : "");
+    if (options->setup.route == ROUTE_CLIENT && strcmp(kind->name, "static") != 0)
+        return option_refuse(options->shared.every_scheme ? &grid->left_out : why,
+                             "--route client does not support %s: give --scheme static%s",
+                             kind->name, options->shared.every_scheme ? "\n" : "");
     if (kind->uses & SCHEME_BY_KEY)
         return option_refuse(
             why, "a node always hashes its keys: compare %s with quorate-sim placement ranges",
@@ -77,11 +81,36 @@ static const char *omissions_of(const struct cluster_setup *setup, struct arena 
     bool has_link = delay_mean(setup->client_leg) > 0;
 
     if (setup->disk_us && has_link)
-        return NULL;
+        return "";
     return arena_text(arena, "The latencies leave out %s%s%s.",
                       setup->disk_us ? "" : "the time of a disk sync (--disk-us)",
                       setup->disk_us || has_link ? "" : " and ",
                       has_link ? "" : "the network between client and node (--client-leg)");
+}
+
+const char *cluster_caveats(const struct cluster_setup *setup, struct arena *arena)
+{
+    static const char *const models[] = {
+        [ROUTE_OWNER] =
+            "With --route owner, clients ask a random owner on either side of a partition.",
+        [ROUTE_FIRST] =
+            "With --route first, clients ask the first owner on either side of a partition.",
+        [ROUTE_ANY] = "With --route any, clients ask a random node on either side of a partition.",
+        [ROUTE_CLIENT] =
+            "With --route client, clients run the C library and reach both sides of a partition."};
+    bool is_cut = script_has(setup->script, ACT_CUT) || script_has(setup->script, ACT_ONEWAY);
+
+    for (unsigned i = 0; i < setup->event_count; i++)
+        is_cut |= setup->events[i].kind == CLUSTER_PARTITION;
+    return arena_text(
+        arena, "%s\n%s\n%s\n%s", omissions_of(setup, arena), is_cut ? models[setup->route] : "",
+        is_cut && setup->route != ROUTE_CLIENT
+            ? "Real clients prefer the side with most owners; --route client simulates them."
+            : "",
+        script_has(setup->script, ACT_LOSS)
+            ? "A lost packet delays its connection, as in TCP. False suspicions are not modelled; "
+              "quorate-sim gossip measures those."
+            : "");
 }
 
 // The experiment of one load and service time.
@@ -99,7 +128,7 @@ static void experiment_fill(struct grid *grid, const struct cluster_options *opt
     setup->legs = out->trial.staleness->legs;
     setup->client_leg = &options->client_leg;
     out->trial.cluster = setup;
-    out->caveat = omissions_of(setup, &grid->texts);
+    out->caveat = cluster_caveats(setup, &grid->texts);
     grid_add_mean(grid, out, options->client_leg_text, &options->client_leg);
     if (setup->level != CLUSTER_QUORUM) {
         out->labels[LABEL_R] = "local";
@@ -145,7 +174,7 @@ static int experiments_multiply(struct grid *grid, const struct cluster_options 
     return err;
 }
 
-static int cluster_grid_make(struct grid *grid, const struct options *shared, struct buffer *why)
+int cluster_grid_make(struct grid *grid, const struct options *shared, struct buffer *why)
 {
     const struct cluster_options *options = (const struct cluster_options *)shared;
     size_t loads = options->rate.count ? options->rate.count : options->clients.count;

@@ -5,7 +5,7 @@
 #define SIM_CLUSTER_EXPERIMENT_CLUSTER_H
 
 #include "sim/cluster/experiment/setup.h"
-#include "sim/study/question/question.h"
+#include "sim/study/placement/grid.h"
 
 int cluster_main(int argc, char **argv);
 
@@ -24,7 +24,14 @@ int cluster_main(int argc, char **argv);
 // - each kind of traffic, and "all": "messages/operation", "bytes/operation" (bytes).
 // - "answered" at s (curve, with events only): the share of what ended in the twentieth of the time
 //   that begins then.
+// - "interval" at s (curves, with --every): "succeeded", "read-p99", "write-p99", "stale-reads".
 extern const struct question question_cluster;
+
+// Its options are the first member of a struct cluster_options.
+grid_maker cluster_grid_make;
+
+// What the model assumes or leaves out, as sentences for answer_note.
+const char *cluster_caveats(const struct cluster_setup *setup, struct arena *arena);
 
 // Runs a script on one thread, and writes what --format json prints into the empty buffer.
 // If the script is invalid, returns false and gives the reason instead.

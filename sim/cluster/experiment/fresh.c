@@ -49,19 +49,25 @@ void fresh_written(struct fresh *fresh, uint64_t key, struct dot dot, uint64_t n
         past->count += 1;
 }
 
-uint32_t fresh_behind(struct fresh *fresh, const struct fresh_read *read)
+uint32_t fresh_behind(struct fresh *fresh, const struct fresh_read *read, bool *out_lacks_last)
 {
     const struct past *past = read->key < fresh->count ? fresh->keys[read->key] : NULL;
     struct clock context;
     uint32_t behind = 0;
 
+    *out_lacks_last = false;
     if (!past)
         return 0;
     arena_reset(&fresh->scratch);
     context = clock_in(&fresh->scratch);
     check(token_decode(read->token, read->bucket, read->name, &context) == 0);
-    for (uint32_t i = 0; i < past->count; i++)
-        behind += past->writes[i].acked_us <= read->began_us &&
-                  !clock_contains(&context, past->writes[i].dot);
+    for (uint32_t i = 0; i < past->count; i++) {
+        const struct past_write *write = &past->writes[(past->next + i) % past->count];
+
+        if (write->acked_us > read->began_us)
+            break;
+        *out_lacks_last = !clock_contains(&context, write->dot);
+        behind += *out_lacks_last;
+    }
     return behind;
 }

@@ -25,7 +25,8 @@ void fresh_done(struct fresh *fresh);
 // The writer of a key was told now that the write with this dot is done.
 void fresh_written(struct fresh *fresh, uint64_t key, struct dot dot, uint64_t now_us);
 
-// How many writes an answer lacks that were acknowledged at `began_us` or before.
+// How many writes an answer lacks that were acknowledged at `began_us` or before, and whether
+// the last of them is one.
 struct fresh_read {
     struct slice bucket;
     struct slice name;
@@ -33,6 +34,6 @@ struct fresh_read {
     uint64_t began_us;
     struct slice token;
 };
-uint32_t fresh_behind(struct fresh *fresh, const struct fresh_read *read);
+uint32_t fresh_behind(struct fresh *fresh, const struct fresh_read *read, bool *out_lacks_last);
 
 #endif

@@ -23,21 +23,25 @@ void gain_message(void *data, uint32_t from, uint32_t to, const struct message *
         play->work[to].replicated += 1;
 }
 
-static uint32_t behind_of(struct play *play, const struct ask *ask, const struct reply *reply)
+static uint32_t behind_of(struct play *play, const struct ask *ask, const struct reply *reply,
+                          bool *out_lacks_last)
 {
     uint8_t number[WORKLOAD_NUMBER_SIZE];
     struct slice name = workload_key_name(play->trial->workload, ask->key, number);
 
-    return fresh_behind(&play->fresh, &(struct fresh_read){.bucket = slice_of_text("sim"),
-                                                           .name = name,
-                                                           .key = judged_key(ask->key),
-                                                           .began_us = ask->began_us,
-                                                           .token = reply->kv.token});
+    return fresh_behind(&play->fresh,
+                        &(struct fresh_read){.bucket = slice_of_text("sim"),
+                                             .name = name,
+                                             .key = judged_key(ask->key),
+                                             .began_us = ask->began_us,
+                                             .token = reply->kv.token},
+                        out_lacks_last);
 }
 
 static void judge_read(struct play *play, const struct ask *ask, const struct reply *reply)
 {
-    uint32_t behind = behind_of(play, ask, reply);
+    bool lacks_last;
+    uint32_t behind = behind_of(play, ask, reply, &lacks_last);
 
     if (ask->kind == ASK_PROBE_READ) {
         play->probe_reads[ask->user % play->setup->times.count] += 1;
@@ -52,6 +56,7 @@ static void judge_read(struct play *play, const struct ask *ask, const struct re
                    SERIES_siblings) += 1;
     play->stale[0] += 1;
     play->behind += behind;
+    play->missed_last += lacks_last;
     for (uint32_t k = 1; k <= STALE_VERSIONS_MAX; k++)
         play->stale[k] += behind >= k;
 }

@@ -5,9 +5,11 @@
 #include "node/data/region.h"
 #include "sim/cluster/experiment/cluster.h"
 #include "sim/cluster/experiment/script.h"
+#include "sim/cluster/experiment/series.h"
 #include "sim/cluster/world/phrase.h"
 #include "sim/common/number/number.h"
 #include "sim/study/placement/choice.h"
+#include "sim/study/placement/effect.h"
 
 #include <stdio.h>
 
@@ -79,7 +81,7 @@ static int read_copies(const struct option_row *row, void *at, const char *text,
 
 #define AT(field) OPTION_AT(struct cluster_options, field)
 
-static const char *const routes[] = {"owner", "first", "any", NULL};
+static const char *const routes[] = {"owner", "first", "any", "client", NULL};
 static const char *const levels[] = {"quorum", "local", "each", NULL};
 
 static const struct option_row rows[] = {
@@ -140,7 +142,8 @@ static const struct option_row rows[] = {
     {"timeout", "MS", "Request timeout", take_whole, AT(setup.timeout_ms), "2000", 1, 60000,
      .repeat = OPTION_LAST},
     {"route", "WHERE",
-     "Send requests to a random owner (owner), the first owner (first) or any node (any)",
+     "Send requests to a random owner (owner), the first owner (first), any node (any), or as the "
+     "C library does (client)",
      option_word, AT(setup.route), "owner", .words = routes, .repeat = OPTION_LAST},
     {"strict", NULL, "Use strict quorums: fallback nodes do not count", option_on,
      AT(setup.strict)},
@@ -179,7 +182,8 @@ static const struct option_row rows[] = {
     {.text = "Time series:"},
     {"script", "FILE", "Run a fault script and output a time series", option_text, AT(script_path),
      .later = true, .repeat = OPTION_WARN},
-    {"every", "TIME", "Interval between rows of the series, such as 100ms or 1s", option_ms,
+    {"every", "TIME",
+     "Interval between rows of the series; without --script, it adds a table over time", option_ms,
      AT(every_ms), "100ms", 1, 1e9, .later = true, .repeat = OPTION_LAST},
     {.text = "Run:"},
     {"repetitions", "COUNT", "Repetitions of each experiment, with different seeds", take_whole,
@@ -225,14 +229,14 @@ static int finish(struct cluster_options *options, struct buffer *why)
     return 0;
 }
 
-static void begin(struct cluster_options *options)
+void cluster_options_begin(struct cluster_options *options, const struct question *question)
 {
     *options = (struct cluster_options){0};
     sim_options_default(&options->shared);
     option_defaults(rows, options);
-    options->shared.asked[0] = &question_cluster;
+    options->shared.asked[0] = question;
     options->shared.asked_count = 1;
-    buffer_add_format(&options->shared.command, PROGRAM);
+    buffer_add_format(&options->shared.command, "quorate-sim %s", question->name);
 }
 
 // Returns the marks of the options that were given.
@@ -246,6 +250,15 @@ static unsigned read_line(struct cluster_options *options, int argc, char **argv
                 "model and faults. Reports latency, throughput, staleness, load per node and "
                 "traffic. A LIST is comma-separated numbers, such as 5,10k,1M,1e6.\vEach "
                 "combination of the given values is one experiment. " HELP_DELAY
+                "\n\nA script has options without their dashes, and lines such as 'at 2s kill n1 "
+                "for=1s'. "
+                "See SCRIPTS in quorate-sim(1) for zones, regions and variants. The events are:\n"
+                "  kill, start, restart, power   a process or machine stops or starts\n"
+                "  pause, resume, slow, stall    a process or disk is late\n"
+                "  replace                       a node loses its disk, and gets a new one\n"
+                "  cut, oneway, loss, heal       partitions and packet loss\n"
+                "  join, leave, double, copies   the nodes, shards or replicas change\n"
+                "  balance, rate                 shards move by load, or the load changes"
                 "\n\nExit status: 0 success; 2 usage error; 8 a file could not be written.",
         .examples = "quorate-sim cluster -s static -n 5 --rate 2k -r 1,2,3   # compare quorums\n"
                     "quorate-sim cluster -s static -n 5 --rate 2k --kill 3@0.5",
@@ -280,7 +293,7 @@ static void seconds_cover_faults(struct cluster_setup *setup)
     setup->seconds = seconds;
 }
 
-static int end(struct cluster_options *options, struct buffer *why)
+int cluster_options_end(struct cluster_options *options, struct buffer *why)
 {
     int err;
 
@@ -290,14 +303,27 @@ static int end(struct cluster_options *options, struct buffer *why)
     return err;
 }
 
+static int every_apply(struct cluster_options *options, struct buffer *why)
+{
+    if (options->script_path || !options_given(&options->shared, "every"))
+        return 0;
+    options->setup.every_us = options->every_ms * 1000;
+    if (series_intervals(options->setup.seconds, options->setup.every_us) > CLUSTER_INTERVALS_MAX)
+        return option_refuse(why, "--every: more than %d intervals: use longer ones, or --script",
+                             CLUSTER_INTERVALS_MAX);
+    return 0;
+}
+
 void cluster_options_read(struct cluster_options *options, int argc, char **argv)
 {
     struct buffer why = {0};
 
-    begin(options);
+    cluster_options_begin(options, &question_cluster);
     if (!(read_line(options, argc, argv) & GIVEN_SECONDS) && !options->script_path)
         seconds_cover_faults(&options->setup);
-    if (end(options, &why))
+    if (options->setup.route == ROUTE_CLIENT && !options_given(&options->shared, "scheme"))
+        options->shared.scheme_count = 1; // static is the first of the defaults
+    if (every_apply(options, &why) || cluster_options_end(options, &why))
         option_fail(PROGRAM, &why);
 }
 
@@ -311,7 +337,7 @@ static const struct {
                        {"seconds", "10"},         {"repetitions", "1"}, {"probes", "0"},
                        {"latency", "0.1+exp:20"}, {"disk-us", "200"}};
 
-static const struct option_row *row_find(const char *name)
+const struct option_row *cluster_option(const char *name)
 {
     for (const struct option_row *row = rows; row->text; row++) {
         if (row->name &&
@@ -324,7 +350,7 @@ static const struct option_row *row_find(const char *name)
 static int set(struct cluster_options *options, const char *name, const char *value,
                struct buffer *why)
 {
-    const struct option_row *row = row_find(name);
+    const struct option_row *row = cluster_option(name);
 
     if (strcmp(name, "sloppy") == 0 && !value) {
         options->setup.strict = false;
@@ -387,7 +413,7 @@ int cluster_options_vary(struct cluster_options *options, const struct script_li
 {
     const struct script *script = line->script;
 
-    begin(options);
+    cluster_options_begin(options, &question_cluster);
     for (size_t i = 0; i < sizeof script_defaults / sizeof *script_defaults; i++)
         check(set(options, script_defaults[i].name, script_defaults[i].value, why) == 0);
     for (unsigned i = 0; i < script->setting_count; i++) {
@@ -403,7 +429,7 @@ int cluster_options_vary(struct cluster_options *options, const struct script_li
         options->rate = (struct list){.values = {SCRIPT_RATE}, .count = 1};
     if (variant && set_load(options, line, variant, why))
         return ERR_INVALID;
-    return end(options, why);
+    return cluster_options_end(options, why);
 }
 
 void cluster_options_done(struct cluster_options *options)

@@ -34,6 +34,12 @@ int cluster_options_vary(struct cluster_options *options, const struct script_li
                          const char *variant, struct buffer *why); // "strict r=1"; NULL: none
 void cluster_options_done(struct cluster_options *options);
 
+// For a command that shares some of these options. It sets the defaults, reads its command line
+// with rows that it has found by name, and then checks the result.
+void cluster_options_begin(struct cluster_options *options, const struct question *question);
+const struct option_row *cluster_option(const char *name); // NULL: there is none
+int cluster_options_end(struct cluster_options *options, struct buffer *why);
+
 // "2@0.5" or "1,3@0.5..2.5": nodes from 1, seconds after the measuring began. ERR_INVALID when it
 // means nothing; `why` then says what is allowed (a sentence without a full stop).
 int cluster_event_read(const char *text, struct cluster_event *out, struct buffer *why);

@@ -45,6 +45,13 @@ static void configure_node(void *data, struct node_settings *settings)
     settings->steps_aside = settings->holds_writes = play->setup->steps_aside;
 }
 
+static void client_replied(void *data, uint64_t ticket, const struct reply *reply)
+{
+    const struct play *play = data;
+
+    clients_replied(play->clients, ticket, reply);
+}
+
 static void settings_make(struct play *play, struct sim_settings *out)
 {
     const struct cluster_setup *setup = play->setup;
@@ -55,6 +62,7 @@ static void settings_make(struct play *play, struct sim_settings *out)
     out->data = play;
     out->calls = (struct sim_calls){.reply = ask_replied,
                                     .refused = ask_refused,
+                                    .local_reply = client_replied,
                                     .closed = asks_closed,
                                     .message = gain_message,
                                     .configure_node = configure_node};
@@ -87,11 +95,13 @@ static void found(struct play *play)
     check(sim_found(play->sim, &plan) == 0);
 }
 
-static void play_init(struct play *play, const struct trial *trial, uint64_t seed)
+struct play *play_new(const struct trial *trial, uint64_t seed)
 {
+    struct play *play = memory_new(sizeof *play);
     struct sim_settings settings;
 
     *play = (struct play){.trial = trial, .setup = trial->cluster, .seed = seed, .key_seed = seed};
+    play->founders = play->setup->script ? play->setup->founders : trial->nodes;
     owners_init(&play->owners, trial, seed);
     workload_draw_init(&play->draw, rng_mix(seed ^ SALT_DRAW));
     rng_init(&play->route_rng, rng_mix(seed ^ SALT_ROUTE));
@@ -104,13 +114,18 @@ static void play_init(struct play *play, const struct trial *trial, uint64_t see
         acts_found(play);
     else
         found(play);
+    if (play->setup->route == ROUTE_CLIENT)
+        play->clients = clients_new(play->sim, play->founders, rng_u64(&play->route_rng));
+    return play;
 }
 
-static void play_done(struct play *play)
+void play_free(struct play *play)
 {
     // The world tells of what it stops; nobody is there to ask again.
     play->asking = false;
     play->measuring = false;
+    clients_free(play->clients);
+    play->clients = NULL;
     sim_free(play->sim);
     asks_done(play);
     fresh_done(&play->fresh);
@@ -122,7 +137,7 @@ static void play_done(struct play *play)
     free(play);
 }
 
-static void pass(struct play *play, double seconds)
+void play_pass(struct play *play, double seconds)
 {
     sim_run(play->sim, sim_now_us(play->sim) + (uint64_t)(seconds * SECOND_US + 0.5));
 }
@@ -134,7 +149,7 @@ static void measure(struct play *play)
     harm_begin(play);
     acts_begin(play);
     probes_begin(play);
-    pass(play, play->setup->seconds);
+    play_pass(play, play->setup->seconds);
     play->asking = false;
     gains_end(play);
 }
@@ -151,21 +166,29 @@ static void drain(struct play *play)
 
 static void ask_cluster(const struct trial *trial, uint64_t seed, struct findings *out)
 {
-    struct play *play = memory_new(sizeof *play);
+    struct play *play = play_new(trial, seed);
+    struct cluster_setup setup = *play->setup;
+    struct series series = {0};
 
-    play_init(play, trial, seed);
+    if (setup.every_us) {
+        series_init(&series, trial->nodes,
+                    (uint32_t)series_intervals(setup.seconds, setup.every_us), setup.every_us);
+        setup.series = &series;
+        play->setup = &setup;
+    }
     if (!play->setup->empty)
         users_fill(play);
     users_begin(play);
-    pass(play, play->setup->warm);
+    play_pass(play, play->setup->warm);
     asks_status(play);
     measure(play);
     drain(play);
     asks_status(play);
-    gains_find(play, out);
     if (play->setup->series)
         series_close(play->setup->series);
-    play_done(play);
+    gains_find(play, out);
+    play_free(play);
+    series_done(&series);
 }
 
 const struct question question_cluster = {.name = "cluster",

@@ -11,6 +11,7 @@
 #ifndef SIM_CLUSTER_EXPERIMENT_PLAY_H
 #define SIM_CLUSTER_EXPERIMENT_PLAY_H
 
+#include "sim/cluster/experiment/clients.h"
 #include "sim/cluster/experiment/fresh.h"
 #include "sim/cluster/experiment/owners.h"
 #include "sim/cluster/experiment/setup.h"
@@ -70,6 +71,8 @@ struct play {
     uint64_t seed;
     uint64_t key_seed; // of the hash of keys
     struct sim *sim;
+    struct clients *clients; // with ROUTE_CLIENT
+    uint32_t founders;
     struct owners owners;
     struct topology *record; // of a script: the newest there is
     const char **zone_names;
@@ -106,6 +109,7 @@ struct play {
     uint64_t played;                        // all operations of all phases
     uint64_t stale[STALE_VERSIONS_MAX + 1]; // behind by at least so many versions; [0]: judged
     uint64_t behind;                        // versions, over all stale reads
+    uint64_t missed_last;                   // reads that lack the last acknowledged write
     uint64_t probe_reads[CLUSTER_TIMES_MAX];
     uint64_t probe_fresh[CLUSTER_TIMES_MAX];
     struct node_work work[SIM_NODES_MAX];
@@ -113,6 +117,13 @@ struct play {
     struct sim_traffic traffic[SIM_TRAFFIC_KINDS];
     struct slot_counts slots[CLUSTER_SLOTS];
 };
+
+// play.c
+
+// Starts the trial's cluster, without data or load.
+struct play *play_new(const struct trial *trial, uint64_t seed);
+void play_free(struct play *play);
+void play_pass(struct play *play, double seconds);
 
 // asks.c
 

@@ -24,6 +24,15 @@ void script_done(struct script *script)
     arena_done(&script->texts);
 }
 
+bool script_has(const struct script *script, enum act_kind kind)
+{
+    for (unsigned i = 0; script && i < script->act_count; i++) {
+        if (script->acts[i].kind == kind)
+            return true;
+    }
+    return false;
+}
+
 // ---- words --------------------------------------------------------------------------------------
 
 int script_read_time(const char *word, uint64_t *out_us, struct buffer *why)

@@ -35,7 +35,9 @@ static inline bool node_set_has(const struct node_set *set, uint32_t node)
 
 enum act_kind {
     ACT_KILL,
-    ACT_POWER, // the machine has no power: what its disk had not synced is lost
+    ACT_POWER,   // the machine has no power: what its disk had not synced is lost
+    ACT_REPLACE, // the node loses its disk, and starts on an empty one
+    ACT_LOSS,    // of packets
     ACT_START,
     ACT_PAUSE,
     ACT_RESUME,
@@ -56,6 +58,7 @@ struct act {
     uint64_t apart_us; // the second node's turn comes so much later than the first one's
     uint64_t every_us; // the period of a pause or stall that repeats until the run ends; 0: none
     uint32_t factor;   // slow
+    double share;      // loss
     double rate;
     struct node_set nodes;
     struct node_set others; // cut, oneway; empty: all that are not in `nodes`
@@ -101,6 +104,9 @@ int script_read(const char *path, struct script *out, struct buffer *why);
 // The same for a script that has only its path and its source, which ends with a line feed.
 int script_parse(struct script *out, struct buffer *why);
 void script_done(struct script *script);
+
+// Whether it has such an event. The script may be NULL.
+bool script_has(const struct script *script, enum act_kind kind);
 
 // "rolling.txt:7: ": before what is wrong there.
 void script_name_line(const struct script *script, uint32_t line, struct buffer *out);

@@ -19,7 +19,8 @@ enum {
     TAKES_SIDES = 8,  // nodes | nodes
     NEEDS_SIDES = 16, // both of them
     NEEDS_FOR = 32,
-    TAKES_EVERY = 64
+    TAKES_EVERY = 64,
+    TAKES_SHARE = 128
 };
 
 static const struct act_word {
@@ -32,6 +33,8 @@ static const struct act_word {
     {"restart", ACT_KILL, TAKES_FOR | TAKES_APART, "1s", "restart n1..n3 for=1s apart=5s"},
     {"kill", ACT_KILL, TAKES_FOR | TAKES_APART, NULL, "kill n1"},
     {"power", ACT_POWER, TAKES_FOR | TAKES_APART, NULL, "power n1 n2 for=2s"},
+    {"replace", ACT_REPLACE, TAKES_FOR | TAKES_APART, "1s", "replace n1 for=5s"},
+    {"loss", ACT_LOSS, TAKES_FOR | TAKES_APART | TAKES_SHARE, NULL, "loss n1 share=0.05 for=2s"},
     {"start", ACT_START, TAKES_APART, NULL, "start n1"},
     {"pause", ACT_PAUSE, TAKES_EVERY | TAKES_FOR | TAKES_APART, NULL, "pause n1 for=500ms"},
     {"resume", ACT_RESUME, 0, NULL, "resume n1"},
@@ -107,6 +110,17 @@ static int read_factor(const struct act_word *like, struct phrase *words, struct
     if (!number_read(slice_of_text(word), &factor) || factor < 1 || factor > FACTOR_MAX)
         return option_refuse(why, "factor=%s: give a number from 1 to %d", word, FACTOR_MAX);
     out->factor = (uint32_t)factor;
+    return 0;
+}
+
+static int read_share(const struct act_word *like, struct phrase *words, struct act *out,
+                      struct buffer *why)
+{
+    const char *word = like->takes & TAKES_SHARE ? phrase_value(words, "share", "") : "0";
+
+    if (!number_read(slice_of_text(word), &out->share) || out->share < 0 || out->share > 0.5)
+        return option_refuse(why, "share=%s: give a fraction from 0 to 0.5; example: %s", word,
+                             like->like);
     return 0;
 }
 
@@ -224,7 +238,8 @@ int script_read_act(struct script *script, struct phrase *words, struct act *out
     if (!like)
         return read_other(script, words, out, why);
     out->kind = like->kind;
-    if (read_times(like, words, out, why) || read_factor(like, words, out, why))
+    if (read_times(like, words, out, why) || read_factor(like, words, out, why) ||
+        read_share(like, words, out, why))
         return ERR_INVALID;
     return read_sides(script, like, words, out, why);
 }

@@ -40,6 +40,7 @@ void series_done(struct series *series)
     arena_done(&series->scratch);
     arena_done(&series->texts);
     free(series->notes);
+    free(series->recoveries);
     free(series->rows);
 }
 

@@ -49,6 +49,14 @@ struct series_note {
     const char *text;
 };
 
+// A node that has lost its disk. The times count from the start of the series.
+struct recovery {
+    uint32_t node;
+    uint64_t lost_us;
+    uint64_t started_us;  // when its replacement started; 0: not yet
+    uint64_t complete_us; // when that had all its shards; 0: not yet
+};
+
 struct cell;
 
 struct series {
@@ -63,7 +71,15 @@ struct series {
     struct arena texts;
     struct series_note *notes;
     uint32_t note_count;
+    struct recovery *recoveries;
+    uint32_t recovery_count;
 };
+
+// The last interval may be shorter than the others.
+static inline uint64_t series_intervals(double seconds, uint64_t every_us)
+{
+    return ((uint64_t)(seconds * 1e6 + 0.5) + every_us - 1) / every_us;
+}
 
 void series_init(struct series *series, uint32_t nodes, uint32_t intervals, uint64_t every_us);
 void series_done(struct series *series);

@@ -11,16 +11,18 @@ enum {
     CLUSTER_EVENTS_MAX = 32,
     CLUSTER_EVENT_NODES_MAX = 64,
     CLUSTER_TIMES_MAX = 64,
-    CLUSTER_SLOTS = 20, // of the curve over time, with events
+    CLUSTER_SLOTS = 20,           // of the curve over time, with events
+    CLUSTER_INTERVALS_MAX = 1000, // of --every without a script
     CLUSTER_KEYS_MAX = 2 * 1000 * 1000,
     CLUSTER_OPERATIONS_MAX = 50 * 1000 * 1000 // of a repetition
 };
 
 // Whom a client sends its request to.
 enum cluster_route {
-    ROUTE_OWNER, // one of the key's owners at random, as a client does that knows the topology
+    ROUTE_OWNER, // one of the key's owners at random
     ROUTE_FIRST, // the first of them
-    ROUTE_ANY    // any node, which forwards to an owner
+    ROUTE_ANY,   // any node, which forwards to an owner
+    ROUTE_CLIENT // the C library decides
 };
 
 // What replaces the levels r and w.
@@ -73,8 +75,9 @@ struct cluster_setup {
     } times; // t, ms
     struct cluster_event events[CLUSTER_EVENTS_MAX];
     unsigned event_count;
-    double drift_ms;  // so often another key becomes the most popular; 0: never
-    bool steps_aside; // the nodes' setting step-aside
+    double drift_ms;   // so often another key becomes the most popular; 0: never
+    bool steps_aside;  // the nodes' setting step-aside
+    uint64_t every_us; // without a script, the interval of a time series; 0: there is none
     // Of a script; NULL: there is none
     const struct script *script;
     struct series *series; // what is found, by time; a repetition has its own

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/diagnostic.h"
 #include "base/err.h"
+#include "sim/cluster/experiment/cluster.h"
 #include "sim/cluster/experiment/regions.h"
 #include "sim/study/placement/placement.h"
 #include "sim/study/placement/run.h"
@@ -14,15 +15,6 @@
 #define PROGRAM "quorate-sim cluster"
 
 // ---- what is to be played -----------------------------------------------------------------------
-
-static bool changes_rate(const struct script *script)
-{
-    for (unsigned i = 0; i < script->act_count; i++) {
-        if (script->acts[i].kind == ACT_RATE)
-            return true;
-    }
-    return false;
-}
 
 // One experiment, by nodes that know shards.
 static int check_grid(const struct script *script, const struct variant *variant,
@@ -37,7 +29,7 @@ static int check_grid(const struct script *script, const struct variant *variant
     if (strcmp(experiment->trial.kind->name, "static") != 0)
         return option_refuse(why, "%s: scheme %s: scripts support only the static scheme",
                              script->path, experiment->trial.kind->name);
-    if (!(experiment->trial.cluster->rate > 0) && changes_rate(script))
+    if (!(experiment->trial.cluster->rate > 0) && script_has(script, ACT_RATE))
         return option_refuse(why, "%s: rate: cannot be changed in a closed loop (clients)",
                              script->path);
     return 0;
@@ -48,8 +40,7 @@ static int variant_set(struct timeline *timeline, struct variant *variant, struc
 {
     struct trial *trial = &variant->grid.list->trial;
     uint64_t every_us = variant->options.every_ms * 1000;
-    uint64_t us = (uint64_t)(trial->cluster->seconds * 1e6 + 0.5);
-    uint64_t intervals = (us + every_us - 1) / every_us;
+    uint64_t intervals = series_intervals(trial->cluster->seconds, every_us);
     uint32_t nodes = script_nodes(&timeline->script, trial->nodes, trial->cluster->seconds, why);
 
     if (!nodes)
@@ -62,6 +53,7 @@ static int variant_set(struct timeline *timeline, struct variant *variant, struc
     variant->setup.script = &timeline->script;
     variant->setup.series = &variant->series;
     variant->setup.founders = trial->nodes;
+    variant->grid.list->caveat = cluster_caveats(&variant->setup, &variant->grid.texts);
     trial->nodes = nodes;
     trial->cluster = &variant->setup;
     return cluster_regions_check(&variant->setup, variant->setup.founders, why);

@@ -5,6 +5,7 @@
 #include "base/csv.h"
 #include "base/json.h"
 #include "base/text.h"
+#include "sim/cluster/experiment/recovery.h"
 #include "sim/common/output/show.h"
 
 #include <inttypes.h>
@@ -171,6 +172,10 @@ void timeline_json(const struct timeline *timeline, struct buffer *out)
 
     show_json_begin(out, (const char *)options->command.data, options->seed, "rows");
     rows_write(timeline, json_row, out);
+    if (script_has(&timeline->script, ACT_REPLACE))
+        buffer_add_format(out, "\n],\"recoveries\":[");
+    for (unsigned i = 0; i < timeline->count; i++)
+        recoveries_json(&timeline->variants[i], out);
     buffer_add_format(out, "\n]}\n");
 }
 
@@ -320,6 +325,8 @@ struct answer timeline_answer(const struct timeline *timeline, struct arena *are
                    worst_told(timeline, CURVE_SIBLINGS, "reads return siblings", arena));
     if (has_balance(timeline))
         answer.notes = balances_told(timeline, arena);
+    for (unsigned i = 0; i < timeline->count; i++)
+        recoveries_note(&timeline->variants[i], &answer);
     answer_explain_marks(&answer);
     for (unsigned i = 0; i < timeline->count; i++) {
         const struct experiment *experiment = timeline->variants[i].grid.list;

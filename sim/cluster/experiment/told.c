@@ -3,6 +3,7 @@
 #include "sim/cluster/experiment/play.h"
 
 #include "node/data/message.h"
+#include "sim/cluster/experiment/timeline.h"
 #include "sim/common/number/summary.h"
 
 static const double none = __builtin_nan("");
@@ -47,6 +48,8 @@ static void find_staleness(struct play *play, struct findings *out)
     double judged = (double)play->stale[0];
 
     find(out, "reads", "stale", ratio((double)play->stale[1], judged));
+    if (play->clients) // the other routes keep their released rows
+        find(out, "reads", "missed-last", ratio((double)play->missed_last, judged));
     find(out, "reads", "behind", ratio((double)play->behind, (double)play->stale[1]));
     for (uint32_t k = 1; k <= STALE_VERSIONS_MAX; k++)
         find_at(out, "reads", "stale-versions", k, ratio((double)play->stale[k], judged));
@@ -167,6 +170,20 @@ static void find_times(struct play *play, struct findings *out)
                 ratio((double)play->slots[i].good, (double)play->slots[i].ended));
 }
 
+static void find_intervals(const struct series *series, struct findings *out)
+{
+    static const char *const metrics[] = {[CURVE_ANSWERED] = "succeeded",
+                                          [CURVE_READ] = "read-p99",
+                                          [CURVE_WRITE] = "write-p99",
+                                          [CURVE_STALE] = "stale-reads"};
+
+    for (enum curve curve = 0; curve <= CURVE_STALE; curve++) {
+        for (uint32_t i = 0; i < series->intervals; i++)
+            find_at(out, "interval", metrics[curve], (double)(i * series->every_us) / SECOND_US,
+                    series_curve(series, SERIES_ALL, (struct span){i, i + 1}, curve));
+    }
+}
+
 void gains_find(struct play *play, struct findings *out)
 {
     find_operations(play, out);
@@ -175,4 +192,6 @@ void gains_find(struct play *play, struct findings *out)
     find_work(play, out);
     find_traffic(play, out);
     find_times(play, out);
+    if (play->setup->every_us)
+        find_intervals(play->setup->series, out);
 }

@@ -118,9 +118,14 @@ static struct contents contents_of(const struct sheet *sheet, unsigned column)
 
 void answer_note(struct answer *answer, const char *text)
 {
-    if (text && !memmem(answer->notes, strlen(answer->notes), text, strlen(text)))
-        answer->notes = arena_text(answer->sheet.arena, "%s%s%s", answer->notes,
-                                   *answer->notes ? " " : "", text);
+    while (text && *text) {
+        size_t size = strcspn(text, "\n");
+
+        if (!memmem(answer->notes, strlen(answer->notes), text, size))
+            answer->notes = arena_text(answer->sheet.arena, "%s%s%.*s", answer->notes,
+                                       *answer->notes ? " " : "", (int)size, text);
+        text += size + (text[size] != 0);
+    }
 }
 
 void answer_explain_marks(struct answer *answer)

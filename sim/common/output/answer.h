@@ -18,6 +18,9 @@ struct answer {
 // In the view's arena. The table of an unknown question has no lines.
 struct answer answer_of(const struct view *view);
 
+// A second table that follows the answer. For most results, it has no lines.
+struct answer answer_sequel(const struct view *view);
+
 // Whether a table fits so many columns of a terminal with all its errors.
 bool answer_fits(const struct sheet *sheet, unsigned columns);
 
@@ -29,7 +32,7 @@ void answer_write_html(const struct answer *answer, struct buffer *out);
 // The table as it is printed, with the standard errors in columns of their own.
 void answer_write_csv(const struct answer *answer, struct buffer *out);
 
-// Appends sentences to the notes, unless they are NULL or already there.
+// Appends each line of the text to the notes, unless it is already there. Accepts NULL.
 void answer_note(struct answer *answer, const char *text);
 
 #define ANSWER_ERROR "\xc2\xb1 " // a plus-minus sign, which begins the `range` of a cell

@@ -4,6 +4,7 @@
 #include "sim/common/output/idle.h"
 #include "sim/common/output/quorums.h"
 #include "sim/common/output/show.h"
+#include "sim/common/output/strategies.h"
 
 #define COUNT(array) (sizeof(array) / sizeof(array)[0])
 
@@ -208,22 +209,22 @@ static void drift(const struct view *view, struct answer *answer)
 static void data_loss(const struct view *view, struct answer *answer)
 {
     static const struct measure measures[] = {
-        {"", "chance", {.metric = "p-loss"}, ANSWER_PERCENT, 0},
-        {"", "lost", {.metric = "lost"}, ANSWER_PERCENT, 1},
-        {"", "no majority", {.metric = "p-no-majority"}, ANSWER_PERCENT, 2},
-        {"", "takeover", {.metric = "takeover"}, ANSWER_PERCENT, 3}};
+        {"in an outage", "chance of loss", {.metric = "p-loss"}, ANSWER_PERCENT, 0},
+        {"in an outage", "data per loss", {.metric = "lost"}, ANSWER_PERCENT, 1},
+        {"N/2 nodes fail", "a majority is lost", {.metric = "p-no-majority"}, ANSWER_PERCENT, 2},
+        {"one node fails", "largest takeover", {.metric = "takeover"}, ANSWER_PERCENT, 3}};
     static const struct verdict_words words = {
         "the chance of a loss", "", "loses data less often than", "loses data least often"};
     struct comparison comparison = comparison_of(view, false);
 
-    answer->heading = "Chance that an outage destroys all replicas of some data";
+    answer->heading =
+        "Chance that an outage destroys all replicas of some data, and effects of smaller failures";
     comparison_list(&comparison, measures, COUNT(measures), &answer->sheet);
     answer->sentence = comparison_verdict(&comparison, measures, &words);
-    answer->notes =
-        "An outage fails the share --outage of the nodes, and at least N. Lost: the "
-        "data on one destroyed set of nodes. No majority: the chance that N/2 failures, "
-        "rounded up, cost some data its majority. Takeover: the largest part of a failed "
-        "node's reads that one other node gets.";
+    answer->notes = "An outage fails the share --outage of the nodes, and at least N. Data per "
+                    "loss is the share on one destroyed set of N nodes. The third column is the "
+                    "chance that N/2 failures, rounded up, cost some data its majority. The "
+                    "takeover is the part of a failed node's reads that one other node gets.";
 }
 
 static void cost(const struct view *view, struct answer *answer)
@@ -249,11 +250,12 @@ static void cluster(const struct view *view, struct answer *answer)
     static const struct verdict_words words[] = {
         {"the p99 of reads", " ms", "has a lower read p99 than", "has the lowest read p99"},
         {"the p99 of writes", " ms", "has a lower write p99 than", "has the lowest write p99"}};
-    struct measure measures[6] = {
+    struct measure measures[7] = {
         {"p99, ms", "reads", {.subject = "reads", .metric = "p99"}, ANSWER_NUMBER, 0},
         {"p99, ms", "writes", {.subject = "writes", .metric = "p99"}, ANSWER_NUMBER, 0},
         {"", "requests/s", {.metric = "throughput"}, ANSWER_NUMBER, 2},
         {"", "stale", {.subject = "reads", .metric = "stale"}, ANSWER_PERCENT, 3},
+        {"", "miss the last", {.metric = "missed-last"}, ANSWER_PERCENT, 3},
         {"", "busiest", {.subject = "messages", .metric = "peak/average"}, ANSWER_RATIO, 4}};
     struct comparison comparison = comparison_of(view, false);
     bool has_no_reads = !(view_mean(view->cases, &measures[0].spot) >= 0), any_failed = false;
@@ -261,16 +263,20 @@ static void cluster(const struct view *view, struct answer *answer)
     for (size_t i = 0; i < COUNT(succeed) * view->count; i++)
         any_failed |= view_mean(&view->cases[i / 2], &succeed[i % 2].spot) < 1;
     if (any_failed)
-        memcpy(&measures[4], succeed, sizeof succeed);
+        memcpy(&measures[5], succeed, sizeof succeed);
     answer->heading =
         any_failed
             ? "Latency, throughput, stale reads and successful requests"
             : "Latency, throughput, stale reads, and the busiest node's work over the average";
-    comparison_list(&comparison, measures, 5 + any_failed, &answer->sheet);
+    comparison_list(&comparison, measures, 6 + any_failed, &answer->sheet);
     answer->sentence =
         comparison_verdict(&comparison, &measures[has_no_reads], &words[has_no_reads]);
     if (any_failed)
         answer->notes = "Some requests failed. Latencies count only those that succeeded.";
+    if (view_has(view, &measures[4].spot))
+        answer_note(answer,
+                    "A read is stale if it misses any acknowledged write, even an older one than "
+                    "it returns. The next column counts those that miss the last write.");
 }
 
 static const char *loss_name(struct arena *arena, const char *at)
@@ -333,6 +339,7 @@ struct answer answer_of(const struct view *view)
                      {"drift", drift},
                      {"ranges", ranges},
                      {"gossip", gossip},
+                     {"conflicts", strategies_answer},
                      {"loss", data_loss}};
     struct answer answer = {"", {.arena = view->arena}, "", "", ""};
     const char *caption = view_caption(view);
@@ -353,5 +360,30 @@ struct answer answer_of(const struct view *view)
     }
     answer.setup = *caption ? arena_text(view->arena, "Setup: %s.", caption) : "";
     answer.sentence = sentence_finish(view->arena, answer.sentence);
+    return answer;
+}
+
+static const char *second_name(struct arena *arena, const char *at)
+{
+    return arena_text(arena, "from %s s", at);
+}
+
+struct answer answer_sequel(const struct view *view)
+{
+    static const struct measure measures[] = {
+        {"", "succeed", {.metric = "succeeded"}, ANSWER_PERCENT, 0},
+        {"", "stale", {.metric = "stale-reads"}, ANSWER_PERCENT, 0},
+        {"p99, ms", "reads", {.metric = "read-p99"}, ANSWER_NUMBER, 1},
+        {"p99, ms", "writes", {.metric = "write-p99"}, ANSWER_NUMBER, 1}};
+    struct answer answer = {"Over time", {.arena = view->arena}, "", "", ""};
+
+    if (strcmp(view->question, "conflicts") == 0) {
+        strategies_costs(view, &answer);
+    } else if (view_has(view, &measures[0].spot)) {
+        struct comparison comparison =
+            comparison_by(view, &measures[0].spot, LABEL_AT, second_name);
+
+        comparison_list(&comparison, measures, COUNT(measures), &answer.sheet);
+    }
     return answer;
 }

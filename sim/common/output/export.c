@@ -28,7 +28,7 @@ static void csv_number(struct buffer *out, double value)
 
 static bool is_late(unsigned label)
 {
-    return label >= LABEL_LATE_FIRST && label <= LABEL_LATE_LAST;
+    return label >= LABEL_LATE_FIRST && label <= LABEL_EXTRA_LAST;
 }
 
 static void csv_labels(struct buffer *out, const struct row *row)
@@ -41,12 +41,22 @@ static void csv_labels(struct buffer *out, const struct row *row)
     }
 }
 
-static void csv_row_end(struct buffer *out, const struct run_result *result)
+// Ends a line with the extra labels. `row` is NULL for the header.
+static void csv_line_end(struct buffer *out, const struct row *row, const struct run_result *result)
+{
+    for (unsigned label = LABEL_EXTRA_FIRST; label <= LABEL_EXTRA_LAST; label++) {
+        if (result->count && *result->rows->labels[label])
+            buffer_add_format(out, ",%s", row ? row->labels[label] : label_about[label].key);
+    }
+    buffer_add_u8(out, '\n');
+}
+
+static void csv_row_end(struct buffer *out, const struct row *row, const struct run_result *result)
 {
     buffer_add_u8(out, ',');
     if (result->options)
         csv_text(out, result->options);
-    buffer_add_u8(out, '\n');
+    csv_line_end(out, row, result);
 }
 
 static void csv_row(struct buffer *out, const struct row *row, const struct run_result *result)
@@ -64,7 +74,7 @@ static void csv_row(struct buffer *out, const struct row *row, const struct run_
         csv_text(out, row->labels[label]);
     }
     csv_number(out, row->value.error);
-    csv_row_end(out, result);
+    csv_row_end(out, row, result);
 }
 
 static void csv_heads(struct buffer *out)
@@ -80,7 +90,8 @@ void output_each(const struct run_result *result, struct buffer *out)
     csv_heads(out);
     for (unsigned label = LABEL_LATE_FIRST; label <= LABEL_LATE_LAST; label++)
         buffer_add_format(out, "%s,", label_about[label].key);
-    buffer_add_format(out, "unit,repetition,value,options\n");
+    buffer_add_format(out, "unit,repetition,value,options");
+    csv_line_end(out, NULL, result);
     for (size_t i = 0; i < result->count; i++) {
         const struct row *row = &result->rows[i];
 
@@ -93,7 +104,7 @@ void output_each(const struct run_result *result, struct buffer *out)
             csv_text(out, row->unit);
             buffer_add_format(out, ",%u", number + 1);
             csv_number(out, row->each[number]);
-            csv_row_end(out, result);
+            csv_row_end(out, row, result);
         }
     }
 }
@@ -104,7 +115,8 @@ void output_csv(const struct run_result *result, struct buffer *out)
     buffer_add_format(out, "unit,mean,p5,p50,p95,repetitions,seed,note");
     for (unsigned label = LABEL_LATE_FIRST; label <= LABEL_LATE_LAST; label++)
         buffer_add_format(out, ",%s", label_about[label].key);
-    buffer_add_format(out, ",error,options\n");
+    buffer_add_format(out, ",error,options");
+    csv_line_end(out, NULL, result);
     for (size_t i = 0; i < result->count; i++)
         csv_row(out, &result->rows[i], result);
 }

@@ -51,6 +51,9 @@ static const char *const x_titles[LABELS] = {
     [LABEL_CLIENTS] = "clients",
     [LABEL_SERVICE] = "service time per message, us",
     [LABEL_FROM] = "seconds since the trace began",
+    [LABEL_THINK] = "think time, ms",
+    [LABEL_CUT] = "length of the partition, s",
+    [LABEL_SKEW] = "clock skew, ms",
 };
 
 static const char *joined(const struct figures *figures, const char *a, const char *b)
@@ -68,6 +71,8 @@ static const char *figures_case_title(const struct figures *figures)
 {
     const struct view *view = figures->view;
 
+    if (strcmp(view->question, "conflicts") == 0)
+        return "strategy";
     for (unsigned label = VIEW_FIRST; label <= VIEW_LAST; label++) {
         if (view->varies[label] && label != LABEL_SCHEME && !view_is_own(label) &&
             !view->varies[LABEL_SCHEME])
@@ -123,16 +128,16 @@ static bool is_x(const struct view *view, enum label label)
 static size_t figures_x(const struct view *view, enum label out[FIGURES_X_MAX])
 {
     static const enum label order[] = {
-        LABEL_FROM,       LABEL_NODES,    LABEL_RATE, LABEL_CLIENTS,    LABEL_THETA,
-        LABEL_SERVICE,    LABEL_REPLICAS, LABEL_KEYS, LABEL_READ_SHARE, LABEL_ZONES,
-        LABEL_OPERATIONS, LABEL_R,        LABEL_W,    LABEL_VNODES,     LABEL_SHARDS,
-        LABEL_PARTITIONS, LABEL_BOUND};
+        LABEL_FROM,       LABEL_THINK,  LABEL_SKEW,       LABEL_NODES,      LABEL_RATE,
+        LABEL_CLIENTS,    LABEL_THETA,  LABEL_SERVICE,    LABEL_REPLICAS,   LABEL_KEYS,
+        LABEL_READ_SHARE, LABEL_ZONES,  LABEL_OPERATIONS, LABEL_R,          LABEL_W,
+        LABEL_CUT,        LABEL_VNODES, LABEL_SHARDS,     LABEL_PARTITIONS, LABEL_BOUND};
     size_t count = 0;
 
     for (size_t i = 0; i < COUNT(order) && count < FIGURES_X_MAX; i++) {
         if (view_is_own(order[i]) && count > 0 && !view_is_own(out[0]))
             break;
-        if (is_x(view, order[i]))
+        if (is_x(view, order[i]) && (order[i] != LABEL_CUT || count == 0))
             out[count++] = order[i];
     }
     return count;
@@ -194,6 +199,14 @@ static void add_over(struct figures *figures, const struct figure *figure, enum 
     }
 }
 
+// In a chart of percentages, a 0 matters, and a logarithmic scale could not show it.
+static bool needs_log(const struct figures *figures, const struct figure *figure)
+{
+    bool is_percent = figure->like.unit && strcmp(figure->like.unit, "%") == 0;
+
+    return !is_percent && plot_ratio(&figures->plot) >= log_ratio;
+}
+
 // Lines over that label.
 static void figures_over(struct figures *figures, const struct figure *figure, enum label x)
 {
@@ -209,7 +222,7 @@ static void figures_over(struct figures *figures, const struct figure *figure, e
         arena_text(arena, "%s, by %s", chart.title, x == LABEL_THETA ? "theta" : x_titles[x]);
     chart.x_title = x_titles[x];
     chart.x_short = label_about[x].title;
-    chart.log_y = plot_ratio(&figures->plot) >= log_ratio;
+    chart.log_y = needs_log(figures, figure);
     chart.ticks_at_points = true;
     plot_make(&figures->plot, &chart);
 }
@@ -234,7 +247,7 @@ static void figures_bars(struct figures *figures, const struct figure *figure)
                 .row = view_find(one, &figure->spots[spot])});
     }
     if (chart.kind != CHART_DOTS)
-        chart.kind = plot_ratio(&figures->plot) >= log_ratio ? CHART_DOTS : CHART_BARS;
+        chart.kind = needs_log(figures, figure) ? CHART_DOTS : CHART_BARS;
     chart.log_x = chart.kind == CHART_DOTS;
     chart.x_title = chart.y_title;
     chart.y_title = figures_case_title(figures);
@@ -266,6 +279,15 @@ static void figures_measure(struct figures *figures, const struct figure *figure
     if (count == 0)
         figures_bars(figures, figure);
     figures->view = whole;
+}
+
+// Two conditions, such as healthy and partitioned, make no curve.
+static void bars_or_measure(struct figures *figures, const struct figure *figure)
+{
+    if (contexts_of(figures->view, LABELS) <= 2 && figures->view->varies[LABEL_SCHEME])
+        figures_bars(figures, figure);
+    else
+        figures_measure(figures, figure);
 }
 
 // ---- curves ---------------------------------------------------------------------------------
@@ -508,6 +530,7 @@ static const char *const ways[] = {"reads", "reads", "reads", "writes", "writes"
 static const char *const copies[] = {"first replica", "all replicas", "first replica"};
 static const char *const works[] = {"coordinating", "storing", "all messages"};
 static const char *const transports[] = {"UDP and TCP", "UDP only"};
+static const char *const outcomes[] = {"lost", "reappeared", "refused"};
 static const char *const messages[] = {"messages"};
 
 // The spots with their panels and series, how many; then the chart.
@@ -631,6 +654,16 @@ static const struct {
     {"cluster", figures_timeline,
      FIGURE(METRIC("answered"), NULL, NULL, 1, "cluster-answered", "Successful operations", "s",
             "seconds", "share", .up_to_one = true)},
+    {"conflicts", bars_or_measure,
+     FIGURE(SPOTS(ONE("updates", "lost"), ONE("removals", "reappeared"), ONE("updates", "refused")),
+            outcomes, NULL, 3, "conflicts-outcomes", "Lost updates, reappeared items and refusals",
+            .y_title = "share of updates or removals", .unit = "%", .columns = 2)},
+    {"conflicts", bars_or_measure,
+     FIGURE(METRIC("siblings"), NULL, NULL, 1, "conflicts-siblings", "Reads with several versions",
+            .y_title = "share of reads", .unit = "%")},
+    {"conflicts", bars_or_measure,
+     FIGURE(SPOTS(TAILS("updates")), tails, NULL, 2, "conflicts-latency", "Latency of an update",
+            .y_title = "ms", .unit = "ms")},
     {"gossip", figures_curve,
      FIGURE(TRANSPORTS("detection"), transports, NULL, 2, "gossip-detection",
             "Time until every member has detected a crash", "loss", LOSS, "seconds", .log_y = true,

@@ -246,6 +246,7 @@ static const struct {
               {"staleness", "Staleness: how stale can a read be?"},
               {"cost", "Cost: how much memory and time does the map need?"},
               {"gossip", "Gossip: how fast and how reliably are crashes detected?"},
+              {"conflicts", "Conflicts: how should concurrent updates be resolved?"},
               {"cluster", "Cluster: how do the nodes perform under load?"}};
 
 static const char *title_of(const struct view *view)
@@ -261,6 +262,8 @@ static const char *subject_of(const struct view *views, size_t count)
 {
     if (count && strcmp(views[0].question, "gossip") == 0)
         return "Failure detection";
+    if (count && strcmp(views[0].question, "conflicts") == 0)
+        return "Concurrent updates";
     return count && strcmp(views[0].question, "cluster") == 0 ? "Clusters under load"
                                                               : "Placement of data on nodes";
 }
@@ -352,7 +355,7 @@ static void write_text(const struct view *view, struct buffer *out)
 
 static void write_question(const struct view *view, size_t number, struct buffer *out)
 {
-    struct answer answer = answer_of(view);
+    struct answer answer = answer_of(view), sequel = answer_sequel(view);
     struct chart *charts = NULL;
     size_t count = figures_of(view, &charts);
 
@@ -361,6 +364,7 @@ static void write_question(const struct view *view, size_t number, struct buffer
     if (*answer.setup)
         page_element(out, "<p class=\"caption\">", answer.setup, "</p>");
     answer_write_html(&answer, out);
+    answer_write_html(&sequel, out);
     for (size_t i = 0; i < count; i++)
         write_figure(&charts[i], view->arena, out);
     write_text(view, out);

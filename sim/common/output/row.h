@@ -38,6 +38,9 @@
     X(LABEL_CLIENTS, "clients", "clients", true)                                                   \
     X(LABEL_SERVICE, "service_us", "service us", true)                                             \
     X(LABEL_FROM, "from_s", "from s", true)                                                        \
+    X(LABEL_THINK, "think_ms", "think ms", true)                                                   \
+    X(LABEL_CUT, "partition_s", "partition s", true)                                               \
+    X(LABEL_SKEW, "clock_skew_ms", "skew ms", true)                                                \
     X(LABEL_EVENT, "event", "event", false)                                                        \
     X(LABEL_SUBJECT, "subject", "of", false)                                                       \
     X(LABEL_COPIES, "copies", "copies", false)                                                     \
@@ -74,6 +77,10 @@ struct run_result {
 // Columns that were added later stand behind all others in CSV: between these two.
 #define LABEL_LATE_FIRST LABEL_RATE
 #define LABEL_LATE_LAST  LABEL_FROM
+
+// These are the very last columns, and only results that use them have them.
+#define LABEL_EXTRA_FIRST LABEL_THINK
+#define LABEL_EXTRA_LAST  LABEL_SKEW
 
 // Of each column.
 extern const struct label_about {

@@ -188,6 +188,8 @@ const char *scale_label(struct arena *arena, double tick, const char *unit)
     } units[] = {{1e12, 1e12, "T"}, {1e9, 1e9, "G"}, {1e6, 1e6, "M"}, {1e4, 1e3, "k"}};
     const char *name = "";
 
+    if (unit && strcmp(unit, "%") == 0)
+        return arena_text(arena, "%s%%", scale_label(arena, 100 * tick, NULL));
     if (unit && strcmp(unit, "ns") == 0)
         return ns_label(arena, tick);
     for (size_t i = 0; i < sizeof units / sizeof units[0] && !*name; i++) {

@@ -169,6 +169,8 @@ const char *show_value(struct arena *arena, double value, const char *unit)
     }
     if (strcmp(unit, "ns") == 0)
         return show_ns(arena, value);
+    if (strcmp(unit, "%") == 0)
+        return show_percent(arena, value);
     return arena_text(arena, "%s %s", show_number(arena, value), unit);
 }
 

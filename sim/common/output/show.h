@@ -31,7 +31,7 @@ const char *show_digits(struct arena *arena, double value, unsigned digits);
 // for what is not a number.
 const char *show_number(struct arena *arena, double value);
 
-// The same with its unit: "12.3 KiB", "35.10 ns", "1.250 us", "2.500 ms".
+// The same with its unit: "12.3 KiB", "35.10 ns", "1.250 us", "2.500 ms". "%" takes a share.
 const char *show_value(struct arena *arena, double value, const char *unit);
 
 // A share as per cent: "8.98 %".

@@ -475,6 +475,19 @@ static void cluster(const struct writing *writing)
           &(struct by){LABEL_SUBJECT, "messages/operation", NULL, true});
 }
 
+static void conflicts(const struct writing *writing)
+{
+    static const struct form_metric metrics[] = {
+        {{.metric = "started"}, "", "started", 1, NULL},
+        {{.metric = "lost"}, "", "lost", 0, NULL},
+        {{.metric = "refused"}, "", "refused", 0, NULL},
+        {{.metric = "unknown"}, "", "unknown", 0, NULL},
+    };
+
+    lines(writing, "Updates by kind and by side", metrics, COUNT(metrics),
+          &(struct by){LABEL_SUBJECT, "started", NULL, true});
+}
+
 // A question that is not known here: its rows as they are.
 static void other(const struct writing *writing)
 {
@@ -503,7 +516,7 @@ void tables_write(const struct view *view, const struct table_setup *setup, stru
         void (*write)(const struct writing *writing);
     } questions[] = {{"balance", balance}, {"movement", movement},   {"growth", growth},
                      {"latency", latency}, {"staleness", staleness}, {"cost", cost},
-                     {"cluster", cluster}, {"drift", drift}};
+                     {"cluster", cluster}, {"drift", drift},         {"conflicts", conflicts}};
     void (*write)(const struct writing *) = other;
 
     for (size_t i = 0; i < COUNT(questions); i++) {
@@ -516,11 +529,15 @@ void tables_write(const struct view *view, const struct table_setup *setup, stru
 // An unknown question has no answer, so it always gets its details.
 static void write_view(const struct view *view, const struct table_setup *setup, struct buffer *out)
 {
-    struct answer answer = answer_of(view);
+    struct answer answer = answer_of(view), sequel = answer_sequel(view);
     bool has_ranges = view->repetitions > 1 && strcmp(view->question, "growth") != 0;
 
     if (answer.sheet.line_count > 0) {
         answer_write(&answer, setup, out);
+        if (sequel.sheet.line_count > 0) {
+            buffer_add_u8(out, '\n');
+            answer_write(&sequel, setup, out);
+        }
         if (!setup->details)
             return;
         buffer_add_u8(out, '\n');

@@ -29,6 +29,9 @@ static const char *const pairs[LABELS] = {
     [LABEL_CLIENTS] = "% clients",
     [LABEL_SERVICE] = "% us per message",
     [LABEL_FROM] = "from % s on",
+    [LABEL_THINK] = "think time % ms",
+    [LABEL_CUT] = "partition of % s",
+    [LABEL_SKEW] = "clock skew % ms",
 };
 
 // ---- grouping -------------------------------------------------------------------------------
@@ -281,7 +284,9 @@ const char *view_pair(const struct view *view, const struct view_case *one, enum
         return text;
     if (label == LABEL_BOOST)
         return boost_pair(view->arena, text);
-    if (same(text, "1") && pair[strlen(pair) - 1] == 's' && label != LABEL_RATE)
+    if (label == LABEL_CUT && same(text, "0"))
+        return "healthy";
+    if (same(text, "1") && hole == pair && pair[strlen(pair) - 1] == 's' && label != LABEL_RATE)
         return arena_text(view->arena, "1%.*s", (int)strlen(hole) - 2, hole + 1);
     return arena_text(view->arena, "%.*s%s%s", (int)(hole - pair), pair, text, hole + 1);
 }

@@ -17,7 +17,7 @@
 
 // Labels that options set; the later ones say what was found.
 #define VIEW_FIRST LABEL_SCHEME
-#define VIEW_LAST  LABEL_FROM
+#define VIEW_LAST  LABEL_SKEW
 
 struct view_case {
     const struct row **rows; // in their order

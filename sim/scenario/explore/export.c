@@ -80,6 +80,7 @@ static void script_write(struct buffer *out, struct buffer *why)
     forms_answer("/comparison", comparisons, &answers, why);
     forms_answer("/ranges", "", &answers, why);
     forms_answer("/storage", "", &answers, why);
+    forms_answer("/conflicts", "", &answers, why);
     forms_answer("/tail", "", &answers, why);
     json_close(&answers, '}');
     site_script(buffer_slice(&answers), out);

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "gen/explore_files.h"
 #include "node/http/http.h"
+#include "sim/cluster/conflicts/command.h"
 #include "sim/cluster/experiment/cluster.h"
 #include "sim/common/number/number.h"
 #include "sim/scenario/explore/compare.h"
@@ -164,6 +165,13 @@ static bool tail_query(struct slice form, struct buffer *out)
     return cluster_script_json((const char *)slow_node_script, out);
 }
 
+static bool conflicts_query(struct slice form, struct buffer *out)
+{
+    (void)form;
+    conflicts_summary(out);
+    return true;
+}
+
 site_query *site_query_at(struct slice path)
 {
     if (slice_is(path, "/run"))
@@ -176,6 +184,8 @@ site_query *site_query_at(struct slice path)
         return ranges_query;
     if (slice_is(path, "/storage"))
         return storage_query;
+    if (slice_is(path, "/conflicts"))
+        return conflicts_query;
     if (slice_is(path, "/tail"))
         return tail_query;
     return slice_is(path, "/placement") ? placement_query : NULL;

@@ -161,7 +161,7 @@ static unsigned question_needs(const struct question *question)
                      (question->uses & QUESTION_USES_R ? BIT(NEED_R) : 0) |
                      (question->uses & QUESTION_USES_W ? BIT(NEED_W) : 0);
 
-    if (strcmp(question->name, "cluster") == 0) // its options are its own
+    if (question->uses & QUESTION_USES_SCHEME && question->uses & QUESTION_USES_LEGS) // a cluster
         return needs | BIT(NEED_DRAWN) | BIT(NEED_MOVEMENT) | BIT(NEED_LATENCY) |
                BIT(NEED_STALENESS);
     for (unsigned i = 0; i < sizeof own / sizeof own[0]; i++) {
@@ -218,11 +218,11 @@ void effects_find(const struct options *options, struct buffer *out)
 static bool needs_recording(struct slice name, unsigned met)
 {
     static const char *const labelled[] = {
-        "scheme",  "nodes",  "replicas",    "r",          "w",
-        "shards",  "vnodes", "partitions",  "bound",      "workload",
-        "theta",   "keys",   "operations",  "read-share", "zones",
-        "weights", "rate",   "clients",     "service-us", "event",
-        "to",      "loss",   "repetitions", "seed",       "partners"};
+        "scheme",     "nodes",      "replicas", "r",         "w",           "shards",
+        "vnodes",     "partitions", "bound",    "workload",  "theta",       "keys",
+        "operations", "read-share", "zones",    "weights",   "rate",        "clients",
+        "service-us", "event",      "to",       "loss",      "repetitions", "seed",
+        "partners",   "strategy",   "think",    "clock-skew"};
 
     for (size_t i = 0; i < sizeof labelled / sizeof *labelled; i++) {
         if (slice_is(name, labelled[i]))

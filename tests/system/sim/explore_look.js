@@ -26,6 +26,8 @@ const CLAIMS = {
         /n3 .* stores price = “12”/, /Bob gets: “12”/],
     'siblings': [/fallback copy .* to n4 and n5/, /Bob gets: .* concurrent with “book,pen”/,
         /as siblings/, /gets: “book,pen” and “book,ink”/, /replaces “book,pen” .* and “book,ink”/],
+    'conflicts': [/use last-write-wins/, /Alice gets: “book,ink”, from/, /keep siblings/,
+        /Alice gets: “pen” and “book,ink”/, /Bob gets: “book,pen,ink”/],
     'hinted-handoff': [/n4 .* becomes a fallback node/, /to 3 replicas/,
         /n4 .*sends a shard clock to .*n3/, /n3 receives the missing .* from n4/,
         /n4 .*erases cart/],
@@ -106,6 +108,18 @@ function scrub(...ids) {
     }, ids);
 }
 
+async function conflictsChartMatchesCommand() {
+    await page.click('next');
+    await page.evaluate('$("drawing").firstChild.decode()');
+    await page.look('conflicts-chart');
+    const [command] = await page.texts('#drawing code');
+    const source = await page.evaluate('$("drawing").firstChild.src');
+
+    execFileSync(simulator, [...command.split(' ').slice(1), '--charts', folder]);
+    assert.strictEqual(decodeURIComponent(source.split(',')[1]),
+        fs.readFileSync(path.join(folder, 'conflicts-outcomes.svg'), 'utf8'));
+}
+
 async function lessonsMatchStory() {
     await page.choose('lesson', 'quorum-write');
     for (const [name, claims] of Object.entries(CLAIMS)) {
@@ -114,6 +128,8 @@ async function lessonsMatchStory() {
         while (await page.text('next') === 'Run this step') {
             await page.click('next');
             await compareWithStory();
+            if (process.env.PICTURES && name === 'conflicts')
+                await page.look(`${name}-${parseInt(await page.text('progress')) || 'end'}`);
         }
         await page.look(name);
         const sentences = await page.evaluate('state.run.frames.filter(isStop).map(' +
@@ -130,6 +146,8 @@ async function lessonsMatchStory() {
             assert.ok(found >= 0, `${name} does not show ${claim}:\n${sentences.join('\n')}`);
             return found;
         }, 0);
+        if (name === 'conflicts')
+            await conflictsChartMatchesCommand();
         await page.click('next');
     }
     assert.strictEqual(await page.evaluate('address.lesson'), 'storage');

@@ -225,6 +225,33 @@ refused 2 clients -- --script rate.txt --clients 5
 refused 8 /nowhere 'cannot be read' -- --script /nowhere
 refused 8 'cannot write' -- --script one.txt --csv /nowhere/at/all.csv
 
+# A replaced node gets all its keys again, and strict reads stay fresh meanwhile.
+play disk --route client --strict --nodes 3 --shards 16 <<<'at 0.5s replace n3 for=500ms'
+holds "$(sum disk up n3 0.5 1) == 0 && $(sum disk repaired all 1 3) >= 200" 'a lost disk is filled'
+holds "$(sum disk stale all 0 3) == 0" 'and causes no stale read'
+grep -q 'n3 loses its disk at 0.5 s, and has all its shards again' disk.out || fail "$(cat disk.out)"
+play alone --shards 16 --format json <<<$'at 0s cut n3\nat 0.5s replace n3'
+grep -q '"started":1.5,"complete":null' alone.out || fail 'a node recovers without its peers'
+
+play lossy --shards 16 --every 1s <<<'at 1s loss n2 share=0.1 for=500ms'
+holds "$(sum lossy read_p99 n2 0 1) < 2 && $(sum lossy read_p99 n2 1 2) > 100" 'packet loss delays'
+holds "$(sum lossy failed all 0 3) == 0 && $(sum lossy read_p50 n2 2 3) < 2" 'but loses no request'
+wrong 2 'at 1s loss n2' 'share=0.05'
+for event in $("$sim" cluster --script - <<<'at 1s x' 2>&1 | sed 's/.*use one of//; s/,//g'); do
+    "$sim" cluster --help | sed '1,/events are/d' | grep -qw "$event" || fail "--help omits $event"
+done
+
+# Once the nodes have noticed a partition, the library uses the side with most owners.
+play sides --nodes 5 --shards 16 --rate 1 --seconds 9 --theta 0 --read-share 0.5 <<<$'at 0s cut n1 n2
+at 0s rate 0\nat 6s rate 300\ncompare route=owner, route=client'
+holds "$(sum sides stale all 6 9 route=owner) > 50" 'a random owner is often stale'
+holds "$(sum sides stale all 6 9 route=client) < 5 && $(sum sides reads all 6 9 route=client) > 400" 'the library is not'
+tr '\n' ' ' <sides.out | grep -q 'random owner.*--route client' || fail 'the client model is not named'
+refused 2 'scheme static' -- --route client --scheme ring
+
+"$sim" cluster -s static -n 3 --keys 100 --rate 200 --theta 0 --kill 1,2@1 --every 1s --repetitions 1 2>&1 |
+    tr '\n' ' ' | grep -q 'from 0 s *100% .*from 1 s *0% ' || fail '--every needs a script'
+
 play balanced <"$root/sim/cluster/scripts/balance.txt"
 holds "$(sum balanced moving all 0 2) == 0 && $(sum balanced moving all 2 3) > 0" 'a balance moves replicas'
 read -r before after < <(sed -n 's/.*: \(.*\) before balancing, and \(.*\) after.*/\1 \2/p' balanced.out)

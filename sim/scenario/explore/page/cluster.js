@@ -6,7 +6,7 @@
 /* global $, element, update, enable, drawNodes, drawMessages, drawReplicas, drawControls, choose */
 /* global readRun, scenarioUpTo, describe, describeCommand, describeReply, describeMessage */
 /* global LESSONS, SAVED, isLive, address, ask, attempt, go, remember, amend, drawGuide */
-/* global nextLesson, freePlay */
+/* global nextLesson, freePlay, hasClosingFigure */
 /* eslint no-unused-vars: ["error", {"varsIgnorePattern": "^(clusterView|connectPlayback)"}] */
 'use strict';
 
@@ -199,6 +199,7 @@ function drawLesson() {
     const number = steps.findIndex((one) => one.first === step?.first) + 1;
     const [title, ...introduction] = paragraphsOf(commands[0].prose);
     const ending = paragraphsOf(epilogue).length ? epilogue : steps.at(-1)?.prose;
+    const closing = hasClosingFigure() ? 'Show the chart' : undefined;
 
     update('title', title || 'Scenario');
     if (address.left !== undefined) {
@@ -207,7 +208,7 @@ function drawLesson() {
     }
     drawGuide([...number === 1 || !steps.length ? introduction : [],
         ...paragraphsOf(step?.prose || ending || [])],
-    step && (state.goal === null ? 'Run this step' : 'Skip ahead'),
+    step ? (state.goal === null ? 'Run this step' : 'Skip ahead') : closing,
     step && `${number} of ${steps.length}`);
 }
 
@@ -216,6 +217,8 @@ function continueLesson() {
 
     if (address.left !== undefined) {
         go({lesson: address.lesson, at: address.left});
+    } else if (!step && hasClosingFigure()) {
+        go({lesson: address.lesson, view: 'figure'});
     } else if (!step) {
         nextLesson();
     } else if (state.goal !== null) {

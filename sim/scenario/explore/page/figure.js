@@ -3,11 +3,18 @@
 // The view for lessons that step through one figure. A lesson's name is also the query for its
 // data. Each step has its settings and its paragraphs, and `draw` returns the figure's elements.
 /* global $, update, address, ask, go, drawGuide, nextLesson */
-/* global RANGES_LESSON, STORAGE_LESSON, TAIL_LESSON */
+/* global RANGES_LESSON, STORAGE_LESSON, TAIL_LESSON, CONFLICTS_FIGURE */
 /* eslint no-unused-vars: ["error", {"varsIgnorePattern": "^figureView"}] */
 'use strict';
 
+// Whether the lesson is a scenario that ends with a figure.
+function hasClosingFigure() {
+    return address.lesson === CONFLICTS_FIGURE.name;
+}
+
 function figureLesson() {
+    if (hasClosingFigure() && address.view === 'figure')
+        return CONFLICTS_FIGURE;
     return [RANGES_LESSON, STORAGE_LESSON, TAIL_LESSON].find(({name}) => name === address.lesson);
 }
 
@@ -21,10 +28,11 @@ const figureView = {
         const [settings, ...paragraphs] = steps[step - 1];
 
         $('scan').hidden = !settings.scans;
-        drawGuide(paragraphs, steps[step] && 'Next step', `${step} of ${steps.length}`);
+        drawGuide(paragraphs, steps[step] && 'Next step',
+            steps.length === 1 ? '' : `${step} of ${steps.length}`);
         update('drawing');
         lesson.data = lesson.data ?? await ask(name, '');
-        update('drawing', ...lesson.draw(lesson.data[settings.scene], settings));
+        update('drawing', ...lesson.draw(lesson.data[settings.scene] ?? lesson.data, settings));
     },
     next() {
         if (figureStep() < figureLesson().steps.length)
@@ -32,6 +40,6 @@ const figureView = {
         else
             nextLesson();
     },
-    restart: () => go({...address, step: undefined}),
+    restart: () => go({lesson: address.lesson}),
     shortcuts: {n: 'next'},
 };

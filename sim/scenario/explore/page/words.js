@@ -76,6 +76,7 @@ const NOTES = [
         'changes its owners.'],
 ];
 
+const CONFLICT_RULES = {lww: 'use last-write-wins', siblings: 'keep siblings'};
 const ROLES = {owner: 'an owner', pending: 'a pending replica', fallback: 'a fallback node'};
 
 function labelOf(message) {
@@ -162,6 +163,8 @@ function describeCommand({verb, words, options, text, client}, run) {
         heal: ['All links work again.'],
     };
 
+    if (verb === 'bucket' && words.length === 3 && Object.hasOwn(CONFLICT_RULES, words[2]))
+        return [`The operator makes the bucket ${CONFLICT_RULES[words[2]]}.`];
     if (['pass', 'run', 'until'].includes(verb))
         return [describeWait({verb, words}), 'Grey dots are routine messages, such as ' +
             (run.isGossip ? 'probes that succeed.' : 'the clocks that replicas exchange.')];

@@ -94,17 +94,20 @@ static const char *csv_field(const char *at, char *field, size_t size)
     return at + quoted;
 }
 
+// The extra labels have no column in these results.
+enum { COLUMNS = LABELS - (LABEL_EXTRA_LAST - LABEL_EXTRA_FIRST + 1) + 10 };
+
 // The label in a column of CSV: those that came later stand behind the eight of the value. LABELS:
 // one of those.
 static unsigned label_of_column(unsigned column)
 {
-    const unsigned late = LABEL_LATE_LAST - LABEL_LATE_FIRST + 1;
+    const unsigned late = LABEL_EXTRA_LAST - LABEL_LATE_FIRST + 1;
 
     if (column < LABEL_LATE_FIRST)
         return column;
     if (column < LABELS - late)
         return column + late;
-    if (column < LABELS - late + 8 || column >= LABELS + 8)
+    if (column < LABELS - late + 8 || column >= COLUMNS - 2)
         return LABELS;
     return column - (LABELS - late + 8) + LABEL_LATE_FIRST;
 }
@@ -123,13 +126,13 @@ static void csv_loses_nothing(void **state)
     buffer_add_u8(&out, 0);
     at = strstr((const char *)out.data, "\n") + 1;
     for (size_t i = 0; i < rows.result.count; i++) {
-        for (unsigned j = 0; j < LABELS + 10; j++) {
+        for (unsigned j = 0; j < COLUMNS; j++) {
             unsigned number = label_of_column(j);
             struct buffer label = {0};
             char field[512];
 
             at = csv_field(at, field, sizeof field);
-            assert_int_equal(*at, j + 1 == LABELS + 10 ? '\n' : ',');
+            assert_int_equal(*at, j + 1 == COLUMNS ? '\n' : ',');
             at += 1;
             show_utf8(&label, number < LABELS ? rows.result.rows[i].labels[number] : "");
             if (number < LABELS)

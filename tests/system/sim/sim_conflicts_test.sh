@@ -1,0 +1,54 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+#
+# quorate-sim conflicts: last-write-wins loses what theory predicts, and the other strategies lose nothing.
+set -u
+# shellcheck source=tests/lib/refused.sh
+. tests/lib/refused.sh
+study=conflicts
+cd "${TMPDIR:?}" || exit 1
+
+# expect FILE STRATEGY SUBJECT METRIC CONDITION: on the mean x of each such row.
+expect() {
+    awk -F, -v wanted="$2 $3 $4" '
+        NR == 1 { for (i = 1; i <= NF; i++) at[$i] = i; next }
+        $at["scheme"] " " $at["subject"] " " $at["metric"] == wanted {
+            x = $at["mean"]; think = $(NF - 2); cut = $(NF - 1); rows++
+            if (x == "" || !('"$5"')) { print; bad = 1 }
+        }
+        END { exit bad || !rows }' "$1.csv" || fail "$*"
+}
+
+# Each cart gets an update every 100 ms, and latency adds about 1 ms to T. So λT is 0.1, 1 and 5.
+"$sim" conflicts --strategy lww --partition 0 --nodes 3 --shards 4 --keys 10 --rate 100 --think 9,99,499 \
+    --seconds 60 --repetitions 1 --format csv >theory.csv
+expect theory last-write-wins updates lost '(x - (think + 1) / (100 + think + 1)) ^ 2 < 0.02 ^ 2'
+
+small=(--shards 16 --keys 20 --rate 30 --seconds 12 --repetitions 1)
+"$sim" conflicts "${small[@]}" --partition 0,8 --threads 1 --csv all.csv --report all.html >out
+"$sim" conflicts "${small[@]}" --partition 0,8 --threads 3 --format csv | cmp - all.csv || fail 'two runs differ'
+for strategy in vector-clocks replicated-set compare-and-set; do
+    expect all $strategy updates lost 'x == 0'
+    expect all $strategy updates refused 'cut || x == 0'
+done
+expect all last-write-wins updates lost 'x > (cut ? 0.2 : 0.05)'
+expect all vector-clocks removals reappeared 'x > 0.1'
+expect all vector-clocks reads two-versions 'x > 0.05'
+expect all vector-clocks updates refused 'x < 0.03'
+expect all replicated-set removals reappeared 'cut || x == 0'
+expect all replicated-set removals refused '!cut || x > 0.1'
+expect all compare-and-set removals reappeared 'x == 0'
+expect all compare-and-set updates retries 'x > 0'
+expect all compare-and-set minority refused '!cut || x > 0.2'
+grep -q '^At worst, .* lost with last-write-wins' out || fail "no answer: $(cat out)"
+grep -q 'context, bytes' all.html || fail 'the report lacks the costs'
+
+"$sim" conflicts "${small[@]}" --partition 8 --strategy set --strict --format csv >strict.csv
+expect strict replicated-set removals reappeared 'x == 0'
+
+refused 2 'lww, union, set or cas' -- --strategy newest
+refused 2 'raise --seconds' -- --seconds 5
+refused 2 'three nodes' -- --nodes 2 --replicas 2
+refused 2 'of one cart' -- --keys 1 --rate 1k
+
+exit $failed
