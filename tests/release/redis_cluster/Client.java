@@ -11,17 +11,21 @@ import java.util.Map;
 import java.util.Scanner;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import redis.clients.jedis.ClusterCommandObjects;
 import redis.clients.jedis.HostAndPort;
+import redis.clients.jedis.RedisProtocol;
 
 /** The cluster clients of Jedis, Lettuce and Spring, for driver.py. */
 public final class Client {
     private Client() {
     }
 
-    private static Map<String, Function<String, Object>> jedis(List<String> nodes) {
+    private static Map<String, Function<String, Object>> jedis(List<String> nodes, boolean readsReplicas) {
         var db = redis.clients.jedis.RedisClusterClient.create(
             nodes.stream().map(HostAndPort::from).collect(Collectors.toSet()));
-        return Map.of("set", key -> db.set(key, "v"), "get", db::get, "flush", key -> db.flushDB(),
+        var commands = new ClusterCommandObjects(RedisProtocol.RESP3);
+        return Map.of("set", key -> db.set(key, "v"), "flush", key -> db.flushDB(),
+            "get", key -> readsReplicas ? db.executeCommandToReplica(commands.get(key)) : db.get(key),
             "list", key -> db.scanIteration(100, key).collect(new ArrayList<>()).size());
     }
 
@@ -40,9 +44,10 @@ public final class Client {
         var replies = System.out;
         System.setOut(System.err); // the libraries log there
         var nodes = List.of(args).subList(2, args.length);
-        var verbs = args[0].equals("jedis") ? jedis(nodes)
+        var readsReplicas = args[1].equals("replicas");
+        var verbs = args[0].equals("jedis") ? jedis(nodes, readsReplicas)
             : args[0].equals("spring") ? Application.start(nodes)
-            : lettuce(nodes, args[1].equals("replicas"));
+            : lettuce(nodes, readsReplicas);
         var words = new Scanner(System.in);
         while (words.hasNext()) {
             try {

@@ -18,4 +18,4 @@ for line in sys.stdin:
     try:
         print(verbs[verb](key), flush=True)
     except Exception as error:
-        print("error", repr(error), flush=True)
+        print("error", type(error).__name__, error, flush=True)
