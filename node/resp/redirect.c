@@ -39,7 +39,7 @@ static const char *target_of(const struct session *session, struct slice key)
     return NULL;
 }
 
-// Lettuce fails a command whose target is missing from its map, but reloads the map after any
+// Lettuce 6 fails a command whose target is missing from its map, but reloads the map after any
 // MOVED. It is therefore sent back to this node, which serves the repeated command.
 static void moved_start(struct task *task)
 {

@@ -12,6 +12,7 @@ import java.util.Scanner;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import redis.clients.jedis.ClusterCommandObjects;
+import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.RedisProtocol;
 
@@ -21,8 +22,13 @@ public final class Client {
     }
 
     private static Map<String, Function<String, Object>> jedis(List<String> nodes, boolean readsReplicas) {
-        var db = redis.clients.jedis.RedisClusterClient.create(
-            nodes.stream().map(HostAndPort::from).collect(Collectors.toSet()));
+        var builder = redis.clients.jedis.RedisClusterClient.builder()
+            .nodes(nodes.stream().map(HostAndPort::from).collect(Collectors.toSet()));
+        if (readsReplicas) {
+            builder.clientConfig(
+                DefaultJedisClientConfig.builder().readOnlyForRedisClusterReplicas().build());
+        }
+        var db = builder.build();
         var commands = new ClusterCommandObjects(RedisProtocol.RESP3);
         return Map.of("set", key -> db.set(key, "v"), "flush", key -> db.flushDB(),
             "get", key -> readsReplicas ? db.executeCommandToReplica(commands.get(key)) : db.get(key),

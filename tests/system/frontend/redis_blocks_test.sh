@@ -65,10 +65,15 @@ node_ready 1
 [ "$(at 1 "${weak//w/v}")" = 1,1 ] || fail 'it refuses a weak block, which is isolated'
 
 node_stop 1
-node_start 1 "$QUORATE_BIN/quorate-node" --redis "${redis_urls[1]#*//}" --redis-isolated-only atomic
+node_start 1 "$QUORATE_BIN/quorate-node" --redis "${redis_urls[1]#*//}" --redis-isolated-only atomic \
+    --redis-cluster redirect
 node_ready 1
 [[ $(at 1 "$weak") = *NOTSUPPORTED*'consistency level'* ]] || fail 'atomic does not refuse the weak block'
 [ "$(at 2 'MGET a b {w}a')" = '"2","2","1"' ] || fail 'a refused block has written'
+deadline=$((SECONDS + 60))
+until out=$(at 1 "$(printf 'GET %s;' {a..z})"); [[ $out = *MOVED*"${redis_urls[2]#*//}"* ]]; do
+    ((SECONDS < deadline)) || { fail "no read is redirected to n2: $out" && break; }
+done
 
 # A tagged block needs no more replicas than its commands do.
 node_stop 1 2
