@@ -164,7 +164,7 @@ def last_write(history, key):
         elif unknown:
             latest = {call.node: call for call in started}.values()
             rules, ranks = zip(*(late_write(history, key, call, last) for call in latest))
-            rule, firmness = rules[0], weakest(*ranks)
+            rule, firmness = rules[0], weakest(*ranks, rank(started == unknown, True))
             if deletes and not (is_final and last in deletes and unknown == shown):
                 firmness = PERMITTED
             yield rule, weakest(firmness, sees_last), [*unknown, last, read]
@@ -264,7 +264,9 @@ def lifetime(history, key):
             yield "a value is missing before its deadline", weakest(
                 TIMING, visibility(history, key, write, read)), [read, write]
         elif renewals and renewals[0].end < earliest:
-            firmness = SAFETY if is_final else weakest(
+            # A nearly full disk keeps only the renewals of a majority.
+            is_majority = key.level in ("default", "all", *STRICT)
+            firmness = rank(is_majority, True) if is_final else weakest(
                 TIMING, *(visibility(history, key, call, read) for call in key.writes()))
             yield "a renewed value expired", firmness, [*renewals, write, read]
 
