@@ -100,11 +100,19 @@ func (c collections) Remove(ctx context.Context, key, name string,
 }
 
 // Delete removes all members or fields, one at a time. If it fails after removing some, the error
-// matches [ErrUnknownOutcome], and the call can be repeated.
+// matches [ErrUnknownOutcome], and the call can be repeated. Strict and a W of All also apply
+// to the listing.
 func (c collections) Delete(ctx context.Context, key string, options *WriteOptions) error {
 	var removeErr error
 	hasRemoved := false
-	err := c.list(ctx, key, nil, func(name string, _ []byte) bool {
+	listing := RangeOptions{}
+	if options != nil {
+		listing.Strict = options.Strict
+		if options.W == All {
+			listing.R = All
+		}
+	}
+	err := c.list(ctx, key, &listing, func(name string, _ []byte) bool {
 		_, removeErr = c.Remove(ctx, key, name, options)
 		hasRemoved = hasRemoved || removeErr == nil
 		return removeErr == nil
