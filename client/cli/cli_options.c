@@ -416,7 +416,7 @@ static void context_recall(struct cli *cli, const struct command *command)
 {
     struct quorate_key key = quorate_key(cli->bucket ? cli->bucket : "default", cli->arguments[0]);
 
-    if (!session_recall(cli->session, key, &cli->context)) {
+    if (!session_recall(cli, key, &cli->context)) {
         complain("%s: no context is remembered, so get the key first; nothing was written",
                  command->name);
         exit(EXIT_USAGE);
@@ -660,7 +660,7 @@ static void endpoints_test(struct cli *cli)
         session_set_spares(cli->session, result->topology);
     } else if (result->err != ERR_DENIED && *cli->session->spares[1]) {
         cli->uses_spares = true;
-        cli->pinned = cli->session->cluster;
+        cli->pinned = cli->pinned ? cli->pinned : cli->session->cluster;
     }
     quorate_result_free(result);
     quorate_close(client);

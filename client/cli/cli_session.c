@@ -122,7 +122,7 @@ void session_set_spares(struct session *session, const struct quorate_topology *
 // after it has been written, so an interrupted command leaves the table intact.
 struct context_head {
     XXH128_hash_t name;
-    uint64_t next, size;
+    uint64_t next, size, cluster;
 };
 
 static XXH128_hash_t name_of(struct quorate_key key)
@@ -131,9 +131,10 @@ static XXH128_hash_t name_of(struct quorate_key key)
                                  XXH3_64bits(key.bucket.data, key.bucket.size));
 }
 
-void session_remember(struct session *session, struct quorate_key key, struct quorate_bytes context)
+void session_remember(const struct cli *cli, struct quorate_key key, struct quorate_bytes context)
 {
-    struct context_head head = {.name = name_of(key), .size = context.size};
+    struct session *session = cli->session;
+    struct context_head head = {.name = name_of(key), .size = context.size, .cluster = cli->pinned};
     uint64_t *chain = &session->chains[head.name.low64 % SESSION_CHAINS];
     off_t end = lseek(session->file, 0, SEEK_END);
 
@@ -145,8 +146,9 @@ void session_remember(struct session *session, struct quorate_key key, struct qu
         complain("warning: cannot remember the causal context: %s", strerror(errno));
 }
 
-bool session_recall(const struct session *session, struct quorate_key key, struct buffer *out)
+bool session_recall(struct cli *cli, struct quorate_key key, struct buffer *out)
 {
+    const struct session *session = cli->session;
     XXH128_hash_t name = name_of(key);
     off_t at = (off_t)session->chains[name.low64 % SESSION_CHAINS];
     struct context_head head;
@@ -159,6 +161,7 @@ bool session_recall(const struct session *session, struct quorate_key key, struc
                                 at + (off_t)sizeof head) != (ssize_t)head.size)
             return false;
         out->size += head.size;
+        cli->pinned = cli->pinned ? cli->pinned : head.cluster;
         return true;
     }
     return false;

@@ -48,10 +48,10 @@ void session_set_password(struct session *session, const char *user, struct slic
 void session_set_spares(struct session *session, const struct quorate_topology *topology);
 
 // Remembers the causal context of a key.
-void session_remember(struct session *session, struct quorate_key key,
-                      struct quorate_bytes context);
+void session_remember(const struct cli *cli, struct quorate_key key, struct quorate_bytes context);
 
-// Appends the remembered context. Returns false if there is none.
-bool session_recall(const struct session *session, struct quorate_key key, struct buffer *out);
+// Appends the remembered context, and pins the command to its cluster unless it has one already.
+// Returns false if there is no context.
+bool session_recall(struct cli *cli, struct quorate_key key, struct buffer *out);
 
 #endif

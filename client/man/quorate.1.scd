@@ -906,7 +906,7 @@ _field_encoding_ for buckets and fields.
 # SHELL
 
 *quorate shell* accepts every *quorate* command without the program name. Its connection options apply to all
-of them, and it asks for a password once. While no endpoint answers, commands go to other members of the same cluster,
+of them, and it asks for a password once, which also serves a command with its own *-e*. While no endpoint answers, commands go to other members of the same cluster,
 except for *ping*, *compact*, *bench* and *get --latest*. Tab completes commands, options and buckets. Ctrl-C interrupts the
 running command.
 
@@ -921,7 +921,7 @@ own. A *put* without a context still adds a sibling.
 	Change settings, or show them. The names are _r_, _w_, _pr_ and _pw_ (a level), _strict_ (yes or no), _bucket_, and
 	_node_ (a name or HOST:PORT, which then gets all requests). The prompt shows what differs from the default, and an option
 	on a command wins. Settings apply only to *get*, *put*, *del*, *expire*, *keys*, *watch*, *counter*, *set* and *hash*.
-	The last three ignore a bucket that is not typed.
+	The last three ignore a bucket that is not typed. *keys* takes no level but _r_, and *watch* takes none.
 
 *\\unset* [NAME...]
 	Return these settings, or all of them and *\\trace*, to their defaults.
@@ -1004,6 +1004,7 @@ A command with several keys or members may have written some of them. It exits w
 
 *QUORATE_HISTORY*
 	The history file of *shell*, by default _~/.quorate_history_. If it is empty, no history is saved.
+	Above 256 KiB, the shell cuts the file to its last 128 KiB.
 
 *QUORATE_DISCOVER*
 	If the endpoints cannot reach enough owners of a key, a command asks the owners directly. With _no_, and for

@@ -206,7 +206,7 @@ static int command(struct shell *shell, const struct words *words)
 // A word that is to fail has done well when it did.
 static int code_turn(const struct words *words, int code)
 {
-    if (!words->refused)
+    if (!words->refused || code > EXIT_SIGNAL) // a crash is never the expected failure
         return code;
     if (code == 0)
         complain("%s was expected to fail, but succeeded", words->items[0]);

@@ -495,9 +495,9 @@ static void context_remember(struct cli *cli, const struct shown *shown,
 {
     struct buffer last = {0};
 
-    if (shown->is_read || (session_recall(cli->session, shown->key, &last) &&
+    if (shown->is_read || (session_recall(cli, shown->key, &last) &&
                            slice_equal(buffer_slice(&last), buffer_slice(&cli->context))))
-        session_remember(cli->session, shown->key, result->context);
+        session_remember(cli, shown->key, result->context);
     buffer_done(&last);
 }
 

@@ -87,6 +87,16 @@ runs 0 '! \\set r all w wrong' '! \\set node n9' '! \\set r' '\\set node n3' '\\
 has 'r 2 (default)'
 has 'coordinated by n3'
 has ' ms, including the connection'
+quorate-node --data other --name n1 --secrets s/n1 --bootstrap n1 --listen 127.0.0.1:0 --peer 127.0.0.1:0 \
+    --bootstrap-replicas 1 --gossip 127.0.0.1:0 --port-file other.ports 2>other.log &
+node_pids[4]=$!
+await_ports other $!
+other=$(sed -n s/^client=//p other.ports)
+soon 0 put a foreign -e "$other"
+runs 0 "get a -e $other" '! put a 4 --context last' 'get a'
+has 'belongs to cluster'
+has 'value    blind'
+node_stop 4
 runs 2 'put a -'
 runs 2 'put a b\0c'
 runs 0 'put "$(touch made) \\"q\\"" "\033[2J\t`x`; '\''"'
