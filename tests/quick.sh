@@ -16,7 +16,7 @@ system_tests_of() {
     tests/system/* | tests/lib/*) echo kv ;;
     tests/*) ;;
     docs/guide/deploy.md | docs/guide/secure.md) echo packaging/deploy ;;
-    README.md | docs/guide/*) echo packaging/manual ;;
+    README.md | docs/guide/* | docs/reference/study.md) echo packaging/manual ;;
     *.md) ;;
     node/core/admin/* | node/core/observe/* | node/observe/* | node/report/*) echo admin ;;
     node/core/auth/* | node/io/auth/* | net/*) echo auth ;;

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# sim/study/study.sh FOLDER: everything that docs/guide/study.md shows, made again. FOLDER
+# sim/study/study.sh FOLDER: everything that docs/reference/study.md shows, made again. FOLDER
 # gets the charts (*.svg), all numbers (*.csv) and the study's tables (tables.md); at the end it
 # says which charts are not those of docs/reference/study. The tables of costs are measured, so they
 # differ from run to run. $QUORATE_SIM is the program, build/release/bin/quorate-sim if unset.

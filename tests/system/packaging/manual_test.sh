@@ -136,7 +136,7 @@ printf '#!/bin/sh\nexec "%s" --memory 32M --log-segment 256K "$@"\n' "${QUORATE_
     >"$TMPDIR/bin/quorate-node"
 chmod +x "$TMPDIR/bin/quorate-node"
 pages=("$@")
-[ $# -gt 0 ] || pages=(README.md docs/guide/*.md)
+[ $# -gt 0 ] || pages=(README.md docs/guide/*.md docs/reference/study.md)
 [ -z "${PLAIN:-}" ] || pages=(README.md docs/guide/{start,concepts}.md)
 pids=()
 for page in "${pages[@]}"; do
