@@ -12,8 +12,8 @@ BEGIN {
     print "| Workload | Compared with | Throughput ratio (range) |\n|---|---|---:|"
 }
 $2 ~ /^(Sessions|Rate limiter|Leaderboard|Transfers)$/ && $3 == "Valkey" && $4 ~ /\*/ {
-    row($2 ($2 == "Sessions" ? " that fill ten memtables" : "") ", Redis API", $3, $4)
+    row($2 ", Redis API", $3, $4)
 }
 $2 == "A (50% updates), periodic" { row("YCSB A, Redis API, periodic syncs", "Cassandra", $4) }
-$2 ~ /^((Durable writes|Reads at R=2), pipelined|Conditional writes)$/ { row($2, $3, $4) }
+$2 ~ /^((Durable writes|Reads at R=2), pipelined|Conditional writes)$/ { row($2 ", native API", $3, $4) }
 END { exit rows != 8 }

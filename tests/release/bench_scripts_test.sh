@@ -66,7 +66,7 @@ rm -r "$TMPDIR/peers"
 } >"$TMPDIR/table"
 row=$(PYTHONPATH=tests/bench/ycsb python3 -B tests/bench/applications/tables.py applications "$TMPDIR/table" |
     awk -f tests/bench/readme.awk | tail -n +3)
-[ "$row" = '| Sessions that fill ten memtables, Redis API | Valkey | 0.50 |' ] || fail "readme.awk: $row"
+[ "$row" = '| Sessions, Redis API | Valkey | 0.50 |' ] || fail "readme.awk: $row"
 
 [[ $(tests/bench/run.sh tls lib 2>&1) == 'bench: there is no part lib; the parts are: applications '* ]] ||
     fail 'an unknown part is not refused before the others run'
