@@ -115,7 +115,8 @@ enum { GLOBAL = 4 };               // since 0.7: request.is_global
 enum { WEAK = 16 };                // since 0.8: lock.is_weak
 enum { UNORDERED = 32 };           // since 0.9, and ignored by 0.8: see is_unordered
 
-// A plain Redis write. Reads that this node forwards for other clients need not stay behind it.
+// A plain Redis write, which has lock.releases but no lock prefix to carry it. The coordinator
+// needs that field, or the reads that this node forwards for other clients would wait for it.
 static bool is_unordered(const struct request *request)
 {
     return request->lock.releases && !request->lock.mode && method_writes(request->method) &&

@@ -18,6 +18,7 @@
 // If the term ends during READS or ACCEPTS, term_change.c returns the batch to WAITS. The next term
 // either recovers its proposal or makes it void, so the batch reads again and looks for its dot.
 // If another node leads by then, the batch is MOVED and asks that node (moved.h).
+// Only Redis programs use the state CONFIRMS (programs.c).
 #include "node/core/conditional/propose.h"
 
 #include "node/core/conditional/complete.h"
@@ -81,7 +82,7 @@ void propose_start(struct node *node, struct batch *batch)
         divided_slot_bars(node, batch))
         return; // an open Redis commit can bar the keys of its slot
     batch->term = leading->term;
-    batch_restart_withdrawn(node, batch);
+    batch_restart_withdrawn(node, batch); // tasks that gave up their Redis locks while they waited
     if (batch_first(batch))
         batch_run(node, batch);
     else
