@@ -32,7 +32,8 @@ function lookUp(host, options) {
 // The same for one of several names. It gives an error if `signal` aborts before dns.lookup.
 // `waitedMs` have passed since the first probe, so even calls with short timeouts get a result.
 async function probeAndLookUp(host, options, signal, waitedMs) {
-    if (/(^|\.)localhost$/.test(host) || wordsIn('/etc/hosts', /^\s*[^#\s].*/gm).includes(host))
+    const name = host.toLowerCase();
+    if (/(^|\.)localhost$/.test(name) || wordsIn('/etc/hosts', /^\s*[^#\s].*/gm).includes(name))
         return lookUp(host, options);
     const resolver = new dns.promises.Resolver();
     let results;
