@@ -365,6 +365,8 @@ static void writer_prepare(struct load *load)
     writer->get.r = cli->put.w; // who writes to one replica can do with what one has
     writer->put = cli->put;
     writer->blind = cli->set & CLI_SET_BLIND;
+    if (writer->blind && !writer->get.r) // the bucket's R could miss an earlier line
+        writer->get.r = QUORATE_LEVEL_QUORUM;
     writer->if_absent = cli->set & CLI_IF_ABSENT;
     if (writer->if_absent) { // a stale replica or a fallback node would call a key absent
         writer->get.r = QUORATE_LEVEL_QUORUM;

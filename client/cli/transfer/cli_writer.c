@@ -468,8 +468,8 @@ static void get_answered(void *data, const struct quorate_result *result)
         delivery_skip(delivery, &writer->counts.kept, 1);
         return;
     }
-    if (result->err == ERR_DENIED && writer->blind && !delivery->is_blind) {
-        delivery->is_blind = true; // a blind load needs no permission to read
+    if (result->err && result->err != ERR_OVERLOADED && writer->blind && !delivery->is_blind) {
+        delivery->is_blind = true; // a blind load needs no quorum or permission to read
         delivery_put(delivery);
         return;
     }
@@ -632,7 +632,8 @@ static struct delivery *delivery_new(struct writer *writer, const struct record 
 }
 
 // A blind overwrite can reach a coordinator that lacks an earlier record of the key, so a repeated
-// key needs a causal context. The writer keeps fingerprints of the last few million keys.
+// key needs a causal context. The writer keeps fingerprints of about a million recent keys.
+// At W=1, a read could miss the earlier record too.
 static bool repeats_overwrite(struct writer *writer, uint64_t hash)
 {
     enum { SETS = 1 << 19, WAYS = 8 };
@@ -641,7 +642,7 @@ static bool repeats_overwrite(struct writer *writer, uint64_t hash)
     bool is_found;
 
     if (!writer->blind || writer->put.blind != QUORATE_BLIND_OVERWRITE || writer->import ||
-        writer->follows)
+        writer->follows || writer->put.w == 1 || writer->put.w == QUORATE_LEVEL_ONE)
         return false;
     if (!writer->recent_keys)
         writer->recent_keys = memory_new(sizeof *set * SETS * WAYS);
