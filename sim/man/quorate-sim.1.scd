@@ -479,7 +479,8 @@ script can balance static shards with the event *balance*.
 	Send each request to a random owner of the key, to its first owner, or to any
 	node, which forwards it. With client, the C library's state machine routes, retries
 	and hedges, as in a real application. There is one such client for each initial node,
-	in that node's region. Use it for partitions. It needs the static scheme.
+	in that node's region. Use it for partitions. It needs the static scheme. Only a
+	request's last attempt counts as coordinated.
 
 *--strict*
 	Use strict quorums: no fallback node replaces an owner that is down.
@@ -675,7 +676,8 @@ with the strategy as the scheme, and with think_ms, partition_s and clock_skew_m
 updates, additions, removals, majority, minority: started, lost, refused, unknown
 	The number of updates of that kind or side. lost is the share of the acknowledged ones
 	that the final cart does not descend from, or whose item has vanished without a removal.
-	refused and unknown are shares of all. A refused update wrote nothing.
+	refused and unknown are shares of all. A refused update wrote nothing. If its read failed,
+	it counts as the kind that the shopper intended.
 
 removals: reappeared
 	The share of acknowledged removals whose item is in the final cart.

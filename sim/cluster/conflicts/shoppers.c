@@ -7,7 +7,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "client/lib/machine/retry.h"
-#include "sim/cluster/conflicts/ledger.h"
+#include "sim/cluster/conflicts/history.h"
 #include "sim/cluster/experiment/play.h"
 #include "sim/cluster/world/host.h"
 #include "sim/cluster/world/net.h"
@@ -20,7 +20,7 @@ enum { ID_SIZE = sizeof(uint32_t), ATTEMPTS_MAX = 100, SETTLE_S_MAX = 600 };
 struct shop {
     const struct shop_setup *setup;
     struct play *play;
-    struct ledger ledger;
+    struct cart_history history;
     uint32_t minority; // the first nodes, and their clients
     uint32_t busy;     // shoppers in the shop
     bool *is_used;     // for each cart
@@ -35,9 +35,9 @@ struct shopper {
     struct buffer versions, items, context; // as read
 };
 
-static struct ledger_update *update_of(const struct shopper *shopper)
+static struct cart_update *update_of(const struct shopper *shopper)
 {
-    return &shopper->shop->ledger.updates[shopper->id];
+    return &shopper->shop->history.updates[shopper->id];
 }
 
 static struct shopper *shopper_new(struct shopper like)
@@ -55,17 +55,17 @@ static void shopper_leave(struct shopper *shopper, enum update_outcome outcome)
     struct shop *shop = shopper->shop;
 
     if (shopper->is_auditor) {
-        shop->ledger.is_incomplete |= outcome != UPDATE_ACKNOWLEDGED;
-        ledger_final(&shop->ledger, buffer_slice(&shopper->versions),
-                     buffer_slice(&shopper->items));
+        shop->history.is_incomplete |= outcome != UPDATE_ACKNOWLEDGED;
+        cart_history_final(&shop->history, buffer_slice(&shopper->versions),
+                           buffer_slice(&shopper->items));
     } else {
-        struct ledger_update *update = update_of(shopper);
+        struct cart_update *update = update_of(shopper);
 
         update->outcome = outcome;
         update->ms = (double)(sim_now_us(shop->play->sim) - shopper->began_us) / 1000;
         buffer_add_slice(&update->parents, buffer_slice(&shopper->versions));
         if (outcome == UPDATE_REFUSED && update->is_removal && shopper->has_item)
-            shop->ledger.updates[update->item].is_item_claimed = false;
+            shop->history.updates[update->item].is_item_claimed = false;
     }
     shop->busy -= 1;
     buffer_done(&shopper->versions);
@@ -119,7 +119,7 @@ static void cart_written(void *data, const struct quorate_result *result)
 // A shopper who finds nothing to remove adds an item instead.
 static void item_choose(struct shopper *shopper)
 {
-    struct ledger_update *update = update_of(shopper), *all = shopper->shop->ledger.updates;
+    struct cart_update *update = update_of(shopper), *all = shopper->shop->history.updates;
     uint64_t candidates = 0;
 
     update->item = shopper->id;
@@ -136,7 +136,7 @@ static void item_choose(struct shopper *shopper)
 static void cart_write(void *data, uint64_t unused)
 {
     struct shopper *shopper = data;
-    const struct ledger_update *update = update_of(shopper);
+    const struct cart_update *update = update_of(shopper);
     struct buffer value = {0};
     struct request request;
     uint8_t item[ID_SIZE];
@@ -216,7 +216,7 @@ static void page_arrived(void *data, const struct quorate_result *result)
         cart_write(shopper, 0);
     } else {
         if (update_of(shopper)->is_measured)
-            ledger_read(&shop->ledger, result->value_count, result->context.size);
+            cart_history_read(&shop->history, result->value_count, result->context.size);
         item_choose(shopper);
         shopper->began_us += think_us;
         sim_call(shop->play->sim, sim_now_us(shop->play->sim) + think_us, cart_write, shopper, 0);
@@ -255,16 +255,16 @@ static void shopper_arrive(void *data, uint64_t unused)
     struct shopper shopper = {.shop = shop,
                               .client = (uint32_t)rng_below(&play->arrival_rng, play->founders),
                               .cart = workload_draw(play->trial->workload, &play->draw).key};
-    struct ledger_update update = {.is_measured = play->measuring,
-                                   .is_removal =
-                                       number_unit(&play->arrival_rng) < shop->setup->remove_share,
-                                   .is_minority = shopper.client < shop->minority,
-                                   .writes_cart = shop->setup->strategy != STRATEGY_SET};
+    struct cart_update update = {.is_measured = play->measuring,
+                                 .is_removal =
+                                     number_unit(&play->arrival_rng) < shop->setup->remove_share,
+                                 .is_minority = shopper.client < shop->minority,
+                                 .writes_cart = shop->setup->strategy != STRATEGY_SET};
 
     (void)unused;
     if (!play->asking)
         return;
-    shopper.id = ledger_add(&shop->ledger, update);
+    shopper.id = cart_history_add(&shop->history, update);
     shop->is_used[shopper.cart] = true;
     cart_read(shopper_new(shopper), 0);
     sim_call(play->sim, sim_now_us(play->sim) + (uint64_t)(gap_us + 0.5), shopper_arrive, shop, 0);
@@ -333,8 +333,8 @@ static void carts_audit(struct shop *shop, uint64_t carts)
     play_pass(shop->play, shop->setup->cluster.timeout_ms / 1000.0); // for unknown outcomes
     for (int i = 0; i < SETTLE_S_MAX && !has_converged(shop->play); i++)
         play_pass(shop->play, 1);
-    shop->ledger.is_incomplete |= !has_converged(shop->play);
-    for (uint64_t cart = 0; cart < carts && !shop->ledger.is_incomplete; cart++) {
+    shop->history.is_incomplete |= !has_converged(shop->play);
+    for (uint64_t cart = 0; cart < carts && !shop->history.is_incomplete; cart++) {
         if (shop->is_used[cart])
             cart_read(shopper_new((struct shopper){.shop = shop, .cart = cart, .is_auditor = true}),
                       0);
@@ -367,9 +367,9 @@ static void shop_run(const struct trial *trial, uint64_t seed, struct findings *
     play->asking = false;
     shop_drain(&shop);
     carts_audit(&shop, carts);
-    ledger_find(&shop.ledger, out);
+    cart_history_find(&shop.history, out);
     play_free(play);
-    ledger_done(&shop.ledger);
+    cart_history_done(&shop.history);
     free(shop.is_used);
 }
 

@@ -161,7 +161,8 @@ static void library_returned(void *data, const struct quorate_result *result)
                                  .dot = {result->dot.actor, result->dot.counter}}};
 
     ask->node = clients_node_of(call->play->clients, result);
-    coordinator_count(call->play, ask);
+    if (result->attempts)
+        coordinator_count(call->play, ask);
     ask_end(call->play, ask, &reply);
     free(call);
 }

@@ -18,6 +18,9 @@ struct answer {
 // In the view's arena. The table of an unknown question has no lines.
 struct answer answer_of(const struct view *view);
 
+// The same with the column names that --table-csv has released.
+struct answer answer_for_csv(const struct view *view);
+
 // A second table that follows the answer. For most results, it has no lines.
 struct answer answer_sequel(const struct view *view);
 

@@ -211,7 +211,7 @@ static void data_loss(const struct view *view, struct answer *answer)
     static const struct measure measures[] = {
         {"in an outage", "chance of loss", {.metric = "p-loss"}, ANSWER_PERCENT, 0},
         {"in an outage", "data per loss", {.metric = "lost"}, ANSWER_PERCENT, 1},
-        {"N/2 nodes fail", "a majority is lost", {.metric = "p-no-majority"}, ANSWER_PERCENT, 2},
+        {"N/2 nodes fail", "quorum is lost", {.metric = "p-no-majority"}, ANSWER_PERCENT, 2},
         {"one node fails", "largest takeover", {.metric = "takeover"}, ANSWER_PERCENT, 3}};
     static const struct verdict_words words = {
         "the chance of a loss", "", "loses data less often than", "loses data least often"};
@@ -255,7 +255,7 @@ static void cluster(const struct view *view, struct answer *answer)
         {"p99, ms", "writes", {.subject = "writes", .metric = "p99"}, ANSWER_NUMBER, 0},
         {"", "requests/s", {.metric = "throughput"}, ANSWER_NUMBER, 2},
         {"", "stale", {.subject = "reads", .metric = "stale"}, ANSWER_PERCENT, 3},
-        {"", "miss the last", {.metric = "missed-last"}, ANSWER_PERCENT, 3},
+        {"", "miss last write", {.metric = "missed-last"}, ANSWER_PERCENT, 3},
         {"", "busiest", {.subject = "messages", .metric = "peak/average"}, ANSWER_RATIO, 4}};
     struct comparison comparison = comparison_of(view, false);
     bool has_no_reads = !(view_mean(view->cases, &measures[0].spot) >= 0), any_failed = false;
@@ -360,6 +360,18 @@ struct answer answer_of(const struct view *view)
     }
     answer.setup = *caption ? arena_text(view->arena, "Setup: %s.", caption) : "";
     answer.sentence = sentence_finish(view->arena, answer.sentence);
+    return answer;
+}
+
+struct answer answer_for_csv(const struct view *view)
+{
+    static const char *const loss_titles[] = {"", "", "chance", "lost", "no majority", "takeover"};
+    struct answer answer = answer_of(view);
+
+    for (size_t i = 0; i < COUNT(loss_titles) && strcmp(view->question, "loss") == 0; i++) {
+        answer.sheet.columns[i].group = "";
+        answer.sheet.columns[i].title = loss_titles[i];
+    }
     return answer;
 }
 

@@ -10,12 +10,15 @@ static const struct measure outcomes[] = {
     {"", "unknown", {.subject = "updates", .metric = "unknown"}, ANSWER_PERCENT, 0},
     {"", "p99, ms", {.metric = "p99"}, ANSWER_NUMBER, 0}};
 
-// Describes the gravest outcome that a strategy has under any of the conditions.
+// Describes the gravest outcome that a strategy has under any of the conditions. A milder outcome
+// follows if it is more frequent.
 static const char *worst_of(const struct comparison *comparison, const char *strategy)
 {
     static const char *const harms[] = {"acknowledged updates are lost", "removed items reappear",
                                         "updates are refused", "updates have an unknown outcome"};
     struct arena *arena = comparison->view->arena;
+    const char *text = "";
+    double named = 0;
 
     for (size_t harm = 0; harm < sizeof harms / sizeof *harms; harm++) {
         double worst = -1;
@@ -28,11 +31,13 @@ static const char *worst_of(const struct comparison *comparison, const char *str
         }
         if (worst < 0 && harm == 0)
             return "the losses could not be measured";
-        if (worst > 0)
-            return arena_text(arena, "%s of the %s", answer_number(arena, worst, ANSWER_PERCENT),
-                              harms[harm]);
+        if (worst <= named)
+            continue;
+        text = arena_text(arena, "%s%s%s of the %s", text, *text ? " and " : "",
+                          answer_number(arena, worst, ANSWER_PERCENT), harms[harm]);
+        named = worst;
     }
-    return "no update is lost or fails";
+    return *text ? text : "no update is lost or fails";
 }
 
 void strategies_answer(const struct view *view, struct answer *answer)
@@ -54,8 +59,8 @@ void strategies_answer(const struct view *view, struct answer *answer)
                     "that of acknowledged updates, without the think time.";
     for (size_t i = 0; i < comparison.count; i++) {
         if (!(entrant_mean(&comparison.entrants[i], outcomes) >= 0))
-            answer_note(answer, "A dash means that a repetition had no such update, or that its "
-                                "final carts could not be read.");
+            answer_note(answer, "A dash means that a repetition had no such update, or could not "
+                                "configure its bucket or read its final carts.");
     }
 }
 

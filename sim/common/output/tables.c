@@ -573,7 +573,7 @@ void output_tables_csv(const struct run_result *result, struct buffer *out)
     size_t count = view_list(result, &arena, &views);
 
     for (size_t i = 0; i < count; i++) {
-        struct answer answer = answer_of(&views[i]);
+        struct answer answer = answer_for_csv(&views[i]);
 
         buffer_add_format(out, "%s", i ? "\n" : "");
         answer_write_csv(&answer, out);

@@ -35,7 +35,7 @@ expect all last-write-wins updates lost 'x > (cut ? 0.2 : 0.05)'
 expect all vector-clocks removals reappeared 'x > 0.1'
 expect all vector-clocks reads two-versions 'x > 0.05'
 expect all vector-clocks updates refused 'x < 0.03'
-expect all replicated-set removals reappeared 'cut || x == 0'
+expect all replicated-set removals reappeared 'cut ? x < 0.05 : x == 0'
 expect all replicated-set removals refused '!cut || x > 0.1'
 expect all compare-and-set removals reappeared 'x == 0'
 expect all compare-and-set updates retries 'x > 0'
@@ -45,6 +45,10 @@ grep -q 'context, bytes' all.html || fail 'the report lacks the costs'
 
 "$sim" conflicts "${small[@]}" --partition 8 --strategy set --strict --format csv >strict.csv
 expect strict replicated-set removals reappeared 'x == 0'
+
+# Hot carts lose more, and neither a wrong clock nor large quorums change that.
+"$sim" conflicts "${small[@]}" --partition 0 --strategy lww --theta 1.5 --clock-skew 0,60k -r 3 -w 3 --format csv >hot.csv
+expect hot last-write-wins updates lost 'x > 0.25 && x < 0.5'
 
 refused 2 'lww, union, set or cas' -- --strategy newest
 refused 2 'raise --seconds' -- --seconds 5

@@ -272,6 +272,10 @@ class Inputs(unittest.TestCase):
         cyrillic = [f"{initial}{number}x" for initial in "абвгд" for number in range(400)]
         self.assertAlmostEqual(self.peak([*cyrillic, *"цчшэю", *letters]), 2, delta=0.05)
 
+    def test_loss_keeps_its_csv_header(self):
+        self.assertIn("in an outage", run("placement loss --repetitions 1 --table-csv loss.csv"))
+        self.assertIn("case,chance,lost,no majority,takeover\n", (FOLDER / "loss.csv").read_text())
+
     def test_a_date_is_a_time(self):
         days = [(f"1990-01-0{day}", f"k{key}") for day in (8, 9) for key in range(50)]
         options = "--columns time,key --every 24h -s static --repetitions 1"

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// The shoppers' history and the final carts, from which all outcomes are counted. The ledger does
+// The shoppers' history and the final carts, from which all outcomes are counted. This file does
 // not know the strategy. An update's ID is its index, and an item has the ID of its addition.
-#ifndef SIM_CLUSTER_CONFLICTS_LEDGER_H
-#define SIM_CLUSTER_CONFLICTS_LEDGER_H
+#ifndef SIM_CLUSTER_CONFLICTS_HISTORY_H
+#define SIM_CLUSTER_CONFLICTS_HISTORY_H
 
 #include "sim/study/question/trial.h"
 
 enum update_outcome { UPDATE_UNKNOWN, UPDATE_ACKNOWLEDGED, UPDATE_REFUSED, UPDATE_OUTCOMES };
 
-struct ledger_update {
+struct cart_update {
     enum update_outcome outcome;
     uint32_t item, retries;
     bool is_measured, is_removal, is_minority;
@@ -21,22 +21,23 @@ struct ledger_update {
 };
 
 // It starts zeroed.
-struct ledger {
-    struct ledger_update *updates;
+struct cart_history {
+    struct cart_update *updates;
     uint32_t count, capacity;
     uint64_t reads[3];      // that returned one, two or more versions
     uint64_t context_bytes; // of those reads
     bool is_incomplete;     // the final carts are not known
 };
 
-uint32_t ledger_add(struct ledger *ledger, struct ledger_update update); // returns its ID
-void ledger_read(struct ledger *ledger, size_t versions, size_t context_bytes);
+uint32_t cart_history_add(struct cart_history *history,
+                          struct cart_update update); // returns its ID
+void cart_history_read(struct cart_history *history, size_t versions, size_t context_bytes);
 
 // Records a final cart: the u32 IDs of its versions and of its items.
-void ledger_final(struct ledger *ledger, struct slice versions, struct slice items);
+void cart_history_final(struct cart_history *history, struct slice versions, struct slice items);
 
 // The manual page lists the findings.
-void ledger_find(const struct ledger *ledger, struct findings *out);
-void ledger_done(struct ledger *ledger);
+void cart_history_find(const struct cart_history *history, struct findings *out);
+void cart_history_done(struct cart_history *history);
 
 #endif
