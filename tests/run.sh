@@ -204,7 +204,10 @@ computing_lane() {
     for ((i = 0; i < ${#meanwhile[@]}; i += 2)); do
         (give_way && step "${meanwhile[@]:i:2}") || return
     done
-    [ ${#sockets[@]} = 0 ] || phase 'unit tests with sockets' run_programs 2 "${sockets[@]}" &
+    [ ${#sockets[@]} = 0 ] || {
+        until [ -e "$results/alone-ended" ]; do sleep 1; done # These keep their priority.
+        phase 'unit tests with sockets' run_programs 2 "${sockets[@]}"
+    } &
     give_way
     [ $((${#computing[@]} + ${#short[@]})) = 0 ] || phase 'static checks, unit tests and simulations' \
         run_programs "${TEST_JOBS:-$(nproc)}" "${computing[@]}" "${short[@]}"
@@ -215,6 +218,7 @@ run_lanes() {
     if has_machine; then computing_lane & fi
     [ ${#alone[@]} = 0 ] ||
         QUORATE_CLI_TIMEOUT='' phase 'real processes, one test at a time' run_programs 1 "${alone[@]}"
+    touch "$results/alone-ended"
     if ! has_machine; then computing_lane & fi
     (waiting_lane)
     wait

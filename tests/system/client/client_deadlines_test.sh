@@ -7,10 +7,10 @@ set -u
 cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=tests/lib/says.sh
 . tests/lib/says.sh
-need python3 node
+need python3
 ln -s "$PWD" "${TMPDIR:?}/quorate"
-PYTHONPATH=client/python python3 -B tests/system/client/client_python_trouble.py &
+PYTHONPATH=client/python python3 -B tests/system/client/client_python_trouble.py || exit 1
+need node
 out=$(NODE_PATH=$TMPDIR node tests/system/client/client_node_trouble.js 2>&1) ||
     fail "Node.js: $(grep -A 20 '^not ok' <<<"$out")"
-wait $! || fail Python
 [ "$failures" = 0 ]

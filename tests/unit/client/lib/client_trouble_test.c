@@ -380,7 +380,7 @@ static void a_node_that_is_back_is_found_soon(void **state)
     asker.fakes[0].answer = answer_well;
     for (struct site *site = TAILQ_FIRST(&asker.client->sites); site;
          site = TAILQ_NEXT(site, entry))
-        assert_in_range(site->failures, 0, 4); // each failure doubles the wait
+        assert_true(site->avoid_until_ms < client_now_ms(asker.client) + SITE_AVOID_MS_MAX / 2);
     do {
         asker_get(&asker, "k");
         asker_wait(&asker, asker.done + 1);
