@@ -1007,6 +1007,10 @@ A command with several keys or members may have written some of them. It exits w
 	The history file of *shell*, by default _~/.quorate_history_. If it is empty, no history is saved.
 	Above 256 KiB, the shell cuts the file to its last 128 KiB.
 
+*QUORATE_CLI_TIMEOUT*
+	Replaces the default timeout of 2s (6s with *--user*), for example with _20s_. *--timeout* overrides it.
+	The other defaults, such as those of *cluster status* and *bench*, do not change.
+
 *QUORATE_DISCOVER*
 	If the endpoints cannot reach enough owners of a key, a command asks the owners directly. With _no_, and for
 	*get --latest*, it sends requests for keys only to the endpoints, unless a region is set.
