@@ -4,7 +4,6 @@
 // must hold: an owner answers a get in place if and only if it answers the request at once, with
 // the same bytes; and it counts both alike.
 #include "base/err.h"
-#include "node/core/prepare/behind.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/shard/copies.h"
 #include "node/wire/client.h"
@@ -180,15 +179,13 @@ static void expect_counted(const struct counted *before, const struct node *node
     assert_int_equal(now.at_once - before->at_once, gets);
 }
 
-// One that does not may still answer at once: alone, as a guest. While a removal of the key reads,
-// no get is answered in place, but only those of its own connection wait.
+// One that does not may still answer at once: alone, as a guest.
 static bool serves(const struct storm *storm, uint32_t node, const struct quick_get *get)
 {
     struct key key;
 
     assert_int_equal(key_locate(node_of(storm, node), get->bucket, get->key, &key), 0);
-    return node_serves(node_of(storm, node), key.shard) &&
-           !behind_has_line(node_of(storm, node), &key);
+    return node_serves(node_of(storm, node), key.shard);
 }
 
 static void expect_same(struct storm *storm, uint32_t node, const struct quick_get *get,
