@@ -206,6 +206,7 @@ void info_info(struct task *task)
     static const struct round round = {
         .make = info_make, .take = info_take, .end = info_answer, .wants_errors = true};
 
+    task->session->is_library = true; // older versions of ioredis send only this ready check
     task->options = task->count == 1 ? UINT32_MAX : 0;
     for (uint32_t i = 1; i < task->count; i++)
         task->options |= sections_named(task->args[i]);
