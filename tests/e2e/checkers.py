@@ -154,7 +154,8 @@ def last_write(history, key):
         deletes = [call for call in writes[at:] if call.command == "remove"]
         is_final, calls = read.command == "final", [last, *shown, read]
         sees_last = SAFETY if is_final else visibility(history, key, last, read)
-        started = [call for call in unknown if not cannot_start(history, key, call)]
+        started = [call for call in unknown if not cannot_start(history, key, call)
+                   or late_write(history, key, call, last)[1] != PERMITTED]
         if unknown and not started:
             # An acknowledged retry has the same value, which a read or delete may not have seen.
             firmness = weakest(TIMING, *(
@@ -164,7 +165,8 @@ def last_write(history, key):
         elif unknown:
             latest = {call.node: call for call in started}.values()
             rules, ranks = zip(*(late_write(history, key, call, last) for call in latest))
-            rule, firmness = rules[0], weakest(*ranks, rank(started == unknown, True))
+            is_one_node = all(call.node == last.node for call in unknown)
+            rule, firmness = rules[0], weakest(*ranks, rank(is_one_node, True))
             if deletes and not (is_final and last in deletes and unknown == shown):
                 firmness = PERMITTED
             yield rule, weakest(firmness, sees_last), [*unknown, last, read]

@@ -108,6 +108,14 @@ for change in {"start": 0.1}, {"end": 0.4}, {"nodes": [3]}, {"kind": "partition"
 for change in {"timeout": 2}, {"client": "c"}, {"node": 0, "is_proxied": True}:
     assert not moved(pause, 1, **change), change
 
+# At one node, the order is a matter of safety, even if a pause has delayed an attempt.
+for client, timeouts in ("go", [0.5]), ("redis", [0.5, 2]):
+    same = history_of("register default plain", "write a unknown, " * len(timeouts)
+                      + "write b ok, final . ok a", [pause])
+    for attempt, timeout in zip(same.keys[0].calls, timeouts):
+        attempt.client, attempt.timeout = client, timeout
+    assert checkers.SAFETY in [one.rank for one in checkers.check(same, None)], client
+
 for rates, n in ([90, 90, 90], 0), ([20, 20, 90], 0), ([20, 20, 20], 1):
     seconds = ", ".join(f"increments . ok {rate} 0" for rate in [100] * 3 + [0] * 6 + rates)
     assert len(broken(history_of("busy default plain", seconds, [Fault("pause", [1], 3, 4)]))) == n
