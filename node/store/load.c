@@ -180,6 +180,27 @@ static void tail_load(struct store *store, struct slice body)
         dot_load(store, body.data + at, body.data + at + DOT_KEY_SIZE);
 }
 
+// A spool that does not fit, as after a run with more memory, is placed in parts. On a full disk,
+// the rest stays in memory.
+static int spool_load(struct store *store)
+{
+    struct buffer rest = {0};
+    bool is_full = false;
+    int err = 0;
+
+    for (uint64_t at = 0; at < store->spool.bytes && !err;) {
+        err = spool_load_piece(store, &at, &rest);
+        if (!err && !is_full && !room_fits_start(store, memtable_bytes(store->active))) {
+            err = checkpoint_place_spooled(store);
+            is_full = err == ERR_DISK_FULL;
+            err = is_full ? 0 : err;
+        }
+    }
+    buffer_done(&rest);
+    arena_reset(&store->arena);
+    return err;
+}
+
 // A run with more memory can leave more dots than fit. This evicts them without loading them. The
 // list of their records is limited too, so later starts may have to remove the rest.
 static bool dot_evict(struct store *store, const uint8_t key[DOT_KEY_SIZE])

@@ -5,7 +5,6 @@
 
 #include "base/err.h"
 #include "node/data/sorted/score.h"
-#include "node/store/checkpoint/checkpoint.h"
 #include "node/store/checkpoint/checkpointer.h"
 #include "node/store/index/index.h"
 #include "node/store/read/lookup.h"
@@ -187,35 +186,21 @@ static int objects_load(struct store *store, struct buffer *bytes)
     return err;
 }
 
-int spool_load(struct store *store)
+int spool_load_piece(struct store *store, uint64_t *at, struct buffer *rest)
 {
     const struct spool *spool = &store->spool;
-    struct buffer bytes = {0};
-    bool is_full = false;
-    int err = spool->bytes && !store->shards ? ERR_DAMAGED : 0;
-
-    for (uint64_t at = 0; at < spool->bytes && !err; at += PIECE_BYTES) {
-        uint64_t size = spool->bytes - at < PIECE_BYTES ? spool->bytes - at : PIECE_BYTES;
-        uint8_t name[TREE_KEY_SIZE];
-        struct slice piece;
-
-        err = record_get(store->tree, TREE_META, piece_name(spool->side, at / PIECE_BYTES, name),
+    uint64_t size = spool->bytes - *at < PIECE_BYTES ? spool->bytes - *at : PIECE_BYTES;
+    uint8_t name[TREE_KEY_SIZE];
+    struct slice piece;
+    int err = record_get(store->tree, TREE_META, piece_name(spool->side, *at / PIECE_BYTES, name),
                          &piece);
-        if (err == ERR_NOT_FOUND || (!err && piece.size != size))
-            err = ERR_DAMAGED;
-        if (!err) {
-            buffer_add_slice(&bytes, piece);
-            err = objects_load(store, &bytes);
-        }
-        if (!err && !is_full && !room_fits_start(store, memtable_bytes(store->active))) {
-            err = checkpoint_place_spooled(store);
-            is_full = err == ERR_DISK_FULL;
-            err = is_full ? 0 : err;
-        }
-    }
-    if (!err && bytes.size)
-        err = ERR_DAMAGED;
-    buffer_done(&bytes);
-    arena_reset(&store->arena);
-    return err;
+
+    if (!store->shards || err == ERR_NOT_FOUND || (!err && piece.size != size))
+        return ERR_DAMAGED;
+    if (err)
+        return err;
+    *at += size;
+    buffer_add_slice(rest, piece);
+    err = objects_load(store, rest);
+    return !err && *at == spool->bytes && rest->size ? ERR_DAMAGED : err;
 }

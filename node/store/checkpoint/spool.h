@@ -29,9 +29,8 @@ int spools_remove(struct tree *tree);
 // Whether a record of TREE_META belongs to one.
 bool spool_has_name(struct slice name);
 
-// The objects of the tree's spool come into the active memtable. The tree has counted them already.
-// If they do not fit, as after a run with more memory, it places them in parts. On a full disk, the
-// rest stays in memory. ERR_DAMAGED, ERR_IO.
-int spool_load(struct store *store);
+// Loads the piece at offset `*at` into the active memtable, and advances `*at`. The tree has counted
+// its objects already. `rest` carries an incomplete object to the next call. ERR_DAMAGED, ERR_IO.
+int spool_load_piece(struct store *store, uint64_t *at, struct buffer *rest);
 
 #endif
