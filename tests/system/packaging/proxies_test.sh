@@ -36,6 +36,11 @@ for file in nginx.conf haproxy.cfg; do
     sed "s/:8402/:${fronts[-2]}/; s/:8379/:${fronts[-1]}/; $edits" "$root/deploy/proxy/$file" >"$file"
 done
 grep -F 10.0.0. nginx.conf haproxy.cfg && exit 1
+# Two silent nodes must not delay a Redis connection beyond a client's shortest timeout of 250 ms.
+for file in nginx.conf haproxy.cfg; do
+    ms=$(sed -nE '/^(stream|listen redis)/,$ s/^ *(timeout connect|proxy_connect_timeout) ([0-9]+)ms.*/\2/p' "$file")
+    [ $((2 * ${ms:-1000})) -lt 250 ] || fail "$file can retry a connection after its client has left"
+done
 nginx -p "$PWD" -e nginx.log -c nginx.conf -g 'daemon off; master_process off; pid pid;' 2>nginx.err &
 node_pids[4]=$!
 haproxy -db -f haproxy.cfg 2>haproxy.log &
