@@ -205,7 +205,7 @@ order mark, and with any line ending. PEM files cannot be UTF-16.
 	Allow FLUSHDB and FLUSHALL, which delete all Redis keys. Default: no.
 
 *redis-cluster* _yes|no|never|redirect_
-	Act as a Redis Cluster node: SCAN, KEYS and DBSIZE cover only this node's slots; redirect also answers MOVED, which cluster clients need; never refuses CLUSTER. Default: no.
+	Act as a Redis Cluster node: SCAN, KEYS and DBSIZE cover only this node's slots; redirect also answers MOVED, which cluster clients need; with never, CLUSTER is refused. Default: no.
 
 *redis-isolated-only* _yes|no|atomic_
 	Refuse MULTI blocks that cannot run in isolation; atomic also refuses those that a fault could tear. Default: no.

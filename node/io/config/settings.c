@@ -384,7 +384,7 @@ const struct option_row settings_table[] = {
      .repeat = OPTION_LAST},
     {"redis-cluster", "yes|no|never|redirect",
      "Act as a Redis Cluster node: SCAN, KEYS and DBSIZE cover only this node's slots; "
-     "redirect also answers MOVED, which cluster clients need; never refuses CLUSTER",
+     "redirect also answers MOVED, which cluster clients need; with never, CLUSTER is refused",
      option_word, AT(redis_cluster), "no", .words = cluster_words, .rare = true, .later = true,
      .repeat = OPTION_LAST},
     {"redis-isolated-only", "yes|no|atomic",
