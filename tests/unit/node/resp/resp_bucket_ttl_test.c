@@ -74,6 +74,7 @@ static int run(struct fronts *fronts, int key, const char *commands)
     struct buffer text = {0};
     struct slice reply;
     const char *last;
+    int number;
 
     buffer_add_format(&text, "redis ");
     for (const char *at = commands; *at; at++) {
@@ -83,9 +84,13 @@ static int run(struct fronts *fronts, int key, const char *commands)
             buffer_add_u8(&text, (uint8_t)*at);
     }
     reply = fronts_run(fronts, buffer_slice(&text));
+    text.size = 0;
+    buffer_add_slice(&text, reply);
+    buffer_add_u8(&text, 0);
+    last = memrchr(text.data, ':', text.size);
+    number = last ? (int)strtol(last + 1, NULL, 10) : 0;
     buffer_done(&text);
-    last = memrchr(reply.data, ':', reply.size);
-    return last ? (int)strtol(last + 1, NULL, 10) : 0;
+    return number;
 }
 
 static int ttl_wanted(int key)
