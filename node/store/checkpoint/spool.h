@@ -29,8 +29,9 @@ int spools_remove(struct tree *tree);
 // Whether a record of TREE_META belongs to one.
 bool spool_has_name(struct slice name);
 
-// Loads the piece at offset `*at` into the active memtable, and advances `*at`. The tree has counted
-// its objects already. `rest` carries an incomplete object to the next call. ERR_DAMAGED, ERR_IO.
+// Loads the piece at offset `*at` into the active memtable, and advances `*at`. The tree has
+// counted its objects already. `rest` carries an incomplete object to the next call.
+// ERR_DAMAGED, ERR_IO.
 int spool_load_piece(struct store *store, uint64_t *at, struct buffer *rest);
 
 #endif
