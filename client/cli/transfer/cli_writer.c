@@ -318,10 +318,12 @@ static void delivery_put(struct delivery *delivery)
         expires_ms = now_ms + TTL_MS_MAX;
     if (!expires_ms && delivery->default_ttl_ms)
         expires_ms = now_ms + delivery->default_ttl_ms;
-    if (expires_ms)
-        options.ttl_ms = is_exact ? 0 : expires_ms - now_ms;
     if (delivery->count > 1)
         options.blind = QUORATE_BLIND_SIBLINGS;
+    // A TTL would end later by the put's delay. But an exact time raises the limit on siblings.
+    is_exact |= expires_ms && !(writer->blind && options.blind == QUORATE_BLIND_SIBLINGS);
+    if (expires_ms)
+        options.ttl_ms = is_exact ? 0 : expires_ms - now_ms;
     options.context = quorate_bytes(delivery->context.data, delivery->context.size);
     put = ask_put(delivery->key, value_of(delivery, delivery->at), &options);
     if (is_exact) {
@@ -385,11 +387,8 @@ static void delivery_leave(struct delivery *delivery, const struct quorate_resul
         delivery_count(delivery, outcome);
         return;
     }
-    if (value->expires_ms && !writer->keeps_expiry)
-        options.ttl_ms =
-            value->expires_ms - now_ms < TTL_MS_MAX ? value->expires_ms - now_ms : TTL_MS_MAX;
     put = ask_put(delivery->key, value->value, &options);
-    if (writer->keeps_expiry) {
+    if (value->expires_ms || writer->keeps_expiry) {
         put.request.set = PUT_SET_EXPIRES;
         put.request.write.expires_ms = value->expires_ms;
     }
@@ -577,10 +576,10 @@ static void settle_get_answered(void *data, const struct quorate_result *result)
         return;
     }
     options.context = result->context;
-    options.ttl_ms = value->expires_ms ? value->expires_ms - now_ms : 0;
+    options.ttl_ms = 0;
     put = ask_put(delivery->key, value->value, &options);
-    if (!value->expires_ms) // otherwise the value would get the bucket's TTL
-        put.request.set = PUT_SET_EXPIRES;
+    put.request.set = PUT_SET_EXPIRES;
+    put.request.write.expires_ms = value->expires_ms;
     ask(delivery, put, settle_put_answered);
 }
 

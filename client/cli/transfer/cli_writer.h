@@ -49,7 +49,7 @@ struct writer {
     bool follows;   // they wait for the record before them, although its key is another
     // Not 0: if they are skipped or kept, a stored value from before this time is refreshed.
     uint64_t refreshes_before_ms;
-    // Expiry times are stored exactly, and a bucket's default TTL is not applied. Requires 0.3.
+    // A value without an expiry does not get its bucket's default TTL. Requires 0.3.
     bool keeps_expiry;
     // Not NULL: values are the bodies of PutItem requests, which this runs. Requires `blind`.
     struct import *import;

@@ -128,4 +128,7 @@ kill -CONT "${node_pids[1]}"
 soon 0 verify --wait 30s
 says 0 load "$TMPDIR/all.json" --dry-run
 has 'would create 0 and replace 0'
+says 0 dump
+deadline=$(grep -o '"expires_ms":[0-9]*' "$TMPDIR/all.json") && [[ $out == *"$deadline"* ]] ||
+    fail 'the loads have moved the deadline of an item'
 [ "$failures" = 0 ]
