@@ -928,7 +928,7 @@ own. A *put* without a context still adds a sibling.
 	Return these settings, or all of them and *\\trace*, to their defaults.
 
 *\\trace* *on*|*off*
-	Time those commands, and add *--explain* where they have it. Each command connects anew, and its time includes that.
+	Time those commands, and add *--explain* where they have it. Each command opens a new connection, and its time includes that.
 
 *\\help*, *\\quit*
 	List these commands, or exit (also Ctrl-D).
