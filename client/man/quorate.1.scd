@@ -122,8 +122,8 @@ fallback nodes during an outage.
 	Each key gets the value of its last line. *load* reads the key and writes with the causal context
 	of that read, so a concurrent write by another client remains as a sibling. A value that is already
 	stored is skipped, so an interrupted load can be repeated. *--blind* omits the read, except that
-	_overwrite_ reads a key that the file repeats within about a million lines, so a concurrent write can remain
-	as a sibling. An earlier line can remain if that read fails, or with *--w 1*, which omits it.
+	_overwrite_ reads a key that the file repeats within about a million lines.
+	An earlier line can remain if that read fails, or with *--w 1*, which omits it.
 
 	A node that crashes or hangs does not end a load. Transient failures are retried through other
 	nodes for a minute. If the cluster answers OVERLOADED, the load slows down, and fails only when

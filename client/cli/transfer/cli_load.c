@@ -364,6 +364,7 @@ static void writer_prepare(struct load *load)
     writer->get.strict = cli->put.strict;
     writer->get.r = cli->put.w; // who writes to one replica can do with what one has
     writer->put = cli->put;
+    writer->sends_ttl = load->source.redis != NULL;
     writer->blind = cli->set & CLI_SET_BLIND;
     if (writer->blind && !writer->get.r) // the bucket's R could miss an earlier line
         writer->get.r = QUORATE_LEVEL_QUORUM;

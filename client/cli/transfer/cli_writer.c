@@ -261,6 +261,22 @@ static bool merged_retry(struct delivery *delivery)
     return true;
 }
 
+// A causal context replaces a key's earlier records, but a blind overwrite must also replace what
+// other clients have written meanwhile.
+static void overwrite_checked(void *data, const struct quorate_result *result)
+{
+    struct delivery *delivery = data;
+
+    if (!result->err && result->value_count > 1) {
+        delivery->is_blind = true;
+        delivery->is_unknown = true; // a failure must not claim that nothing was written
+        delivery->context.size = 0;
+        delivery->at = 0;
+        delivery->writer->counts.written--;
+    }
+    delivery_put(delivery);
+}
+
 static void put_answered(void *data, const struct quorate_result *result)
 {
     struct delivery *delivery = data;
@@ -287,7 +303,10 @@ static void put_answered(void *data, const struct quorate_result *result)
     if (delivery->at + 1 == delivery->count)
         context_pass_on(delivery, result);
     delivery->at++;
-    delivery_put(delivery);
+    if (writer->blind && !delivery->is_blind && delivery->count == 1 && !delivery->after)
+        ask(delivery, ask_get(delivery->key, &writer->get), overwrite_checked);
+    else
+        delivery_put(delivery);
 }
 
 // Puts the next value, or ends.
@@ -321,7 +340,8 @@ static void delivery_put(struct delivery *delivery)
     if (delivery->count > 1)
         options.blind = QUORATE_BLIND_SIBLINGS;
     // A TTL would end later by the put's delay. But an exact time raises the limit on siblings.
-    is_exact |= expires_ms && !(writer->blind && options.blind == QUORATE_BLIND_SIBLINGS);
+    is_exact |= expires_ms && !writer->sends_ttl &&
+                !(writer->blind && options.blind == QUORATE_BLIND_SIBLINGS);
     if (expires_ms)
         options.ttl_ms = is_exact ? 0 : expires_ms - now_ms;
     options.context = quorate_bytes(delivery->context.data, delivery->context.size);

@@ -51,6 +51,8 @@ struct writer {
     uint64_t refreshes_before_ms;
     // A value without an expiry does not get its bucket's default TTL. Requires 0.3.
     bool keeps_expiry;
+    // The records' expiry times are TTLs added to this machine's clock, which may be wrong.
+    bool sends_ttl;
     // Not NULL: values are the bodies of PutItem requests, which this runs. Requires `blind`.
     struct import *import;
     // Not NULL: a dry run. Nothing is written, and this is called instead.

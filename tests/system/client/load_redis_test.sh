@@ -63,6 +63,15 @@ for key in n members; do
     ((apart > -100 && apart < 100)) || fail "the expiry times of $key are $apart s apart"
 done
 
+# The loader's wall clock is 65,536 s ahead, which does not change a TTL.
+at "$theirs" SET skewed 1 EX 5000 >/dev/null
+{ head -c 18 /dev/zero && printf '\1\0\0\0\0\0'; } >"$TMPDIR/shifts"
+SHIFTED_CLOCKS=$TMPDIR/shifts LD_PRELOAD=$QUORATE_BIN/../tests/bench/shifted_clocks.so \
+    "$QUORATE_BIN/quorate" "${from[@]}" --prefix skewed || fail 'the load with a wrong clock fails'
+ttl=$(at "$ours" TTL skewed)
+((ttl > 4000 && ttl <= 5000)) || fail "a wrong clock turns a TTL of 5000 s into $ttl s"
+at "$theirs" DEL skewed >/dev/null
+
 # A repeated copy reports collisions and goes on. The last time is in the year 9999.
 printf '%s\n' 'DEL n' 'SADD n a' 'SET k1 changed' 'SET late 1 EXAT 253400000000' | at "$theirs" >/dev/null
 says 2 "${from[@]}" --partial

@@ -199,6 +199,20 @@ static void blind_writes_read_nothing(void **state)
     assert_string_equal(node.puts, "=same ");
 }
 
+static void a_repeated_overwrite_replaces_a_concurrent_write(void **state)
+{
+    for (int has_sibling = 0; has_sibling < 2; has_sibling++) {
+        struct writer writer = {.blind = true, .put.blind = QUORATE_BLIND_OVERWRITE};
+
+        (void)node_begins(state);
+        if (has_sibling)
+            (void)strcpy(node.values[0], "theirs");
+        write_all(&writer, (const char *const[]){"1", "2", NULL});
+        assert_string_equal(node.puts, has_sibling ? "=1 written=2 =2 " : "=1 written=2 ");
+        assert_int_equal(writer.counts.written, 2);
+    }
+}
+
 // The context of the first read, not of the second: what others wrote between them stays.
 static void a_lost_put_is_repeated_with_its_context(void **state)
 {
@@ -233,6 +247,7 @@ int main(void)
         cmocka_unit_test_setup(equal_siblings_become_one, node_begins),
         cmocka_unit_test_setup(records_of_a_key_keep_their_order, node_begins),
         cmocka_unit_test_setup(blind_writes_read_nothing, node_begins),
+        cmocka_unit_test(a_repeated_overwrite_replaces_a_concurrent_write),
         cmocka_unit_test_setup(a_lost_put_is_repeated_with_its_context, node_begins),
         cmocka_unit_test_setup(a_put_that_comes_to_light_is_taken_away, node_begins),
         cmocka_unit_test_setup(merged_duplicates_stay_permanent, node_begins),
