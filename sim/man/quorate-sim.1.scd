@@ -530,7 +530,7 @@ script can balance static shards with the event *balance*.
 
 *--script* _FILE_, *--every* _TIME_
 	Run a fault script, and give a time series with this interval (100ms). See *SCRIPTS*.
-	Without a script, *--every* adds a table over time, with at most 1,000 intervals.
+	Without a script, *--every* adds a table over time. Beyond 1,000 intervals, a warning replaces that table.
 
 *--t* _LIST_, *--probes* _COUNT_
 	Probes measure staleness. Each probe writes its own key once, and reads it t ms

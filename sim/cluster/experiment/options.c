@@ -303,15 +303,19 @@ int cluster_options_end(struct cluster_options *options, struct buffer *why)
     return err;
 }
 
-static int every_apply(struct cluster_options *options, struct buffer *why)
+static void every_apply(struct cluster_options *options)
 {
+    uint64_t every_us = options->every_ms * 1000;
+
     if (options->script_path || !options_given(&options->shared, "every"))
-        return 0;
-    options->setup.every_us = options->every_ms * 1000;
-    if (series_intervals(options->setup.seconds, options->setup.every_us) > CLUSTER_INTERVALS_MAX)
-        return option_refuse(why, "--every: more than %d intervals: use longer ones, or --script",
-                             CLUSTER_INTERVALS_MAX);
-    return 0;
+        return;
+    if (series_intervals(options->setup.seconds, every_us) <= CLUSTER_INTERVALS_MAX)
+        options->setup.every_us = every_us;
+    else
+        (void)fprintf(stderr,
+                      PROGRAM ": warning: --every is ignored, because it gives more than %d "
+                              "intervals: use longer ones, or --script\n",
+                      CLUSTER_INTERVALS_MAX);
 }
 
 void cluster_options_read(struct cluster_options *options, int argc, char **argv)
@@ -323,7 +327,8 @@ void cluster_options_read(struct cluster_options *options, int argc, char **argv
         seconds_cover_faults(&options->setup);
     if (options->setup.route == ROUTE_CLIENT && !options_given(&options->shared, "scheme"))
         options->shared.scheme_count = 1; // static is the first of the defaults
-    if (every_apply(options, &why) || cluster_options_end(options, &why))
+    every_apply(options);
+    if (cluster_options_end(options, &why))
         option_fail(PROGRAM, &why);
 }
 

@@ -251,6 +251,9 @@ refused 2 'scheme static' -- --route client --scheme ring
 
 "$sim" cluster -s static -n 3 --keys 100 --rate 200 --theta 0 --kill 1,2@1 --every 1s --repetitions 1 2>&1 |
     tr '\n' ' ' | grep -q 'from 0 s *100% .*from 1 s *0% ' || fail '--every needs a script'
+"$sim" cluster -s static -n 3 --keys 100 --rate 200 --theta 0 --seconds 2 --every 1ms --repetitions 1 >many.out 2>many.err ||
+    fail 'too many intervals fail the run'
+grep -q 'every is ignored' many.err || fail 'too many intervals give no warning'
 
 play balanced <"$root/sim/cluster/scripts/balance.txt"
 holds "$(sum balanced moving all 0 2) == 0 && $(sum balanced moving all 2 3) > 0" 'a balance moves replicas'
