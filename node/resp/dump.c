@@ -73,11 +73,23 @@ static bool deadline_read(struct task *task, enum expiry_unit unit)
     return !task->is_done;
 }
 
-// IDLETIME and FREQ are ignored, because they serve eviction. Returns false if it has answered.
+// IDLETIME and FREQ are only checked, because they serve eviction.
+static void eviction_check(struct task *task, uint32_t at, bool is_frequency)
+{
+    int64_t number;
+
+    if (!task_integer(task, at, &number))
+        return;
+    if (is_frequency && (number < 0 || number > UINT8_MAX))
+        say_error(task, "ERR Invalid FREQ value, must be >= 0 and <= 255");
+    else if (number < 0)
+        say_error(task, "ERR Invalid IDLETIME value, must be >= 0");
+}
+
+// Returns false if it has answered.
 static bool options_read(struct task *task, bool *out_replaces)
 {
     enum expiry_unit unit = EXPIRY_MS;
-    int64_t ignored;
 
     for (uint32_t at = ARG_OPTIONS; at < task->count && !task->is_done; at++) {
         struct slice word = task->args[at];
@@ -87,7 +99,7 @@ static bool options_read(struct task *task, bool *out_replaces)
         else if (word_is(word, "absttl"))
             unit = EXPIRY_AT_MS;
         else if ((word_is(word, "idletime") || word_is(word, "freq")) && at + 1 < task->count)
-            (void)task_integer(task, ++at, &ignored);
+            eviction_check(task, ++at, word_is(word, "freq"));
         else
             say_syntax(task);
     }

@@ -61,7 +61,7 @@ const char *payload_decode(struct slice payload, struct arena *arena, struct gat
     size_t size = payload.size > CHECKSUM_SIZE ? payload.size - CHECKSUM_SIZE : 0;
     struct reader reader = reader_of(slice_of(payload.data, size));
     struct record **link = &out->first;
-    uint8_t kind;
+    uint8_t version, kind;
 
     *out = (struct gathered){0};
     if (!slice_is(reader_slice(&reader, strlen(MAGIC)), MAGIC))
@@ -69,8 +69,9 @@ const char *payload_decode(struct slice payload, struct arena *arena, struct gat
                "--from-redis";
     if (bytes_u64(payload.data + size) != hash_64(slice_of(payload.data, size)))
         return "it is corrupt or truncated";
-    if (reader_u8(&reader) != VERSION)
-        return "it was dumped by a later release of quorate";
+    version = reader_u8(&reader);
+    if (version != VERSION)
+        return version ? "it was dumped by a later release of quorate" : "it has no valid version";
     kind = reader_u8(&reader);
     do {
         if (++out->count > PAYLOAD_ENTRIES_MAX)

@@ -113,6 +113,7 @@ static void bad_input_changes_nothing(void **state)
         const char *why;
     } rows[] = {{BYTES("\0\1v\n\0"), "quorate load --from-redis"},
                 {BYTES("quorate\2s\1m\0"), "later release"},
+                {BYTES("quorate\0s\1m\0"), "no valid version"},
                 {BYTES("quorate\1s"), "malformed"},
                 {BYTES("quorate\1e\0\1v"), "malformed"},
                 {BYTES("quorate\1\0\1f\1v"), "malformed"},
@@ -129,6 +130,9 @@ static void bad_input_changes_nothing(void **state)
     expect("restore b -1 P replace", "Invalid TTL");
     expect("restore b 9223372036854775807 P replace", "invalid expire time");
     expect("restore b 0 P replace freq", "syntax error");
+    expect("restore b 0 P replace idletime -1", "Invalid IDLETIME");
+    expect("restore b 0 P replace freq -1", "Invalid FREQ");
+    expect("restore b 0 P replace freq 256", "Invalid FREQ");
     payload.data[10] ^= 1;
     expect("restore b 0 P replace", "corrupt");
     expect("get b", "old");
