@@ -35,21 +35,26 @@ async function probeAndLookUp(host, options, signal, waitedMs) {
     const name = host.toLowerCase();
     if (/(^|\.)localhost$/.test(name) || wordsIn('/etc/hosts', /^\s*[^#\s].*/gm).includes(name))
         return lookUp(host, options);
-    const resolver = new dns.promises.Resolver();
+    // All name servers are asked at once, or a dead one would delay both the probe and the lookup.
+    const resolvers = new dns.promises.Resolver().getServers().map((server) => {
+        const resolver = new dns.promises.Resolver();
+        resolver.setServers([server]);
+        return resolver;
+    });
+    const domains = wordsIn('/etc/resolv.conf', /(?<=^search\s).*\S/gm);
     let results;
     const start = () => {
-        resolver.cancel();
+        resolvers.forEach((resolver) => resolver.cancel());
         results = results || (signal.aborted ? [signal.reason] : lookUp(host, options));
         return results;
     };
     const late = sleep(Math.max(0, PROBE_MS - waitedMs), null, { ref: false })
         .then(() => results || (silentLookups = silentLookups.then(start)));
     signal.addEventListener('abort', start);
-    return Promise.race([
+    return Promise.race([late, ...resolvers.flatMap((resolver) => [
         resolver.resolve4(host).then(start, ({ code }) => code === dns.TIMEOUT ? late : start()),
-        ...wordsIn('/etc/resolv.conf', /(?<=^search\s).*\S/gm)
-            .map((domain) => resolver.resolve4(`${host}.${domain}`).then(start, () => late)),
-        late]);
+        ...domains.map((domain) => resolver.resolve4(`${host}.${domain}`).then(start, () => late)),
+    ])]);
 }
 
 module.exports = { lookUp, probeAndLookUp };
