@@ -314,7 +314,7 @@ fallback nodes during an outage.
 
 	*-l*, *--properties* adds each bucket's conflict rule, levels, strictness, TTL and quotas, and includes the empty
 	buckets that have properties. A _-_ stands for the default level, or for none. Typed buckets have no conflict rule, so
-	a terminal shows none. This option needs release 0.9 on every node.
+	a terminal shows none.
 
 *bucket drop* BUCKET
 	Deletes all keys of a bucket, and keeps its properties and grants. It asks for the bucket's name as
@@ -434,7 +434,7 @@ fallback nodes during an outage.
 
 *members*
 	Asks an endpoint for its gossip address, and runs *quorate-members*(1) there. It has that program's output,
-	exit codes and options, except *--key*. For a node before release 0.9, it assumes gossip port 7401.
+	exit codes and options, except *--key*.
 
 *top*
 	Shows the busiest keys, shards, buckets, clients and members of the last 10 to 20 seconds, and says
