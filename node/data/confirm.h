@@ -9,7 +9,7 @@
 #include "base/buffer.h"
 #include "node/data/object.h"
 
-enum { CONFIRMS_MAX = 256 }; // in one question
+enum { CONFIRMS_MAX = 256 }; // in one question; the read of an EXPIRE has two entries
 
 // In place of the versions' sum: only the clocks of the key's shard are compared.
 #define CONFIRM_CLOCK_ONLY UINT64_MAX

@@ -115,6 +115,7 @@ void ask(struct node *node, struct get *get, uint32_t rank)
                               .op = op_asking(&poll->op),
                               .replica.guest = answer_is_guest(poll, rank),
                               .replica.generation = poll->generation};
+    bool is_first = answer->state == ANSWER_UNASKED && !answer->hedge;
 
     answer->busy = false;
     if (get->recovery == RECOVERY_ASKS && leftover_may_write(node, &poll->key, 0))
@@ -133,7 +134,8 @@ void ask(struct node *node, struct get *get, uint32_t rank)
     answer->asked_us = node->now_us;
     trace(poll, "asks %s", node_name_of(node, answer->node));
     peer_read_asked(node, answer->node);
-    node_send(node, answer->node, &message);
+    if (!is_first || !get->kind->ask_cheaply || !get->kind->ask_cheaply(node, poll, rank))
+        node_send(node, answer->node, &message);
 }
 
 // Equally fast owners are ordered by a hash that changes every few requests, so each is equally

@@ -8,11 +8,12 @@
 //     anything else: get.c, which begins with what the other owner said
 //
 // The same message compares shard clocks for the writes that read first (behind.c), and for
-// leaders (conditional/clock_check.h).
+// leaders (conditional/clock_check.h). It also carries the read of a Redis EXPIRE (confirm_read).
 #include "node/core/read/confirm.h"
 
 #include "node/core/conditional/api.h"
 #include "node/core/quorum/answer.h"
+#include "node/core/quorum/deadlines.h"
 #include "node/core/read/ask.h"
 #include "node/core/read/at_hand.h"
 #include "node/core/read/get_hedge.h"
@@ -51,6 +52,7 @@ struct asked {
     bool strict;
     bool is_done;
     bool is_clock_only; // it has no properties, and origin.id is that of a clock_check or 0
+    bool is_read;       // it has two questions, and origin.id is op_asking of a merged read
     uint32_t version_count, token_size;
     size_t size; // of the answer, padded for the next struct
 };
@@ -61,6 +63,7 @@ struct confirming {
     uint64_t asked_us;
     uint32_t count; // of gets
     bool is_late;
+    bool has_reads;                   // they hedge by themselves, and still use a late answer
     confirm_failed *failed;           // for all gets
     clock_confirmed *clock_confirmed; // for all comparisons of clocks
     struct buffer question;           // data/confirm.h
@@ -188,7 +191,7 @@ static inline struct asked *answer_hold(struct buffer *held, const struct object
     }
     if (token.size)
         memcpy(at, token.data, token.size);
-    get->is_done = get->is_clock_only = false;
+    get->is_done = get->is_clock_only = get->is_read = false;
     get->version_count = object->count;
     get->token_size = (uint32_t)token.size;
     get->size = size;
@@ -227,7 +230,8 @@ static inline void question_add(struct node *node, struct confirming *confirming
     op_account(node, &confirming->op, GET_COST + get->size + confirming->question.size - before);
     if (confirming->op.deadline.item.key > due_us)
         op_expire_at(node, &confirming->op, due_us);
-    hedge_earn(&node->get_hedge);
+    if (!get->is_read)
+        hedge_earn(&node->get_hedge);
 }
 
 static void get_add(struct node *node, const struct confirm_run *run, const struct origin *origin,
@@ -313,6 +317,38 @@ bool confirm_clock(struct node *node, const struct request *request, const struc
         return false;
     check(!run.last->clock_confirmed || run.last->clock_confirmed == confirmed);
     run.last->clock_confirmed = confirmed;
+    return true;
+}
+
+// Equal clocks do not prove equal records: a read repair, the sweep or corruption can change a
+// record without a dot. The first question therefore compares the versions. The second compares the
+// clocks, because an owner refuses only that one if it has an open proposal.
+bool confirm_read(struct node *node, struct poll *poll, uint32_t rank)
+{
+    const struct key *key = &poll->key;
+    struct confirm confirm = {poll->generation, .bucket = key->bucket, .key = key->key};
+    int own = poll_rank(poll, node->settings.self.id);
+    struct confirming *confirming;
+    struct object local;
+    struct asked *get;
+
+    // A refusal costs another round trip, and is likely while the key's last write is not durable.
+    if (own < 0 || poll->answers[own].state != ANSWER_OK ||
+        member_is_remote(node, poll->answers[rank].node) || record_is_member(key->bucket, key->key))
+        return false;
+    confirming = confirming_for(node, &(struct confirm_run){.ranks = 1U << rank}, key->shard);
+    if (!confirming)
+        return false;
+    get = answer_hold(&confirming->op.bytes, &(struct object){0}, (struct slice){0});
+    get->is_read = confirming->has_reads = true;
+    get->origin.id = op_asking(&poll->op);
+    get->timeout_ms = 1 + (uint32_t)(op_left_us(node, &poll->op) / 1000) * TIME_PART;
+    answer_decode(node, &poll->answers[own], &local);
+    confirm.versions = versions_sum(local.versions, local.count);
+    confirm.context = clock_sum(&local.rest);
+    confirm_encode(&confirm, &confirming->question);
+    confirm.versions = CONFIRM_CLOCK_ONLY;
+    question_add(node, confirming, get, key, &confirm);
     return true;
 }
 
@@ -555,6 +591,45 @@ static void clock_finish(struct node *node, const struct confirming *confirming,
         confirming->clock_confirmed(node, key, get->r == LEVEL_LOCAL, counts ? &more : NULL);
 }
 
+// Returns the answer that the owner would give to a MESSAGE_READ, or nothing if that is unknown.
+static struct slice record_restore(struct node *node, const struct poll *poll,
+                                   const struct confirmed *confirmed)
+{
+    const struct answer *own = &poll->answers[poll_rank(poll, node->settings.self.id)];
+    struct reader reader = reader_of(confirmed->bytes);
+    struct object record;
+
+    if (confirmed->state == CONFIRMED_SAME)
+        return buffer_slice(&own->object);
+    if (confirmed->state == CONFIRMED_DIFFERS && confirmed->bytes.size <= ANSWER_BYTES &&
+        !object_decode(&reader, &node->arena, &record))
+        return confirmed->bytes;
+    answer_decode(node, own, &record);
+    record.rest = clock_in(&node->arena);
+    if (confirmed->state != CONFIRMED_SEEN || clock_decode(&reader, &record.rest))
+        return (struct slice){0};
+    node->scratch.size = 0;
+    object_encode(&record, &node->scratch);
+    return arena_copy(&node->arena, buffer_slice(&node->scratch));
+}
+
+static void read_finish(struct node *node, uint64_t owner, const struct asked *get,
+                        const struct confirmed *record, struct confirmed clock)
+{
+    struct poll *poll = (struct poll *)op_asked(node, get->origin.id);
+    int rank = poll ? poll_rank(poll, owner) : -1;
+    struct message answer = {.kind = MESSAGE_OBJECT};
+
+    if (rank < 0 || poll->answers[rank].state != ANSWER_WAITING)
+        return;
+    if (clock.state != CONFIRMED_NOT)
+        answer.payload = record_restore(node, poll, record);
+    if (answer.payload.size)
+        poll->op.form->answered(node, &poll->op, owner, &answer);
+    else if (node_reachable(node, owner)) // otherwise the read's peer_gone fails this answer
+        ask(node, (struct get *)poll, (uint32_t)rank);
+}
+
 // All that are left; where the owner is late as many as hedges are paid for. False: some are left.
 static bool gets_finish(struct node *node, struct confirming *confirming, struct slice answers)
 {
@@ -570,6 +645,12 @@ static bool gets_finish(struct node *node, struct confirming *confirming, struct
                           (uint32_t)(get->low & (node->topology->shards - 1))};
 
         at += GET_COST + get->size;
+        if (get->is_read) {
+            check(confirm_next(&question, &confirm));
+            if (!confirming->is_late)
+                read_finish(node, confirming->owner, get, &confirmed, confirmed_next(&answer));
+            continue;
+        }
         if (get->is_done)
             continue;
         if (confirming->is_late && !get_pay_hedge(node, &confirming->op, confirming->owner))
@@ -617,10 +698,10 @@ static void confirm_look(struct node *node, struct op *op)
     if (op_age_us(node, op) >= SLOW_DELAY_US && !peer_is_slow(node, confirming->owner))
         node->late_peer = confirming->owner;
     confirming->is_late = true;
-    if (gets_finish(node, confirming, (struct slice){0}))
-        op_end(node, op);
-    else
+    if (!gets_finish(node, confirming, (struct slice){0}))
         op_look_at(node, op, node->now_us + node->get_hedge.delay_us);
+    else if (!confirming->has_reads)
+        op_end(node, op);
 }
 
 static const struct op_form confirm_form = {

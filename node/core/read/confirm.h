@@ -3,7 +3,7 @@
 #ifndef NODE_CORE_READ_CONFIRM_H
 #define NODE_CORE_READ_CONFIRM_H
 
-#include "node/core/runtime/machine.h"
+#include "node/core/quorum/poll.h"
 
 // What consecutive gets of one step share.
 struct confirm_run {
@@ -42,6 +42,10 @@ typedef void clock_confirmed(struct node *node, const struct key *key, bool is_l
 // and does nothing unless the two are a majority of the owners in `ranks`.
 bool confirm_clock(struct node *node, const struct request *request, const struct key *key,
                    uint32_t ranks, clock_confirmed *confirmed);
+
+// Asks an owner for a merged read's record in this turn's shared message. The read gets the same
+// answer as from a MESSAGE_READ. Returns false, and does nothing, if it must send that message.
+bool confirm_read(struct node *node, struct poll *poll, uint32_t rank);
 
 // At the end of a turn: what was taken in it is asked.
 void confirms_ask(struct node *node);

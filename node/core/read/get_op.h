@@ -33,6 +33,8 @@ struct get_kind {
     // These replace ask_enough and the hedging. `next` is the result of ask_next.
     void (*ask)(struct node *node, struct get *get);
     void (*hedge)(struct node *node, struct get *get, int next);
+    // Returns true if it has replaced the first MESSAGE_READ to this owner with a cheaper question.
+    bool (*ask_cheaply)(struct node *node, struct poll *poll, uint32_t rank);
 
     // For a query other than one record: adapts a MESSAGE_READ; answers from the local replica;
     // keeps an answer that is only a first part, and returns whether it was one.

@@ -311,6 +311,8 @@ static void first_fail(struct node *node, struct get *get, int err)
 }
 
 static const struct get_kind first_kind = {.deliver = follow, .fail = first_fail};
+static const struct get_kind renewal_kind = {
+    .deliver = follow, .fail = first_fail, .ask_cheaply = confirm_read};
 
 void get_start_first(struct node *node, const struct origin *origin, const struct request *request,
                      const struct key *key, const struct get_first *first)
@@ -326,7 +328,8 @@ void get_start_first(struct node *node, const struct origin *origin, const struc
         return;
     }
     check(!request->write.value.size && !request->write.token.size);
-    get = get_new(node, &first_kind, origin, key, request->timeout_ms);
+    get = get_new(node, bucket_class_of(key->bucket)->has_kinds ? &renewal_kind : &first_kind,
+                  origin, key, request->timeout_ms);
     get_set_request(node, get, request, first->properties);
     get->poll.sloppy = false;
     get->follow = first->follow;
