@@ -130,12 +130,13 @@ static int transaction_begin(struct lmdb_copy *copy)
     if (!err)
         err = map_reserve(copy, size);
     if (err)
-        return err;
+        return err == ERR_DAMAGED ? ERR_IO : err;
     if (lmdb_guard_begin(&copy->guard, copy->to.seen, size, lmdb_env_names) ||
         !lmdb_seal_holds(&copy->seal, &copy->guard.commit.seal))
         return ERR_IO;
     err = copy_err(copy, mdb_txn_begin(copy->to.env, NULL, 0, &copy->write));
-    return !err && lmdb_guard_attach(&copy->guard, &copy->to, copy->write) ? ERR_IO : err;
+    lmdb_guard_attach(&copy->guard, &copy->to, copy->write);
+    return err;
 }
 
 static int transaction_commit(struct lmdb_copy *copy)

@@ -141,6 +141,15 @@ static int commit_check(const uint8_t *bytes, uint64_t size, const struct lmdb_s
     return err;
 }
 
+static void *file_map(int fd, size_t size)
+{
+    void *bytes = mmap(NULL, size, PROT_READ, MAP_SHARED, fd, 0);
+
+    if (bytes != MAP_FAILED)
+        (void)madvise(bytes, size, MADV_RANDOM);
+    return bytes;
+}
+
 static int file_check(int fd, const struct lmdb_seal *seal, struct lmdb_flaw *flaw)
 {
     struct stat status;
@@ -151,10 +160,9 @@ static int file_check(int fd, const struct lmdb_seal *seal, struct lmdb_flaw *fl
         return os_err(errno);
     if (status.st_size == 0)
         return 0;
-    bytes = mmap(NULL, (size_t)status.st_size, PROT_READ, MAP_SHARED, fd, 0);
+    bytes = file_map(fd, (size_t)status.st_size);
     if (bytes == MAP_FAILED)
         return os_err(errno);
-    (void)madvise(bytes, (size_t)status.st_size, MADV_RANDOM);
     err = commit_check(bytes, (uint64_t)status.st_size, seal, flaw);
     munmap(bytes, (size_t)status.st_size);
     return err;
@@ -176,22 +184,49 @@ int lmdb_env_check(const char *path, struct lmdb_flaw *flaw)
     return err;
 }
 
-static int seen_map(struct lmdb_env *env)
+// Finds one record both through LMDB and in `bytes`, another mapping of the file. Its address in
+// the first and its offset in the second give the start of LMDB's mapping.
+static int map_compare(struct lmdb_env *env, MDB_txn *txn, const uint8_t *bytes, uint64_t size)
 {
-    void *bytes = mmap(NULL, env->map_bytes, PROT_READ, MAP_SHARED, lmdb_env_fd(env), 0);
+    enum { LIST_OF_TABLES = 1 };
+    struct slice name = slice_of_text(lmdb_env_names[TREE_OBJECTS]);
+    MDB_val key = val_of(name), value;
+    const struct lmdb_node *node = NULL;
+    struct lmdb_commit commit;
+    const uint8_t *page;
 
-    if (bytes == MAP_FAILED)
-        return errno;
-    (void)madvise(bytes, env->map_bytes, MADV_RANDOM);
-    env->seen = bytes;
+    if (!lmdb_commit_open(bytes, size, 0, &commit, &(struct lmdb_flaw){0}) && commit.tables)
+        node = lmdb_page_find(commit.tables, name);
+    if (!node || mdb_get(txn, LIST_OF_TABLES, &key, &value))
+        return MDB_CORRUPTED;
+    page = (uint8_t *)value.mv_data - (node->key + name.size - (const uint8_t *)commit.tables);
+    if (memcmp(page, commit.tables, LMDB_PAGE_HEAD) != 0) // LMDB has chosen the other meta page
+        return MDB_CORRUPTED;
+    env->seen = page - ((const uint8_t *)commit.tables - bytes);
     return 0;
 }
 
-static void seen_unmap(struct lmdb_env *env)
+// LMDB does not report the address of its mapping. A second, permanent one would count each cached
+// page twice in the resident memory. Returns a code of LMDB.
+static int map_locate(struct lmdb_env *env)
 {
-    if (env->seen)
-        munmap((void *)(uintptr_t)env->seen, env->map_bytes);
-    env->seen = NULL;
+    struct stat status;
+    uint8_t *bytes;
+    MDB_txn *txn;
+    int code;
+
+    if (fstat(lmdb_env_fd(env), &status) != 0)
+        return errno;
+    bytes = file_map(lmdb_env_fd(env), (size_t)status.st_size);
+    if (bytes == MAP_FAILED)
+        return errno;
+    code = mdb_txn_begin(env->env, NULL, MDB_RDONLY, &txn);
+    if (!code) {
+        code = map_compare(env, txn, bytes, (uint64_t)status.st_size);
+        mdb_txn_abort(txn);
+    }
+    munmap(bytes, (size_t)status.st_size);
+    return code;
 }
 
 // ---------------------------------------------------------------- opening
@@ -290,7 +325,7 @@ static int env_open(const char *path, uint64_t map_bytes, unsigned flags, struct
     if (code)
         return code;
     env->map_bytes = info.me_mapsize;
-    return seen_map(env);
+    return map_locate(env);
 }
 
 int lmdb_env_open(const char *path, uint64_t map_bytes, unsigned flags, struct lmdb_env *out)
@@ -309,16 +344,15 @@ int lmdb_env_grow(struct lmdb_env *env, size_t map_bytes)
 {
     int code = mdb_env_set_mapsize(env->env, map_bytes);
 
+    env->seen = NULL; // LMDB has unmapped the file, even if it then failed
     if (code)
         return lmdb_env_err(env, code);
-    seen_unmap(env);
     env->map_bytes = map_bytes;
-    return lmdb_env_err(env, seen_map(env));
+    return lmdb_env_err(env, map_locate(env));
 }
 
 void lmdb_env_close(struct lmdb_env *env)
 {
-    seen_unmap(env);
     if (env->env)
         mdb_env_close(env->env);
     *env = (struct lmdb_env){0};

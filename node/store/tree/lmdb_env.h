@@ -14,7 +14,7 @@ struct lmdb_env {
     MDB_env *env; // NULL: not open
     MDB_dbi tables[TREE_TABLES];
     size_t map_bytes;
-    const uint8_t *seen; // the file as LMDB has it, mapped once more; for lmdb_guard
+    const uint8_t *seen; // LMDB's own mapping of the file, which moves when it grows
 };
 
 static inline MDB_val val_of(struct slice slice)

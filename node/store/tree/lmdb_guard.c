@@ -262,21 +262,11 @@ int lmdb_guard_begin(struct lmdb_guard *guard, const uint8_t *bytes, uint64_t si
     return err;
 }
 
-// LMDB does not report the address of its mapping, so this finds one record in both mappings.
-int lmdb_guard_attach(struct lmdb_guard *guard, const struct lmdb_env *env, MDB_txn *write)
+void lmdb_guard_attach(struct lmdb_guard *guard, const struct lmdb_env *env, MDB_txn *write)
 {
-    enum { LIST_OF_TABLES = 1 };
-    struct slice name = slice_of_text(lmdb_env_names[TREE_OBJECTS]);
-    const struct lmdb_node *node = lmdb_page_find(guard->commit.tables, name);
-    MDB_val key = val_of(name), value;
-
-    if (mdb_get(write, LIST_OF_TABLES, &key, &value))
-        return lmdb_damaged(&guard->flaw, LMDB_NO_PLACE, "a table is missing");
     guard->write = write;
     guard->tables = env->tables;
-    guard->map =
-        (uintptr_t)value.mv_data - (uintptr_t)(node->key + name.size - guard->commit.view.bytes);
-    return 0;
+    guard->map = (uintptr_t)env->seen;
 }
 
 // A value that is replaced or removed gives its pages away, however many its first one tells of.

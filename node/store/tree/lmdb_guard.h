@@ -48,14 +48,14 @@ struct lmdb_guard {
 uint64_t lmdb_guard_written(const struct lmdb_guard *guard, const struct lmdb_commit *commit,
                             const char *const names[TREE_TABLES]);
 
+// Gives the guard the transaction, after lmdb_guard_begin. Removals require this.
+void lmdb_guard_attach(struct lmdb_guard *guard, const struct lmdb_env *env, MDB_txn *write);
+
 // The others return 0 or ERR_DAMAGED.
 
 // At the beginning of a transaction; the tables have these names.
 int lmdb_guard_begin(struct lmdb_guard *guard, const uint8_t *bytes, uint64_t size,
                      const char *const names[TREE_TABLES]);
-
-// Gives the guard the transaction, which has changed nothing yet. Removals require this.
-int lmdb_guard_attach(struct lmdb_guard *guard, const struct lmdb_env *env, MDB_txn *write);
 
 // Before a key is put.
 int lmdb_guard_put(struct lmdb_guard *guard, enum tree_table table, struct slice key);

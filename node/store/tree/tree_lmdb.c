@@ -81,7 +81,7 @@ static int lmdb_begin(struct tree *tree)
                lmdb_guard_begin(&lmdb->guard, lmdb->env.seen, file_size(lmdb), lmdb_env_names));
     if (!lmdb_seal_holds(&lmdb->seal, &lmdb->guard.commit.seal))
         lmdb_fault_end(lmdb->path, LMDB_SEAL_BROKEN, LMDB_FAULT_NOWHERE);
-    guard_must(lmdb, lmdb_guard_attach(&lmdb->guard, &lmdb->env, lmdb->write));
+    lmdb_guard_attach(&lmdb->guard, &lmdb->env, lmdb->write);
     return 0;
 }
 
@@ -338,6 +338,14 @@ static void lmdb_abort(struct tree *tree)
     lmdb->write = NULL;
 }
 
+// Mapping the file again reads its meta pages and its list of tables.
+static int remap_err(const struct tree_lmdb *lmdb, int err)
+{
+    if (err == ERR_DAMAGED)
+        lmdb_fault_end(lmdb->path, "the list of tables cannot be read", LMDB_FAULT_NOWHERE);
+    return err;
+}
+
 static int lmdb_grow(struct tree *tree)
 {
     struct tree_lmdb *lmdb = lmdb_of(tree);
@@ -345,7 +353,7 @@ static int lmdb_grow(struct tree *tree)
     size_t map_bytes = lmdb_env_map_bytes(lmdb->env.map_bytes + more);
 
     lmdb_read_close(lmdb);
-    return lmdb_env_grow(&lmdb->env, map_bytes);
+    return remap_err(lmdb, lmdb_env_grow(&lmdb->env, map_bytes));
 }
 
 // ---------------------------------------------------------------- compacting
@@ -405,7 +413,7 @@ static int lmdb_reopen(struct tree *tree)
         return 0;
     lmdb_read_close(lmdb);
     lmdb_env_close(&lmdb->env);
-    if (lmdb_env_open(lmdb->path, map_bytes, lmdb->flags, &lmdb->env))
+    if (remap_err(lmdb, lmdb_env_open(lmdb->path, map_bytes, lmdb->flags, &lmdb->env)))
         return ERR_IO;
     malloc_trim(0);
     return 0;
