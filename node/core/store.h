@@ -475,8 +475,11 @@ static inline uint64_t ticket_join(uint64_t a, uint64_t b)
 }
 
 // For store_read and store_apply. *out_bytes estimates the size of the values; it is 0 if there is
-// no record, or if its page has not arrived yet.
+// no record, or if its page has not arrived yet. It may overlook an eviction of the last seconds.
 uint64_t store_fetch_key(struct store *store, const struct key *key, size_t *out_bytes);
+
+// The same for a key of a scan or of background work, with an exact check.
+uint64_t store_fetch_item(struct store *store, const struct key *key, size_t *out_bytes);
 
 // For store_scan and store_fill_page; with a key, for store_scan_group.
 uint64_t store_fetch_scan(struct store *store, const struct store_scan *scan,

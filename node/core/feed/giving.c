@@ -63,7 +63,7 @@ int giving_read(struct giving *giving, const struct key *key)
 
     if (giving->reads >= STORE_BURST_READS)
         return ERR_AGAIN;
-    ticket = store_fetch_key(node->store, key, &bytes);
+    ticket = store_fetch_item(node->store, key, &bytes);
     ticket = ticket_join(ticket, store_fetch_verify(node->store, key));
     if (ticket && giving->keys && !giving->only_fetches)
         return ERR_AGAIN;

@@ -42,7 +42,7 @@ static uint64_t page_fetch(struct node *node, const struct page *page)
         struct page_item item = page->items[i];
 
         if (page_item_key(node, shard, &item, &key) == 0)
-            ticket = ticket_join(ticket, store_fetch_key(node->store, &key, &bytes));
+            ticket = ticket_join(ticket, store_fetch_item(node->store, &key, &bytes));
     }
     return ticket;
 }

@@ -334,7 +334,7 @@ uint64_t ordered_fetch(struct node *node, const struct key *key, const struct ra
         size_t size = 0;
 
         if (name_locate(node, key->bucket, names->items[i].key, &named) == 0)
-            ticket = ticket_join(ticket, store_fetch_key(node->store, &named, &size));
+            ticket = ticket_join(ticket, store_fetch_item(node->store, &named, &size));
         bytes += size;
     }
     return ticket;

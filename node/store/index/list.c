@@ -285,7 +285,7 @@ static uint64_t names_fetch(struct store *store, const struct index_span *span,
         index_name_read(merge.name, &bucket, &text);
         text = alias_resolve(arena, bucket, text);
         if (!merge.gone && key_make(ask->seed, store->shards, bucket, text, &key) == 0) {
-            ticket = ticket_join(ticket, store_fetch_key(store, &key, &size));
+            ticket = ticket_join(ticket, store_fetch_item(store, &key, &size));
             count += 1;
             bytes += size;
         }

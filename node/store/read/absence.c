@@ -233,10 +233,15 @@ bool store_suspects_strays(const struct store *store)
 }
 
 // The filter would slow cached reads of existing keys, so those use it only while searches miss.
+// In a partly cached file, a search could read the disk, so only keys that were found skip it.
 bool absence_is_known(const struct store *store, const uint8_t tree_key[TREE_KEY_SIZE])
 {
-    return (store->reads->has_missed || tree_is_partial(store->tree)) && store->sums &&
-           !store_suspects_strays(store) && sums_exclude(store->sums, tree_key);
+    struct cache *cache = store->tree->cache;
+    bool may_pay = store->reads->has_missed ||
+                   (tree_is_partial(store->tree) && !cache->calls->knows_key(cache, tree_key));
+
+    return may_pay && store->sums && !store_suspects_strays(store) &&
+           sums_exclude(store->sums, tree_key);
 }
 
 int absence_look(struct store *store, struct key_range *range)

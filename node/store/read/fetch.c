@@ -47,7 +47,8 @@ static uint64_t fetch_block(struct store *store, const uint8_t *tree_key)
     return cache->calls->fetch_span(cache, &(struct cache_span){block.keys, 4 * SUMS_BLOCK_MAX, 0});
 }
 
-uint64_t fetch_object(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE], size_t *out_bytes)
+static uint64_t object_fetch(struct store *store, const uint8_t *tree_key, enum cache_check how,
+                             size_t *out_bytes)
 {
     const struct memtable_entry *entry;
     struct cache *cache = store->tree->cache;
@@ -66,11 +67,16 @@ uint64_t fetch_object(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE]
     }
     if (!cache->delays_all && absence_is_known(store, tree_key))
         return 0;
-    ticket = cache->calls->fetch_key(cache, tree_key, out_bytes);
+    ticket = cache->calls->fetch_key(cache, tree_key, how, out_bytes);
     if (ticket || *out_bytes)
         return ticket;
     sums_find(store->sums, tree_key, &block);
     return block.may_have ? fetch_block(store, tree_key) : 0;
+}
+
+uint64_t fetch_object(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE], size_t *out_bytes)
+{
+    return object_fetch(store, tree_key, CACHE_EXACT, out_bytes);
 }
 
 uint64_t fetch_object_proven(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE],
@@ -131,6 +137,14 @@ uint64_t store_fetch_key(struct store *store, const struct key *key, size_t *out
     uint8_t tree_key[TREE_KEY_SIZE];
 
     key_tree(key, tree_key);
+    return object_fetch(store, tree_key, CACHE_RECENT, out_bytes);
+}
+
+uint64_t store_fetch_item(struct store *store, const struct key *key, size_t *out_bytes)
+{
+    uint8_t tree_key[TREE_KEY_SIZE];
+
+    key_tree(key, tree_key);
     return fetch_object(store, tree_key, out_bytes);
 }
 
@@ -143,7 +157,7 @@ void fetch_keys_now(struct store *store, const struct key *keys, size_t count)
         uint64_t ticket = 0;
 
         for (size_t i = 0; i < count; i++)
-            ticket |= store_fetch_key(store, &keys[i], &(size_t){0});
+            ticket |= store_fetch_item(store, &keys[i], &(size_t){0});
         if (!ticket)
             return;
         store->tree->cache->calls->wait(store->tree->cache);

@@ -19,13 +19,21 @@ struct cache_span {
     size_t bytes_max; // of values; 0: only the keys will be read
 };
 
+// How old the knowledge that a page is cached may be.
+enum cache_check {
+    CACHE_EXACT,  // for scans and background work, which read the pages that are evicted first
+    CACHE_RECENT, // for the key of a request: cheaper, but the read may block in rare cases
+};
+
 struct cache;
 
 struct cache_calls {
     // *out_bytes is as in store_fetch_key.
     uint64_t (*fetch_key)(struct cache *cache, const uint8_t tree_key[TREE_KEY_SIZE],
-                          size_t *out_bytes);
-    // With ticket 0, the range has been cut to end where the limits were reached.
+                          enum cache_check how, size_t *out_bytes);
+    // Whether a recent search has probably found this key. Touches no page.
+    bool (*knows_key)(struct cache *cache, const uint8_t tree_key[TREE_KEY_SIZE]);
+    // Always exact. With ticket 0, the range has been cut to end where the limits were reached.
     uint64_t (*fetch_span)(struct cache *cache, struct cache_span *span);
     // The number of the newest fetch that has completed.
     uint64_t (*fetched)(struct cache *cache);

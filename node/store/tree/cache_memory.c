@@ -32,10 +32,19 @@ static uint64_t key_want(struct cache_memory *memory, const uint8_t *tree_key)
 }
 
 static uint64_t fetch_key(struct cache *cache, const uint8_t tree_key[TREE_KEY_SIZE],
-                          size_t *out_bytes)
+                          enum cache_check how, size_t *out_bytes)
 {
+    (void)how;
     *out_bytes = 0;
     return key_want(memory_of(cache), tree_key);
+}
+
+// The model keeps no locations of keys.
+static bool knows_key(struct cache *cache, const uint8_t tree_key[TREE_KEY_SIZE])
+{
+    (void)cache;
+    (void)tree_key;
+    return false;
 }
 
 static uint64_t fetch_span(struct cache *cache, struct cache_span *span)
@@ -65,7 +74,8 @@ static void wait_all(struct cache *cache)
 
 void cache_memory_init(struct cache_memory *memory, uint64_t seed, uint32_t evictions)
 {
-    static const struct cache_calls calls = {fetch_key, fetch_span, fetched, turn_end, wait_all};
+    static const struct cache_calls calls = {fetch_key, knows_key, fetch_span,
+                                             fetched,   turn_end,  wait_all};
 
     *memory = (struct cache_memory){
         .cache = {.calls = &calls, .status.is_partial = true, .delays_all = true},

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "node/core/store.h"
 #include "node/store/tree/lmdb_commit.h"
+#include "node/store/tree/lmdb_resident.h"
 
 enum {
     LINE = 64,      // of the processor's cache
@@ -203,6 +204,22 @@ bool lmdb_ahead_begin(struct lmdb_ahead *ahead, const struct lmdb_env *env, uint
     return ahead->objects.depth > 0;
 }
 
+static bool is_partial(const struct lmdb_ahead *ahead)
+{
+    return ahead->resident && ahead->resident->status->is_partial;
+}
+
+// Ends the searches whose next page may not be cached.
+static void searches_gate(const struct lmdb_ahead *ahead, struct search *searches, size_t count)
+{
+    for (size_t i = 0; is_partial(ahead) && i < count; i++) {
+        const uint8_t *page = (const uint8_t *)searches[i].page;
+
+        if (page && !resident_was_seen(ahead->resident, (uint64_t)(page - ahead->view.bytes)))
+            searches[i].page = NULL;
+    }
+}
+
 static void search_all(const struct lmdb_ahead *ahead, uint8_t (*keys)[TREE_KEY_SIZE], size_t count)
 {
     struct search searches[STORE_EXPECT_MAX];
@@ -213,10 +230,12 @@ static void search_all(const struct lmdb_ahead *ahead, uint8_t (*keys)[TREE_KEY_
         page_go(&ahead->view, &searches[i], ahead->objects.root);
     }
     for (int level = 1; level < ahead->objects.depth; level++) {
+        searches_gate(ahead, searches, count);
         level_search(&ahead->view, searches, count, LMDB_BRANCH);
         for (size_t i = 0; i < count; i++)
             page_leave(&ahead->view, &searches[i]);
     }
+    searches_gate(ahead, searches, count);
     level_search(&ahead->view, searches, count, LMDB_LEAF);
     for (size_t i = 0; i < count; i++)
         place_add(ahead, &searches[i], keys[i]);
@@ -233,12 +252,16 @@ void lmdb_ahead_expect(struct lmdb_ahead *ahead, const struct lmdb_env *env, uin
 {
     uint8_t unknown[STORE_EXPECT_MAX][TREE_KEY_SIZE];
     size_t unknown_count = 0;
+    bool may_block = is_partial(ahead);
     struct slice value;
 
     check(count <= STORE_EXPECT_MAX);
+    if (may_block && (!ahead->resident->valid_periods || !lmdb_ahead_begin(ahead, env, snapshot)))
+        return;
     lmdb_places_expect(ahead->places, snapshot, keys, count);
     for (size_t i = 0; i < count; i++) {
-        if (!lmdb_places_find(ahead->places, snapshot, keys[i], &value))
+        if (may_block ? !lmdb_ahead_guess(ahead, keys[i])
+                      : !lmdb_places_find(ahead->places, snapshot, keys[i], &value))
             memcpy(unknown[unknown_count++], keys[i], TREE_KEY_SIZE);
     }
     if (unknown_count && lmdb_ahead_begin(ahead, env, snapshot))

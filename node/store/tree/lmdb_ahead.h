@@ -10,7 +10,8 @@
 
 struct lmdb_ahead {
     struct lmdb_places *places;
-    uint64_t snapshot; // the next two are of; 0: none is known
+    struct resident *resident; // NULL: all pages count as cached
+    uint64_t snapshot;         // the next two are of; 0: none is known
     struct lmdb_view view;
     struct lmdb_table objects;
 };
@@ -19,9 +20,17 @@ struct lmdb_ahead {
 void lmdb_ahead_clear(struct lmdb_ahead *ahead);
 
 // At most STORE_EXPECT_MAX keys are about to be read in this snapshot, which a transaction holds:
-// they and their values come into the processor's cache.
+// they and their values come into the processor's cache. In a partly cached file, this skips the
+// pages that were not recently seen in the page cache.
 void lmdb_ahead_expect(struct lmdb_ahead *ahead, const struct lmdb_env *env, uint64_t snapshot,
                        uint8_t (*keys)[TREE_KEY_SIZE], size_t count);
+
+// Where the value of a tree key probably is in `view`, without touching it; NULL: not known.
+static inline const uint8_t *lmdb_ahead_guess(const struct lmdb_ahead *ahead, const uint8_t *key)
+{
+    return lmdb_places_guess(ahead->places, ahead->snapshot, key,
+                             slice_of(ahead->view.bytes, ahead->view.size));
+}
 
 // Sets `view` and `objects` to those of this snapshot. Returns false if there are no objects, or if
 // the snapshot is no longer the newest one.

@@ -23,6 +23,7 @@ struct walk {
     struct resident *resident;
     const struct lmdb_view *view;
     const struct lmdb_table *table;
+    enum cache_check how;
     uint64_t ticket;
     // of a span
     struct cache_span *span;
@@ -49,6 +50,14 @@ static bool walk_begin(struct cache *cache, struct walk *walk)
     return true;
 }
 
+// A value of several pages is always checked exactly, because each of them could block the loop.
+static uint64_t walk_want(struct walk *walk, uint64_t offset, uint64_t size)
+{
+    return walk->how == CACHE_RECENT && size <= walk->view->page_size
+               ? resident_want_recent(walk->resident, offset)
+               : resident_want(walk->resident, offset, size);
+}
+
 // Returns whether the bytes are in the file and resident.
 static bool walk_has(struct walk *walk, uint64_t page, uint64_t size)
 {
@@ -57,7 +66,7 @@ static bool walk_has(struct walk *walk, uint64_t page, uint64_t size)
 
     if (page > walk->view->meta.last || offset + size > walk->view->size)
         return false;
-    ticket = resident_want(walk->resident, offset, size);
+    ticket = walk_want(walk, offset, size);
     walk->ticket = ticket_join(walk->ticket, ticket);
     return ticket == 0;
 }
@@ -99,25 +108,29 @@ static enum lmdb_page_kind kind_at(const struct walk *walk, int level)
 
 // ---------------------------------------------------------------- one key
 
+static bool knows_key(struct cache *cache, const uint8_t tree_key[TREE_KEY_SIZE])
+{
+    return lmdb_ahead_guess(&cache_of(cache)->lmdb->ahead, tree_key) != NULL;
+}
+
 // A key that was found before is read without the branches. Returns its node if its leaf is
 // resident.
 static const struct lmdb_node *place_find(struct walk *walk, const struct lmdb_ahead *ahead,
                                           const uint8_t *tree_key)
 {
     const struct lmdb_view *view = walk->view;
-    const uint8_t *value = lmdb_places_guess(ahead->places, ahead->snapshot, tree_key,
-                                             slice_of(view->bytes, view->size));
+    const uint8_t *value = lmdb_ahead_guess(ahead, tree_key);
 
     if (!value)
         return NULL;
-    walk->ticket = resident_want(walk->resident, (uint64_t)(value - 1 - view->bytes), 1);
+    walk->ticket = walk_want(walk, (uint64_t)(value - 1 - view->bytes), 1);
     if (walk->ticket || memcmp(value - TREE_KEY_SIZE, tree_key, TREE_KEY_SIZE) != 0)
         return NULL;
     return (const void *)(value - TREE_KEY_SIZE - LMDB_NODE_HEAD);
 }
 
 static uint64_t fetch_key(struct cache *cache, const uint8_t tree_key[TREE_KEY_SIZE],
-                          size_t *out_bytes)
+                          enum cache_check how, size_t *out_bytes)
 {
     const struct lmdb_ahead *ahead = &cache_of(cache)->lmdb->ahead;
     const struct lmdb_page *page = NULL;
@@ -127,6 +140,7 @@ static uint64_t fetch_key(struct cache *cache, const uint8_t tree_key[TREE_KEY_S
     *out_bytes = 0;
     if (!walk_begin(cache, &walk))
         return 0;
+    walk.how = how;
     node = place_find(&walk, ahead, tree_key);
     if (node || walk.ticket) {
         *out_bytes = node ? value_guess(node) : 0;
@@ -253,12 +267,13 @@ static void wait_all(struct cache *cache)
     struct resident *resident = &cache_of(cache)->resident;
 
     resident->fetched = fetcher_wait(resident->fetcher);
-    resident->period += 1; // these reads may have evicted other pages
+    resident_forget(resident); // these reads may have evicted other pages
 }
 
 void lmdb_cache_open(struct tree_lmdb *lmdb, const struct engine_place *place)
 {
-    static const struct cache_calls calls = {fetch_key, fetch_span, fetched, turn_end, wait_all};
+    static const struct cache_calls calls = {fetch_key, knows_key, fetch_span,
+                                             fetched,   turn_end,  wait_all};
     struct lmdb_cache *cache;
 
     if (!lmdb->ahead.places)
@@ -275,17 +290,22 @@ void lmdb_cache_open(struct tree_lmdb *lmdb, const struct engine_place *place)
     }
     resident_begin(&cache->resident);
     lmdb->tree.cache = &cache->cache;
+    lmdb->ahead.resident = &cache->resident;
 }
 
 void lmdb_cache_switch(struct tree_lmdb *lmdb)
 {
-    if (lmdb->tree.cache)
-        fetcher_switch(cache_of(lmdb->tree.cache)->resident.fetcher, lmdb_env_fd(&lmdb->env));
+    if (!lmdb->tree.cache)
+        return;
+    fetcher_switch(lmdb->ahead.resident->fetcher, lmdb_env_fd(&lmdb->env));
+    resident_forget(lmdb->ahead.resident);
 }
 
 void lmdb_cache_close(struct tree_lmdb *lmdb)
 {
-    if (lmdb->tree.cache)
-        fetcher_free(cache_of(lmdb->tree.cache)->resident.fetcher);
+    if (!lmdb->tree.cache)
+        return;
+    fetcher_free(lmdb->ahead.resident->fetcher);
+    resident_done(lmdb->ahead.resident);
     free(lmdb->tree.cache);
 }

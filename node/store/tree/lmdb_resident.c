@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// mincore tells whether a page is resident, at the cost of a system call. Two things keep that
+// mincore tells whether a page is resident, at the cost of a system call. Three things keep that
 // cost away from cached reads:
 //
 // - An answer is remembered for the rest of a short period. The kernel evicts the pages that have
@@ -7,13 +7,65 @@
 // - Each period samples a few random pages. While the last SAMPLES_WHOLE of them were resident,
 //   the file counts as fully cached and no read is checked. A major fault of the loop, which may
 //   also be one of code, has all samples taken again.
+// - In a partly cached file, requests for single keys consult a bitmap. One system call fills a
+//   chunk of it, which is valid for up to two seconds. A stale bit makes the loop read that page
+//   itself, and this major fault discards the whole bitmap. The bitmap is off while misses or
+//   faults are frequent, because the kernel is then probably evicting pages that are in use.
 #include "node/store/tree/lmdb_resident.h"
 
+#include "base/check.h"
+
+#include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
 enum { PERIOD_MS = 50, PERIOD_SAMPLES = 16, SAMPLES_WHOLE = 1024, PAGE_BYTES_MIN = 4096 };
+
+enum {
+    CHUNK_PAGES = 32,
+    CHUNK_PERIODS = 2000 / PERIOD_MS,
+    MISS_SHARE = 32,                 // the bitmap is off if one in so many checks misses
+    FAULT_DEBT = 500 / PERIOD_MS,    // or if the loop keeps faulting more than twice a second
+    DEBT_TOLERATED = 4 * FAULT_DEBT, // a burst of faults that leaves it on
+    DEBT_MAX = 12 * FAULT_DEBT,
+};
+
+struct resident_chunk {
+    uint32_t period; // in which it was filled, modulo 2^32
+    uint32_t pages;  // a bit for each resident one
+};
+
+static uint64_t at_most(uint64_t number, uint64_t max)
+{
+    return number < max ? number : max;
+}
+
+static struct resident_chunk chunk_read(const struct resident *resident, uint64_t number)
+{
+    struct resident_chunk chunk = {.period = (uint32_t)resident->period};
+    uint64_t size = CHUNK_PAGES * resident->page_bytes, offset = number * size;
+    unsigned char pages[CHUNK_PAGES] = {0};
+
+    (void)mincore((void *)(uintptr_t)(resident->env->seen + offset),
+                  at_most(size, resident->env->map_bytes - offset), pages);
+    for (int i = 0; i < CHUNK_PAGES; i++)
+        chunk.pages |= (pages[i] & 1U) << i;
+    return chunk;
+}
+
+bool resident_was_seen(struct resident *resident, uint64_t offset)
+{
+    uint64_t page = offset >> __builtin_ctzll(resident->page_bytes), number = page / CHUNK_PAGES;
+    struct resident_chunk *chunk;
+
+    if (!resident->valid_periods || number >= resident->chunk_count)
+        return false;
+    chunk = &resident->chunks[number];
+    if ((uint32_t)resident->period - chunk->period >= resident->valid_periods)
+        *chunk = chunk_read(resident, number);
+    return chunk->pages >> page % CHUNK_PAGES & 1;
+}
 
 // If the kernel does not say, the pages count as resident and the loop reads them itself.
 static bool is_resident(const struct resident *resident, uint64_t offset, uint64_t size)
@@ -60,12 +112,23 @@ uint64_t resident_want(struct resident *resident, uint64_t offset, uint64_t size
     return ticket;
 }
 
-static void file_sample(struct resident *resident, uint32_t count)
+uint64_t resident_want_recent(struct resident *resident, uint64_t offset)
 {
-    uint64_t size = (uint64_t)lmdb_env_status(resident->env).st_size;
-    uint64_t pages =
-        (size < resident->env->map_bytes ? size : resident->env->map_bytes) / resident->page_bytes;
+    uint64_t ticket = resident_was_seen(resident, offset) ? 0 : resident_want(resident, offset, 1);
 
+    resident->checks += 1;
+    resident->misses += ticket != 0;
+    return ticket;
+}
+
+static uint64_t file_pages(const struct resident *resident)
+{
+    return at_most((uint64_t)lmdb_env_status(resident->env).st_size, resident->env->map_bytes) /
+           resident->page_bytes;
+}
+
+static void file_sample(struct resident *resident, uint64_t pages, uint32_t count)
+{
     for (uint32_t i = 0; i < count; i++) {
         if (pages &&
             !is_resident(resident, rng_below(&resident->rng, pages) * resident->page_bytes, 1)) {
@@ -77,15 +140,15 @@ static void file_sample(struct resident *resident, uint32_t count)
     resident->status->is_partial = resident->samples < SAMPLES_WHOLE;
 }
 
-// Returns whether the calling thread has had a major fault since the last call.
-static bool faults_count(struct resident *resident)
+// Returns the number of major faults of the calling thread since the last call.
+static uint64_t faults_count(struct resident *resident)
 {
     uint64_t before = resident->status->faults;
     struct rusage usage;
 
     if (getrusage(RUSAGE_THREAD, &usage) == 0)
         resident->status->faults = (uint64_t)usage.ru_majflt;
-    return resident->status->faults != before;
+    return resident->status->faults - before;
 }
 
 void resident_begin(struct resident *resident)
@@ -94,17 +157,62 @@ void resident_begin(struct resident *resident)
     resident->period = 1;
     rng_init(&resident->rng, 1);
     (void)faults_count(resident);
-    file_sample(resident, SAMPLES_WHOLE);
+    file_sample(resident, file_pages(resident), SAMPLES_WHOLE);
+}
+
+void resident_done(struct resident *resident)
+{
+    free(resident->chunks);
+}
+
+void resident_forget(struct resident *resident)
+{
+    resident->period += 1;
+    resident->valid_periods = 0;
+}
+
+// Decides which chunks are valid in the new period, given what happened since the last one began.
+static void bitmap_review(struct resident *resident, uint64_t periods, uint64_t faults)
+{
+    uint64_t debt = resident->fault_debt - at_most(periods, resident->fault_debt);
+
+    resident->fault_debt = at_most(debt + faults * FAULT_DEBT, DEBT_MAX);
+    if (resident->fault_debt > DEBT_TOLERATED || resident->misses * MISS_SHARE >= resident->checks)
+        resident->valid_periods = 0;
+    else if (faults || !resident->valid_periods)
+        resident->valid_periods = 1;
+    else
+        resident->valid_periods =
+            (uint32_t)at_most(resident->valid_periods + periods, CHUNK_PERIODS);
+    resident->checks = resident->checks * 7 / 8;
+    resident->misses = resident->misses * 7 / 8;
+}
+
+static void bitmap_reserve(struct resident *resident, uint64_t pages)
+{
+    uint64_t count = pages / CHUNK_PAGES + 1;
+
+    if (!resident->valid_periods || count <= resident->chunk_count)
+        return;
+    free(resident->chunks);
+    resident->chunk_count = count + count / 4;
+    resident->chunks = memory_new(resident->chunk_count * sizeof *resident->chunks);
 }
 
 void resident_turn(struct resident *resident, uint64_t now_ms)
 {
+    uint64_t periods, faults, pages;
     bool is_suspect;
 
     if (now_ms - resident->period_ms < PERIOD_MS)
         return;
+    periods = at_most((now_ms - resident->period_ms) / PERIOD_MS, DEBT_MAX);
+    faults = faults_count(resident);
+    pages = file_pages(resident);
     resident->period_ms = now_ms;
-    resident->period += 1;
-    is_suspect = faults_count(resident) && !resident->status->is_partial;
-    file_sample(resident, is_suspect ? SAMPLES_WHOLE : PERIOD_SAMPLES);
+    resident->period += periods;
+    bitmap_review(resident, periods, faults);
+    bitmap_reserve(resident, pages);
+    is_suspect = faults && !resident->status->is_partial;
+    file_sample(resident, pages, is_suspect ? SAMPLES_WHOLE : PERIOD_SAMPLES);
 }

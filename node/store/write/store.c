@@ -49,8 +49,6 @@ void store_expect(const struct store *store, const struct key *keys, size_t coun
         expect_bytes(store->replicas[keys[i].shard].clock.runs, EXPECT_RUNS * sizeof(struct run));
         dot_log_expect(&store->dot_log, keys[i].shard);
     }
-    if (store_cache(store)->is_partial) // the search would wait for missing pages
-        return;
     while (left && absence_is_known(store, tree_keys[left - 1]))
         left -= 1;
     store->tree->calls->expect(store->tree, tree_keys, left);

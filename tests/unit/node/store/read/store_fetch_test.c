@@ -3,6 +3,7 @@
 #include "base/err.h"
 #include "node/data/pacing/passes.h"
 #include "node/store/memory/state.h"
+#include "node/store/tree/lmdb_resident.h"
 #include "node/store/tree/lmdb_state.h"
 #include "tests/lib/store_kit.h"
 #include "tests/lib/store_site.h"
@@ -211,6 +212,70 @@ static void a_key_that_was_read_is_fetched_again_after_eviction(void **state)
     assert_true(resident_pages() <= pages);
 }
 
+// Requests one cached key until the store relies on its bitmap of cached pages.
+static void bitmap_start(void)
+{
+    evict();
+    for (int period = 0; period < 10 || !lmdb_of(site.store->tree)->ahead.resident->valid_periods;
+         period++) {
+        assert_true(period < 1000);
+        (void)fetch_all(key_fetch, 1);
+        for (int i = 0; i < 1000; i++)
+            (void)key_fetch(1);
+        now_ms += 50;
+        turn();
+    }
+    reads_complete();
+}
+
+static void a_batched_search_follows_only_cached_pages(void **state)
+{
+    struct lmdb_ahead *ahead = &lmdb_of(site.store->tree)->ahead;
+    uint8_t tree_key[TREE_KEY_SIZE];
+    char name[16];
+    size_t pages;
+
+    (void)state;
+    bitmap_start();
+    lmdb_places_clear(ahead->places);
+    pages = resident_pages();
+    for (int i = 200; i >= 1; i--) {
+        struct key key = kit_key_number(i, name);
+
+        store_expect(site.store, &key, 1);
+        key_tree(&key, tree_key);
+    }
+    assert_non_null(lmdb_ahead_guess(ahead, tree_key));
+    assert_true(resident_pages() <= pages);
+}
+
+static void a_stale_bit_costs_one_read_and_misleads_no_scan(void **state)
+{
+    const struct lmdb_ahead *ahead = &lmdb_of(site.store->tree)->ahead;
+    char name[16];
+    struct key key = kit_key_number(1, name);
+    size_t pages;
+
+    (void)state;
+    for (int is_scan = 0; is_scan < 2; is_scan++) {
+        bitmap_start();
+        assert_int_equal(key_fetch(1), 0);
+        assert_int_equal(
+            madvise((void *)(uintptr_t)ahead->view.bytes, ahead->view.size, MADV_DONTNEED), 0);
+        assert_int_equal(posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED), 0);
+        pages = resident_pages();
+        if (is_scan) {
+            assert_int_not_equal(store_fetch_item(site.store, &key, &(size_t){0}), 0);
+            assert_int_not_equal(store_fetch_verify(site.store, &key), 0);
+        } else {
+            assert_int_equal(key_fetch(1), 0);
+            assert_int_equal(site_value_is(&site, 1, small), 1);
+            assert_true(resident_pages() <= pages + 1);
+        }
+        reads_complete();
+    }
+}
+
 static struct store_scan scan;
 
 static uint64_t scan_fetch(int unused)
@@ -351,6 +416,8 @@ int main(void)
         cmocka_unit_test(a_fetched_listing_is_read_without_the_disk),
         cmocka_unit_test(fetched_missing_writes_are_read_without_the_disk),
         cmocka_unit_test(many_missing_writes_are_read_in_short_bursts),
+        cmocka_unit_test(a_batched_search_follows_only_cached_pages),
+        cmocka_unit_test(a_stale_bit_costs_one_read_and_misleads_no_scan),
         cmocka_unit_test(the_scrub_keeps_to_its_budget_without_lagging),
         cmocka_unit_test(a_replay_reads_its_pages_in_parallel),
         cmocka_unit_test(a_cached_file_needs_no_checks),
