@@ -6,7 +6,6 @@
 #include "node/core/auth/users.h"
 #include "node/core/bucket/bucket.h"
 #include "node/core/kinds.h"
-#include "node/core/prune/horizon.h"
 #include "node/core/relay/relay.h"
 #include "node/core/repair/offer.h"
 #include "node/core/repair/repair.h"
@@ -106,8 +105,7 @@ void peer_link(struct node *node, const struct event *event)
         shutdown_linked(node, peer, has_restarted);
         returning_linked(node, peer->id);
         aside_linked(node, peer, has_restarted);
-        if (has_restarted)
-            horizons_note_restart(node, peer);
+        peer->restarts += has_restarted;
         offers_greet(node, peer->id); // before anything that it could answer
         forward_linked(node, peer);
         unsent_send(node, peer->id);

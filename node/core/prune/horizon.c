@@ -16,9 +16,9 @@
 // If its disk is nearly full, a node retains only the strings that the unreachable members can have
 // renewed with a sloppy quorum. Otherwise, one failed node could make the others refuse writes.
 //
-// A member that keeps restarting may never be reachable for a whole round. If all others are
-// settled, the same rule applies to the strings that expired before its previous start, because it
-// has had a whole run to offer their renewals.
+// A member that keeps restarting may never be reachable for a whole round. But any offer of a
+// process shows all that the member's earlier processes have stored. Once this replica has those
+// writes, the member no longer retains the strings that expired before its restart.
 #include "node/core/prune/horizon.h"
 
 #include "node/core/quorum/guest.h"
@@ -38,6 +38,7 @@ enum {
     ROUND_US = 1000000,   // between the starts of rounds, at least
     SETTLE_US = 10000000, // for gossip to spread a change, and for fallback nodes to make offers
     LOOKUP_US = 2000000,  // between lookups of the strict databases
+    OFFER_AGE_MS = 2000,  // allows for the age of an offer, and for clock skew
     WARN_US = 600000000,
     RESTARTS_MIN = 3,     // of a member that keeps restarting,
     STABLE_US = 30000000, // without being reachable for this long
@@ -116,24 +117,21 @@ static bool member_is_unheard(const struct node *node, uint64_t id)
     return peer && (peer->is_one_way || node->now_us < peer->changed_us + SETTLE_US);
 }
 
-static uint64_t wall_ms_at(const struct node *node, uint64_t time_us)
-{
-    uint64_t age_ms = (node->now_us - time_us) / 1000;
-
-    return node->wall_ms > age_ms ? node->wall_ms - age_ms : 0;
-}
-
 // No write after this time has reached the members that are unreachable now.
 static uint64_t last_contact_ms(const struct node *node)
 {
-    return wall_ms_at(node, node->replicas->unsettled_us) + SETTLE_US / 1000;
+    uint64_t age_ms = (node->now_us - node->replicas->unsettled_us) / 1000;
+
+    return (node->wall_ms > age_ms ? node->wall_ms - age_ms : 0) + SETTLE_US / 1000;
 }
 
-void horizons_note_restart(const struct node *node, struct peer *peer)
+// Whether a round can end without the writes of this member.
+static bool member_is_unsettled(const struct node *node, uint64_t id)
 {
-    peer->restarts += 1;
-    peer->restarted_us[1] = peer->restarted_us[0];
-    peer->restarted_us[0] = node->now_us;
+    const struct peer *peer = peer_find(node, id);
+
+    return !member_is_lost(node, id) &&
+           (!node_reachable(node, id) || (peer && node->now_us < peer->unsettled_us + SETTLE_US));
 }
 
 static bool keeps_restarting(const struct peer *peer)
@@ -141,16 +139,36 @@ static bool keeps_restarting(const struct peer *peer)
     return peer && peer->restarts >= RESTARTS_MIN;
 }
 
+// Returns a time since which every unsettled member has restarted and reported, or 0. An
+// unreachable member must be the last that has started. Otherwise another member could have passed
+// it a renewal after its report, and then have lost its own disk.
+static uint64_t restarted_since_us(const struct node *node)
+{
+    uint64_t since_us = UINT64_MAX, absent_start_us = UINT64_MAX, last_start_us = 0;
+
+    for (uint32_t i = 0; i < members_count(node); i++) {
+        const struct member_report *report = report_at(node, i);
+        const struct peer *peer = peer_find(node, report->node);
+
+        last_start_us = MAX(last_start_us, report->actor_us);
+        if (!member_is_unsettled(node, report->node))
+            continue;
+        since_us = peer && peer->life == report->actor ? MIN(since_us, report->previous_us) : 0;
+        if (!node_reachable(node, report->node))
+            absent_start_us = MIN(absent_start_us, report->actor_us);
+    }
+    return since_us == UINT64_MAX || absent_start_us < last_start_us ? 0 : since_us;
+}
+
 struct review {
-    bool has_absent;     // a member is unreachable
-    uint64_t offered_ms; // all unheard members keep restarting, and have run since then; or 0
+    bool has_absent;       // a member is unreachable
+    uint64_t restarted_us; // see restarted_since_us
 };
 
 // Also updates `unsettled_us`. Only owners coordinate renewals, but after the loss of a disk, any
 // fallback node can have the last copy.
 static struct review members_review(struct node *node)
 {
-    uint64_t offered_ms = UINT64_MAX;
     bool has_absent = false;
 
     for (uint32_t i = 0; i < members_count(node); i++) {
@@ -159,10 +177,6 @@ static struct review members_review(struct node *node)
         bool is_reachable = node_reachable(node, id);
 
         has_absent |= !is_reachable && !member_is_lost(node, id);
-        if (member_is_unheard(node, id) && !member_is_lost(node, id))
-            offered_ms = keeps_restarting(peer)
-                             ? MIN(offered_ms, wall_ms_at(node, peer->restarted_us[1]))
-                             : 0;
         if (!peer)
             continue;
         if (is_reachable && node->now_us >= peer->changed_us + STABLE_US)
@@ -170,11 +184,11 @@ static struct review members_review(struct node *node)
         // A member that is alive but unreachable from here can still receive writes from others.
         if ((!is_reachable || peer->is_one_way) && peer->view.state != MEMBER_UNKNOWN &&
             !state_is_gone(peer->view.state))
-            node->replicas->unsettled_us = node->now_us;
-        if (node->replicas->unsettled_us < peer->changed_us)
-            node->replicas->unsettled_us = peer->changed_us;
+            peer->unsettled_us = node->now_us;
+        peer->unsettled_us = MAX(peer->unsettled_us, peer->changed_us);
+        node->replicas->unsettled_us = MAX(node->replicas->unsettled_us, peer->unsettled_us);
     }
-    return (struct review){has_absent, offered_ms == UINT64_MAX ? 0 : offered_ms};
+    return (struct review){has_absent, restarted_since_us(node)};
 }
 
 // ---- rounds -------------------------------------------------------------------------------------
@@ -230,6 +244,36 @@ static void sloppy_advance(const struct node *node, struct own_copy *own)
         horizon->sloppy_ms = horizon->reached_ms - SETTLE_US / 1000;
 }
 
+// Whether this replica has all writes that the member's latest process has reported for the shard.
+static bool has_writes_of(const struct node *node, const struct own_copy *own,
+                          const struct member_report *report)
+{
+    const struct peer_copy *other = peer_copy_find(own, report->node);
+
+    if (!other)
+        return !report->guests;
+    return other->actor == report->actor &&
+           clock_covers(store_clock(node->store, own->shard), &other->offer.clock);
+}
+
+// Stays SETTLE_US behind the round, for the same reason as sloppy_advance.
+static void restarts_advance(const struct node *node, struct own_copy *own, uint64_t restarted_us)
+{
+    struct horizon *horizon = own->horizon;
+    uint64_t lag_ms = MAX((node->now_us - restarted_us) / 1000 + OFFER_AGE_MS, SETTLE_US / 1000);
+
+    if (restarted_us <= horizon->created_us || node->now_us < horizon->created_us + SETTLE_US ||
+        horizon->reached_ms <= horizon->heard_ms + lag_ms)
+        return;
+    for (uint32_t i = 0; i < members_count(node); i++) {
+        if (member_is_unsettled(node, member_at(node, i)) &&
+            !has_writes_of(node, own, report_at(node, i)))
+            return;
+    }
+    horizon->heard_ms = horizon->reached_ms - lag_ms;
+    horizon->sloppy_ms = MAX(horizon->sloppy_ms, horizon->heard_ms);
+}
+
 static void horizon_continue(struct node *node, struct own_copy *own, struct review review)
 {
     bool is_complete = true;
@@ -249,9 +293,7 @@ static void horizon_continue(struct node *node, struct own_copy *own, struct rev
         (!guests_exist(node) || node->now_us >= node->replicas->unsettled_us + SETTLE_US))
         own->horizon->heard_ms = own->horizon->reached_ms;
     sloppy_advance(node, own);
-    if (node->now_us >= own->horizon->created_us + SETTLE_US)
-        own->horizon->heard_ms =
-            MAX(own->horizon->heard_ms, MIN(own->horizon->sloppy_ms, review.offered_ms));
+    restarts_advance(node, own, review.restarted_us);
     own->horizon->next_ms = 0;
     if (own->horizon->swept_ms < own->horizon->reached_ms)
         own->horizon->swept_ms = own->horizon->reached_ms;

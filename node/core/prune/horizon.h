@@ -12,9 +12,6 @@ typedef uint32_t strict_lookup(struct node *node, uint32_t before);
 // Advances the horizons and passes them to the store. Call it before each round of the sweep.
 void horizons_advance(struct node *node, strict_lookup *strict_databases);
 
-// A link to a new process of the peer has come up.
-void horizons_note_restart(const struct node *node, struct peer *peer);
-
 // Whether the store may hold retained strings. Some of those that expired after the returned time
 // would stay even on a nearly full disk.
 bool horizons_may_retain(const struct node *node, uint64_t *out_releasable_ms);

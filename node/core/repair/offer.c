@@ -484,6 +484,10 @@ static void report_take(struct node *node, uint64_t from, const struct offers *o
 
     met_take(node, report, offers);
     if (report->actor != offers->actor) {
+        bool is_current = (offers->epoch ? offers->epoch : 1) == node->topology->epoch;
+
+        report->previous_us =
+            is_current && report->epoch == offers->epoch ? report->received_us : 0;
         if (report->actor)
             life_ended(node, from);
         report->actor = offers->actor;

@@ -110,6 +110,7 @@ struct member_report {
     struct era_word word;   // given under `epoch`
     uint64_t word_us;       // when it last came
     uint64_t word_since_us; // when it first came
+    uint64_t previous_us;   // its previous process's last report; 0: none, or of another topology
 };
 
 #endif

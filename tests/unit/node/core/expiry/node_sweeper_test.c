@@ -278,6 +278,26 @@ static void nothing_is_removed_without_the_time(void **state)
     cause_expect("time");
 }
 
+static void nodes_that_restart_together_retain_a_bounded_number(void **state)
+{
+    enum { BATCH = 20 };
+
+    (void)state;
+    world = world_new(&(struct world_settings){.nodes = 5, .seed = 1, .delay_us_max = 200});
+    assert_int_equal(world_init(world, 8, 3), 0);
+    world_run(world, 3 * SECOND_US);
+    for (int round = 0; round < 14; round++) {
+        put_many(STRINGS, BATCH, 500);
+        node_lose(3);
+        node_lose(4);
+        world_run(world, 6 * SECOND_US);
+        world_restart(world, 3);
+        world_restart(world, 4);
+        world_run(world, 4 * SECOND_US);
+    }
+    assert_in_range(status_of(0)->keys, 1, 3 * BATCH);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -291,6 +311,7 @@ int main(void)
         cmocka_unit_test_teardown(the_processes_of_one_host_are_no_quorum, end),
         cmocka_unit_test_teardown(strings_wait_for_possible_renewals, end),
         cmocka_unit_test_teardown(nothing_is_removed_without_the_time, end),
+        cmocka_unit_test_teardown(nodes_that_restart_together_retain_a_bounded_number, end),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
