@@ -183,7 +183,7 @@ bench: bench-programs ## run benchmarks; PARTS='peers ycsb failures' compares wi
 	$(Q)QUORATE_BIN=$(BIN) tests/bench/run.sh $(if $(WRITE),--write) $(PARTS)
 
 bench-programs: deps
-	$(Q)$(MAKE) CFG=release cfg-programs cfg-helpers $(patsubst %,build/release/tests/bench/%.so,cache_limit slow_disk)
+	$(Q)$(MAKE) CFG=release cfg-programs cfg-library cfg-helpers $(patsubst %,build/release/tests/bench/%.so,cache_limit slow_disk)
 
 # Older names. In these, PARTS selects the steps of one part.
 $(addprefix bench-,balance grow large members peers processes regions scale size tls uncached): bench-programs

@@ -1,13 +1,17 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# Four applications at full speed on quorate, Valkey and Kvrocks, which all sync before they reply.
+# Four applications at full speed on quorate and Valkey, which both sync before they reply.
 #   make bench PARTS=applications   APPS='sessions limiter leaderboard transfers' (also as steps)
-#                                   SYSTEMS='quorate valkey kvrocks' ROUNDS=3 DURATION=10 WARM_UP=2 TTL=4
+#                                   SYSTEMS='quorate valkey' ROUNDS=3 DURATION=10 WARM_UP=2 TTL=4
 #                                   USERS=256 KEYS=10000 PLAYERS=100000 MEMTABLE=8M
-#                                   VARIANTS='lone slow small' VARIANT_ROUNDS=$ROUNDS
-# Sessions first fill ten memtables, and none expires. The variants run on quorate and Valkey: a lone client,
-# 2 ms added to every sync, and a small set of sessions that expire after TTL and warm up that much longer.
+#                                   VARIANTS=pool VARIANT_ROUNDS=$ROUNDS
+# Sessions first fill ten memtables, and none expires. SYSTEMS can also have kvrocks, which is not replicated.
+# The variants run on quorate and Valkey:
+#   pool    transfers with a connection for each user
+#   lone    one user
+#   slow    2 ms added to every sync
+#   small   a small set of sessions, which expire after TTL and warm up that much longer
 # Times are in seconds. CONNECTIONS sets the connections per node for every system.
 # Each measurement has new servers, whose pids it prints, so
 # APPS=limiter SYSTEMS=quorate VARIANTS= ROUNDS=1 DURATION=30 suits a profiler.
@@ -18,9 +22,9 @@ APPS=${APPS:-${PARTS:-}}
 # shellcheck source=tests/bench/applications/lib.sh
 . tests/bench/applications/lib.sh
 
-systems=${SYSTEMS:-quorate valkey kvrocks} rounds=${ROUNDS:-3} duration=${DURATION:-10} warm_up=${WARM_UP:-2}
+systems=${SYSTEMS:-quorate valkey} rounds=${ROUNDS:-3} duration=${DURATION:-10} warm_up=${WARM_UP:-2}
 ttl=${TTL:-4} users=${USERS:-256} keys=${KEYS:-10000} memtable=${MEMTABLE:-8M}
-variants=${VARIANTS-lone slow small} variant_rounds=${VARIANT_ROUNDS:-$rounds}
+variants=${VARIANTS-pool} variant_rounds=${VARIANT_ROUNDS:-$rounds}
 variants=${variants/large/} # this variant of 0.7 is now the main row
 
 # Each start_SYSTEM keeps its data in $bench_dir/servers, and sets addresses.
@@ -58,7 +62,7 @@ start_slow() {
 
 # Kvrocks syncs each write of a pipeline separately, so it gets a connection for each user.
 connections() {
-    if [[ $system = kvrocks || $users = 1 ]]; then
+    if [[ $system = kvrocks || $variant = pool || $users = 1 ]]; then
         echo "${CONNECTIONS:-$users}"
     else
         echo "${CONNECTIONS:-8}"
@@ -96,6 +100,7 @@ measure_rounds() {
     for round in $(seq "$2"); do
         for app in $apps; do
             [[ $variant != small || $app = sessions ]] || continue
+            [[ $variant != pool || $app = transfers ]] || continue
             for system in $(tr ' ' '\n' <<<"$3" | if ((round % 2)); then cat; else tac; fi); do
                 measure
             done
@@ -104,12 +109,14 @@ measure_rounds() {
 }
 
 choose SYSTEMS "$systems" 'quorate valkey kvrocks'
-choose VARIANTS "$variants" 'lone slow small'
+choose VARIANTS "$variants" 'pool lone slow small'
 memtable_bytes=$(numfmt --from=iec "$memtable") || bench_fail 'MEMTABLE must be a size such as 8M'
 sessions=$((10 * memtable_bytes / 220)) # the bytes of a session's key and value
+small=''
+[[ $variants != *small* ]] || small=" In the small set, sessions live for $ttl s."
 begin "Medians of $rounds rounds of $duration s, with $users users, ${CONNECTIONS:-8} connections per node" \
     "and \`--memtable $memtable\`." \
-    "A round begins with $sessions sessions, which fill ten memtables. In the small set, sessions live for $ttl s." \
+    "A round begins with $sessions sessions, which fill ten memtables.$small" \
     "There are $keys limiter keys, $keys pairs of accounts and $players players."
 measure_rounds '' "$rounds" "$systems"
 for name in $variants; do

@@ -200,23 +200,26 @@ etcd_install() {
 
 etcd_is_whole() { ETCDCTL_API=3 etcdctl --endpoints "$etcd_endpoints" endpoint health; }
 
+# etcd_member NUMBER: starts a member, or restarts it on its data.
+etcd_member() {
+    local client=http://${etcd_clients[$1]} peer=${etcd_members[$1]#*=}
+    bench_spawn "$bench_dir/etcd$1.log" etcd --name "e$1" --data-dir "$bench_dir/etcd$1" \
+        --listen-client-urls "$client" --advertise-client-urls "$client" \
+        --listen-peer-urls "$peer" --initial-advertise-peer-urls "$peer" \
+        --initial-cluster "$(joined "${etcd_members[@]}")"
+    etcd_pids[$1 - 1]=$bench_pid
+}
+
 # Starts three members, and sets etcd_pids, etcd_endpoints and etcd_leader.
 etcd_start() {
-    local i members='' client=() peer=()
+    local i
     etcd_install
-    etcd_pids=() etcd_endpoints=''
     for i in 1 2 3; do
-        client[i]=127.0.0.1:$(free_port) peer[i]=127.0.0.1:$(free_port)
-        members+=${members:+,}e$i=http://${peer[i]}
-        etcd_endpoints+=${etcd_endpoints:+,}${client[i]}
+        etcd_clients[i]=127.0.0.1:$(free_port) etcd_members[i]=e$i=http://127.0.0.1:$(free_port)
     done
+    etcd_endpoints=$(joined "${etcd_clients[@]}")
     for i in 1 2 3; do
-        bench_spawn "$bench_dir/etcd$i.log" etcd --name "e$i" --data-dir "$bench_dir/etcd$i" \
-            --listen-client-urls "http://${client[i]}" \
-            --advertise-client-urls "http://${client[i]}" \
-            --listen-peer-urls "http://${peer[i]}" \
-            --initial-advertise-peer-urls "http://${peer[i]}" --initial-cluster "$members"
-        etcd_pids+=("$bench_pid")
+        etcd_member "$i"
     done
     bench_await etcd_is_whole || bench_fail 'etcd does not start' "$bench_dir/etcd1.log"
     etcd_leader=$(ETCDCTL_API=3 etcdctl --endpoints "$etcd_endpoints" endpoint status |
@@ -308,6 +311,16 @@ bench_page() {
         bench_fail "$page has no part $1" /dev/null
     cat "$bench_dir/page" >"$page"
     echo "wrote \"$1\" in $page"
+}
+
+# Copies rows of the benchmarks page to the README's tables.
+bench_readme() {
+    local table
+    for table in failures performance; do
+        awk -v table="$table" -f tests/bench/readme.awk docs/reference/benchmarks.md >"$output" ||
+            bench_fail "the manual lacks a row of the README's table of $table: run its part with all steps"
+        bench_page "$table" README.md
+    done
 }
 
 # ---- the machine --------------------------------------------------------------------------------

@@ -156,5 +156,6 @@ fi
 compgen -G "$series-*.tsv" || bench_fail "$results has no run of these sources and settings"
 python3 tests/bench/summary.py "$results" "$series"-*.tsv | tee "$output" || bench_fail 'the report failed'
 [ "${1:-}" = --write ] || exit 0
+printf '\nThe machine: %s.\n' "$(bench_machine)" >>"$output"
 bench_page peers
 cp "$results/peers.svg" docs/reference/

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# Prints the README's table from the rows of docs/reference/benchmarks.md, so that the two agree.
+# Prints a table of the README from the rows of docs/reference/benchmarks.md, so that the two agree:
+# the latencies with -v table=failures, and otherwise the throughput.
 
 function row(title, peer, ratio) {
     gsub(/\*/, "", ratio)
@@ -9,11 +10,24 @@ function row(title, peer, ratio) {
 
 BEGIN {
     FS = " *\\| *"
-    print "| Workload | Compared with | Throughput ratio (range) |\n|---|---|---:|"
+    if (table == "failures")
+        print "| One node of three | quorate, native API | quorate, Redis API | Cassandra | etcd |\n|---|---:|---:|---:|---:|"
+    else
+        print "| Workload | Compared with | Throughput ratio (range) |\n|---|---|---:|"
 }
-$2 ~ /^(Sessions|Rate limiter|Leaderboard|Transfers)$/ && $3 == "Valkey" && $4 ~ /\*/ {
+table == "failures" && $2 ~ /^(Killed|Paused|Disk hangs)$/ {
+    split($4, failed, " ")
+    split($5, p99, /\*\*/)
+    cells[$2] = cells[$2] " " p99[2] " ms" (failed[1] == "0" ? "" : " (" failed[1] " failed)") " |"
+    if (++columns[$2] == 4) {
+        print "| " $2 " |" cells[$2]
+        rows++
+    }
+}
+table == "failures" { next }
+$2 ~ /^(Sessions|Rate limiter|Leaderboard|Transfers.*)$/ && $3 == "Valkey" && $4 ~ /\*/ {
     row($2 ", Redis API", $3, $4)
 }
 $2 == "A (50% updates), periodic" { row("YCSB A, Redis API, periodic syncs", "Cassandra", $4) }
-$2 ~ /^((Durable writes|Reads at R=2), pipelined|Conditional writes)$/ { row($2 ", native API", $3, $4) }
-END { exit rows != 8 }
+$2 ~ /^((Durable writes|Reads at R=2), pipelined|Conditional writes)$/ { row($2 ", native API", $4, $5) }
+END { exit rows != (table == "failures" ? 3 : 9) }

@@ -30,11 +30,7 @@ for part in "${queue[@]:-nodes}"; do
     if ! PARTS=${steps//,/ } "tests/bench/$name.sh" "${options[@]}" | tee "build/bench/$name.md"; then
         failed+=("$name")
     elif [ "${#options[@]}" != 0 ]; then
-        echo "The machine: $(bench_machine)." >"$output"
-        bench_page machine
-        awk -f tests/bench/readme.awk docs/reference/benchmarks.md >"$output" ||
-            bench_fail "the manual now lacks a row of the README's table: run $name with all its steps"
-        bench_page performance README.md
+        bench_readme
     fi
 done
 [ "${#failed[@]}" = 0 ] || bench_fail "failed: ${failed[*]}"

@@ -36,6 +36,7 @@ class Round(NamedTuple):
 
 class Comparison(NamedTuple):
     title: str
+    api: str
     peer: str
     ours: list[Round]
     theirs: list[Round]
@@ -63,7 +64,8 @@ def compare(lines: list[list[str]]) -> list[Comparison]:
         rounds[depth, "valkey put"] = max(
             ways, key=lambda way: median(each.rate for each in way), default=[])
     suffixes = {depth: f", depth {depth}" for depth in depths} | {depths[-1]: ", pipelined", 1: ""}
-    return [Comparison(title + suffixes[depth], etcd if theirs.startswith("etcd") else valkey,
+    return [Comparison(title + suffixes[depth], "Redis" if ".redis" in ours else "Native",
+                       etcd if theirs.startswith("etcd") else valkey,
                        rounds[depth, ours], rounds[depth, theirs])
             for title, ours, theirs in COMPARISONS for depth in depths
             if rounds[depth, ours] and rounds[depth, theirs]]
@@ -96,7 +98,7 @@ def chart(comparisons: list[Comparison]) -> str:
 def table_row(each: Comparison) -> str:
     (ours, theirs), (ratio, low, high) = each.medians(), each.ratios()
     spread = f" ({low:.2f}–{high:.2f})" if len(each.ours) > 1 else ""
-    return (f"| {each.title} | {each.peer.split()[0]} | {ratio:.2f}{spread} "
+    return (f"| {each.title} | {each.api} | {each.peer.split()[0]} | {ratio:.2f}{spread} "
             f"| {ours.rate / 1000:.1f} / {theirs.rate / 1000:.1f} "
             f"| {ours.p99_ms:.1f} / {theirs.p99_ms:.1f} "
             f"| {ours.cpu_us:.1f} / {theirs.cpu_us:.1f} "
@@ -109,9 +111,9 @@ def main() -> None:
     comparisons = compare(lines)
     print(f"{', '.join(lines[0][1:])}.\nFigures are medians (runs: {len(runs)}; rounds in all: "
           f"{len(comparisons[0].ours)}), and pairs are quorate / peer.\n\n"
-          "| Workload | Peer | Ratio (range) | 1,000 requests/s | p99, ms "
+          "| Workload | quorate's API | Peer | Ratio (range) | 1,000 requests/s | p99, ms "
           "| Server CPU per request, µs | Fewest checkpoints in a round |\n"
-          "|---|---|---:|---:|---:|---:|---:|")
+          "|---|---|---|---:|---:|---:|---:|---:|")
     print("\n".join(map(table_row, comparisons)))
     (folder / "peers.svg").write_text(chart(comparisons))
 

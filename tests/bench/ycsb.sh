@@ -48,17 +48,6 @@ ycsb() {
 
 wants() { [[ " ${works[*]} " == *" $1 "* ]]; }
 
-# Waits until the servers use under a tenth of a core: checkpoints, compactions and compilations are over.
-settle() {
-    local pid now before=-100
-    for _ in $(seq 60); do
-        now=$(for pid in ${pids[$1]//,/ }; do cat "/proc/$pid/stat"; done | awk '{ s += $14 + $15 } END { print s }')
-        [ $((now - before)) -ge 5 ] || return 0
-        before=$now
-        sleep 0.5
-    done
-}
-
 # data_files SYSTEM FIND_ACTION...: without the logs.
 data_files() { find "$bench_dir/$1" -type f \( -name data.mdb -o -path '*/data/ycsb/*' \) "${@:2}"; }
 

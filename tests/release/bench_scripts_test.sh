@@ -46,7 +46,7 @@ for line in 'a 1 2 1' 'a 3 4 2' 'b 4 1 0'; do
         quorate "$ours" "$checkpoints" valkey "$theirs" 5 >>"$TMPDIR/peers/$run"
 done
 row=$(python3 tests/bench/summary.py "$TMPDIR/peers"{,/a,/b} | tail -n 1)
-[ "$row" = '| Durable writes, pipelined | Valkey | 0.75 (0.50–4.00) | 3.0 / 2.0 | 2.0 / 2.0 | 9.0 / 9.0 | 0 |' ] ||
+[ "$row" = '| Durable writes, pipelined | Native | Valkey | 0.75 (0.50–4.00) | 3.0 / 2.0 | 2.0 / 2.0 | 9.0 / 9.0 | 0 |' ] ||
     fail "summary.py: $row"
 row=$(python3 tests/bench/summary.py "$TMPDIR/peers"{,/b} | tail -n 1)
 [[ $row == *'| Valkey | 4.00 |'* ]] || fail "summary.py, with one round: $row"
@@ -58,15 +58,36 @@ for line in '1000 2.0' '3000 3.0'; do
 done
 rm -r "$TMPDIR/peers"
 
-# A single round has no range, and the README takes the main row of sessions.
+# A single round has no range, and the README takes the main row of sessions and the pooled transfers.
 {
     echo settings
     printf '%s 1 %s %s 0 0 0 1 1 1 1 1 1 1\n' quorate sessions 1 valkey sessions 2 \
-        quorate small:sessions 3 valkey small:sessions 4
+        quorate small:sessions 3 valkey small:sessions 4 quorate pool:transfers 1 valkey pool:transfers 4
 } >"$TMPDIR/table"
 row=$(PYTHONPATH=tests/bench/ycsb python3 -B tests/bench/applications/tables.py applications "$TMPDIR/table" |
     awk -f tests/bench/readme.awk | tail -n +3)
-[ "$row" = '| Sessions, Redis API | Valkey | 0.50 |' ] || fail "readme.awk: $row"
+[ "$row" = '| Sessions, Redis API | Valkey | 0.50 |
+| Transfers, a connection per user, Redis API | Valkey | 0.25 |' ] || fail "readme.awk: $row"
+
+# Three runs of a fault, one of them in a second file, give a median and a range.
+mkdir "$TMPDIR/failures"
+{
+    printf '{"machine": "m"'
+    printf ', "%s": "1"' cassandra etcd warm_up speculate rate records size fault_seconds onset before
+    echo '}'
+} | tee "$TMPDIR/failures/a" >"$TMPDIR/failures/b"
+for line in 'a native 0 9' 'a native 5 2' 'b native 1 3' 'a etcd 7 1000' 'a redis 0 20' 'a cassandra 0 30'; do
+    read -r run system failed p99 <<<"$line"
+    printf -v period '{"seconds": 1, "succeeded": 9, "failed": %s, "p50": 1, "p99": %s, "p99.9": 1000}' "$failed" "$p99"
+    printf '{"system": "%s", "fault": "pause", "periods": [%s], "timeline": [%s]}\n' \
+        "$system" "$period, $period" "$period" >>"$TMPDIR/failures/$run"
+done
+python3 -B tests/bench/ycsb/report.py failures "$TMPDIR/failures"/{chart,a,b} >"$TMPDIR/table"
+grep -qF '| Paused | quorate, native API | 1 (0–5) | **3.0** (2.0–9.0) |' "$TMPDIR/table" ||
+    fail "report.py: $(cat "$TMPDIR/table")"
+row=$(awk -v table=failures -f tests/bench/readme.awk "$TMPDIR/table" | tail -n +3)
+[ "$row" = '| Paused | 3.0 ms (1 failed) | 20 ms | 30 ms | 1,000 ms (7 failed) |' ] || fail "readme.awk: $row"
+rm -r "$TMPDIR/failures"
 
 [[ $(tests/bench/run.sh tls lib 2>&1) == 'bench: there is no part lib; the parts are: applications '* ]] ||
     fail 'an unknown part is not refused before the others run'
@@ -95,8 +116,9 @@ done
 
 # The applications on quorate alone. Each of their checkers must notice a planted loss.
 SYSTEMS=quorate APPS='sessions transfers' ROUNDS=1 DURATION=1 WARM_UP=0 TTL=1 MEMTABLE=1M \
-    tests/bench/applications.sh >"$TMPDIR/out" 2>&1 || fail "$(cat "$TMPDIR/out")"
-for row in {Sessions,Transfers}' | quorate' 'Slow disk | Transfers | 1' 'Small expiring set | Sessions | 1'; do
+    VARIANTS='pool lone slow small' tests/bench/applications.sh >"$TMPDIR/out" 2>&1 || fail "$(cat "$TMPDIR/out")"
+for row in {Sessions,Transfers,'Transfers, a connection per user'}' | quorate' \
+    'Slow disk | Transfers | 1' 'Small expiring set | Sessions | 1'; do
     grep -q "^| $row | [1-9]" "$TMPDIR/out" || fail "$row is missing: $(cat "$TMPDIR/out")"
 done
 SYSTEMS=quorate EVENTS=plant KEYS=1 PLAYERS=1000 tests/bench/operations.sh >"$TMPDIR/out" 2>&1

@@ -42,7 +42,7 @@ begin() {
         versions+=("$(kvrocks --version | awk '{ print "Kvrocks", $3 }').")
     fi
     rm -rf "$kept" && mkdir -p "$kept"
-    echo "${versions[@]}" "$@" >"$results"
+    echo "${versions[@]}" "$@" "The machine: $(bench_machine)." >"$results"
 }
 
 tables() { PYTHONPATH=tests/bench/ycsb python3 -B "$sources/tables.py" "$1" "$results"; }

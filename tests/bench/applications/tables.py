@@ -36,7 +36,7 @@ Measure = Callable[[Row], float]
 SYSTEMS = {"quorate": "quorate", "valkey": "Valkey", "kvrocks": "Kvrocks"}
 PEERS = "valkey", "kvrocks"
 APPS = {"sessions": "Sessions", "limiter": "Rate limiter", "leaderboard": "Leaderboard",
-        "transfers": "Transfers"}
+        "transfers": "Transfers", "pool:transfers": "Transfers, a connection per user"}
 VARIANTS = {"lone": "Lone client", "slow": "Slow disk", "small": "Small expiring set"}
 EVENTS = {"restart": "Rolling restart", "join": "Join", "leave": "Leave", "kill": "`kill -9`",
           "link": "Lost link", "outage": "Long outage", "plant": "Planted loss"}
@@ -88,7 +88,7 @@ def variants() -> None:
 
 def applications() -> None:
     print(SETTINGS, end="\n\n")
-    table(["Application", "System", *MEASURES, "Generator's share of CPU (%)"],
+    table(["Application (Redis API)", "System", *MEASURES, "Generator's share of CPU (%)"],
           ([title, name, *(number(median(map(measure, rows))) for measure in MEASURES.values()),
             number(median(100 * r.client_cpu / (r.client_cpu + r.server_cpu) for r in rows), 2)]
            for app, title in APPS.items() for system, name in SYSTEMS.items()
@@ -96,7 +96,8 @@ def applications() -> None:
     if ratios := [[title, SYSTEMS[peer], *(lead(app, peer, each) for each in MEASURES.values())]
                   for peer in PEERS for app, title in APPS.items() if lead(app, peer, rate)]:
         print("A ratio above 1 favours quorate, and its range covers all rounds.\n")
-        table(["Application", "Ratio to", "Throughput", "CPU", "p99", "Memory", "Disk"], ratios, 2)
+        table(["Application (Redis API)", "Ratio to", "Throughput", "CPU", "p99", "Memory", "Disk"],
+              ratios, 2)
     variants()
     print("Errors and wrong results:", "; ".join(
         f"{name} {total(rows, 'errors')} and {total(rows, 'wrong')}"

@@ -5,7 +5,7 @@ import math
 from statistics import median
 
 BLUE, LIGHT_BLUE, RED, GREEN, GRID = "#0072b2", "#8cc4e6", "#d55e00", "#009e73", "#d8d8d8"
-WIDTH, PANEL = 860, 225
+WIDTH, PANEL = 860, 180
 BOLD = ' font-weight="bold"'
 Timeline = list[dict[str, float]]
 
@@ -81,7 +81,7 @@ def timelines(cases: dict[tuple[str, str], Timeline], before: int, fault_seconds
             (480, BLUE, 1.5, "Median latency"), (640, "#eee", 14, "During the fault")):
         parts += [line([(x, 18), (x + 22, 18)], colour, width), label(x + 28, 22, text)]
     for (fault, system), steps in cases.items():
-        left, top = 140 + (PANEL + 16) * systems.index(system), 70 + 165 * faults.index(fault)
+        left, top = 76 + (PANEL + 16) * systems.index(system), 70 + 165 * faults.index(fault)
         seconds = round(sum(step["seconds"] for step in steps))
         scale, lasts = PANEL / seconds, seconds - before if fault == "Killed" else fault_seconds
         parts += [box(left + scale * before, top, scale * lasts, 140, "#eee"),

@@ -19,9 +19,24 @@ signal() { kill "-$1" ${pids[$2]//,/ }; }
 
 step() { echo "bench: $SECONDS s: $*" >&2; }
 
+# settle SYSTEM [MOST_SECONDS]: waits until the servers use under a tenth of a core, so that checkpoints,
+# compactions and compilations are over.
+settle() {
+    local pid now before=-100
+    for _ in $(seq $((2 * ${2:-30}))); do
+        now=$(for pid in ${pids[$1]//,/ }; do cat "/proc/$pid/stat"; done | awk '{ s += $14 + $15 } END { print s }')
+        [ $((now - before)) -ge 5 ] || return 0
+        before=$now
+        sleep 0.5
+    done
+}
+
+# The generator loads the libquorate that was built with the programs under test.
 build_generator() (
-    mkdir -p "$generator" && cp "$sources"/{*.go,go.mod} "$generator" && cd "$generator" &&
-        CGO_ENABLED=0 go build -mod=mod -buildvcs=false -o ycsb . &&
+    local library=$bench_bin/../lib/libquorate.so
+    mkdir -p "$generator" && rm -f "$generator"/*.go && cp "$sources"/{*.go,go.mod} client/*.h "$library" "$generator" &&
+        cd "$generator" && ln -sf libquorate.so "$(objdump -p "$library" | awk '/SONAME/ { print $2 }')" &&
+        CGO_ENABLED=1 CC=${CC:-cc} go build -mod=mod -buildvcs=false -o ycsb . &&
         ln -sfn "$(go list -m -f '{{.Dir}}' github.com/pingcap/go-ycsb)/workloads" workloads
 )
 
@@ -144,12 +159,13 @@ cassandra_is_whole() {
     done
 }
 
-# cassandra_node NUMBER YAML_LINE...
+# cassandra_node NUMBER: starts a node, or restarts it on its data.
 cassandra_node() {
     local node=$bench_dir/cassandra/n$1 host=127.0.0.$1
     mkdir -p "$node/triggers"
     printf '%s\n' dc=dc1 rack=rack1 >"$node/cassandra-rackdc.properties"
-    printf '%s\n' "$(<"$sources/cassandra.yaml")" "${@:2}" "listen_address: $host" "rpc_address: $host" \
+    printf '%s\n' "$(<"$sources/cassandra.yaml")" "${cassandra_settings[@]}" \
+        "listen_address: $host" "rpc_address: $host" \
         "storage_port: $storage_port" "native_transport_port: $cql_port" \
         "initial_token: $((($1 - 2) * 6148914691236517205))" \
         'seed_provider:' '  - class_name: org.apache.cassandra.locator.SimpleSeedProvider' \
@@ -166,7 +182,7 @@ cassandra_node() {
 cassandra_table() {
     cql "CREATE TABLE ycsb.$1 (ycsb_key varchar PRIMARY KEY $(seq -f ', field%g varchar' 0 $(($2 - 1))))
         WITH compaction = {'class': 'UnifiedCompactionStrategy'} AND compression = {'enabled': false}
-        AND speculative_retry = 'MIN(99p,50ms)'" || bench_fail "cannot create the table $1"
+        AND speculative_retry = 'MIN(99p,${speculate:-50}ms)'" || bench_fail "cannot create the table $1"
 }
 
 # cassandra_start sync|periodic [YAML_LINE...]: starts the cluster, or restarts it on its data.
@@ -182,8 +198,9 @@ cassandra_start() {
     else
         storage_port=$(free_port) cql_port=$(free_port)
     fi
+    cassandra_settings=("${settings[@]}" "${@:2}")
     for i in 1 2 3; do
-        cassandra_node "$i" "${settings[@]}" "${@:2}"
+        cassandra_node "$i"
     done
     pids[cassandra]=$(joined "${cassandra_pids[@]}")
     addresses[cassandra]=$(joined 127.0.0.{1,2,3}:"$cql_port")

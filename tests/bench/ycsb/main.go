@@ -11,7 +11,8 @@
 //	warmup, seconds   the seconds before and during the measurement; without them, load the records
 //	rate              operations per second; 0 is as fast as possible
 //	watch             the pids of the servers, with commas
-//	started           a file to create when the measurement starts; also asks for a timeline
+//	started           a file to create when the measurement starts; also asks for a timeline, in which
+//	                  an operation that ends after the deadline has failed
 //	periods           seconds with commas; asks for a summary between each two
 //	label.NAME        copied to the result
 package main
@@ -92,13 +93,26 @@ type timedWorkload struct {
 	ycsb.Workload
 	start            time.Time
 	warmup, interval time.Duration
+	hasDeadline      bool
+	threads, gate    sync.WaitGroup
 	issued           atomic.Int64
 	mutex            sync.Mutex
 	samples          []sample
 }
 
+// InitThread holds each thread until all are ready, so that the load does not begin with a backlog.
+func (w *timedWorkload) InitThread(ctx context.Context, id, count int) context.Context {
+	ctx = w.Workload.InitThread(ctx, id, count)
+	w.threads.Done()
+	w.gate.Wait()
+	return ctx
+}
+
 func (w *timedWorkload) record(began time.Time, err error) error {
 	one := sample{began.Sub(w.start) - w.warmup, time.Since(began), err}
+	if err == nil && w.hasDeadline && one.latency > deadline {
+		one.err = context.DeadlineExceeded
+	}
 	w.mutex.Lock()
 	defer w.mutex.Unlock()
 	w.samples = append(w.samples, one)
@@ -189,17 +203,22 @@ func measure(p *properties.Properties, db ycsb.DB) map[string]any {
 	if rate := p.GetInt("rate", 0); rate > 0 {
 		w.interval = time.Second / time.Duration(rate)
 	}
+	started, wantsTimeline := p.Get("started")
+	w.hasDeadline = wantsTimeline
 	files := statFiles(p.MustGetString("watch"))
 	ctx, stop := context.WithCancel(context.Background())
 	done := make(chan bool)
-	w.start = time.Now()
+	w.threads.Add(p.GetInt("threadcount", 1))
+	w.gate.Add(1)
 	go func() {
 		client.NewClient(p, w, db).Run(ctx)
 		close(done)
 	}()
+	w.threads.Wait()
+	w.start = time.Now()
+	w.gate.Done()
 
 	time.Sleep(w.warmup)
-	started, wantsTimeline := p.Get("started")
 	if wantsTimeline {
 		check(os.WriteFile(started, nil, 0o644))
 	}

@@ -19,7 +19,9 @@ Row = dict[str, Any]
 Pairs = list[tuple[Row, Row]]  # quorate and Cassandra in the same round
 Measure = Callable[[Row], float]
 
-SYSTEMS = {"quorate": "quorate", "cassandra": "Cassandra", "etcd": "etcd"}
+SYSTEMS = {"quorate": "quorate", "cassandra": "Cassandra"}
+CLIENTS = {"native": "quorate, native API", "redis": "quorate, Redis API",
+           "cassandra": "Cassandra, CQL", "etcd": "etcd, gRPC"}
 DURABILITIES = {"sync": "synced", "periodic": "periodic"}
 WORKS = {"a": "A (50% updates)", "b": "B (5% updates)", "c": "C (reads)",
          "f": "F (read-modify-write)", "uniform": "A, uniform keys", "wide": "A, ten fields",
@@ -77,8 +79,9 @@ class Results:
                 if name != "machine" and settings.get(name) != value:
                     sys.exit(f"{path} has another setting of {name} than {paths[0]}")
             self.settings = settings
-            self.rows += [row | {"run": path} for row in rows]
+            self.rows += [row | {"run": path, "machine": settings["machine"]} for row in rows]
         self.runs = f"{len(paths)} runs" if len(paths) > 1 else "one run"
+        self.machines = " and ".join(dict.fromkeys(row["machine"] for row in self.rows))
 
     def select(self, **wanted: str) -> list[Row]:
         return [row for row in self.rows if wanted.items() <= row.items()]
@@ -129,7 +132,8 @@ def ycsb(results: Results, chart: Path) -> None:
           f"{its['threads']} threads. {int(its['records']):,} records of {its['size']} bytes"
           f"{wide}.\n"
           f"Medians of {rounds} rounds of {its['duration']} s in {results.runs}, as quorate / "
-          "Cassandra. A ratio above 1 favours quorate, and its range covers all rounds.\n")
+          "Cassandra. A ratio above 1 favours quorate, and its range covers all rounds.\n"
+          f"The machine: {results.machines}.\n")
     table(["Workload", "Operations per second", "Ratio", "Server CPU (µs per operation)", "Ratio",
            "Generator's share of CPU (%)"],
           ([title, both(pairs, rate), spread(leads(pairs, rate)), both(pairs, server_cpu),
@@ -158,30 +162,30 @@ def ycsb(results: Results, chart: Path) -> None:
 
 
 def failures(results: Results, chart: Path) -> None:
-    def extremes(texts: Iterable[str]) -> str:
-        low, *others = dict.fromkeys(texts)
-        return "–".join([low, *others[-1:]])
+    def count(values: list[int]) -> str:
+        low, high = min(values), max(values)
+        return f"{median(values):,g}" + (f" ({low:,}–{high:,})" if low < high else "")
 
     def cells(rows: list[Row], period: int) -> list[str]:
-        parts = [row["periods"][period] for row in rows]
-        return [extremes(f"{count:,}" for count in sorted(part["failed"] for part in parts)),
-                *(extremes(number(value, 2) for value in sorted(part[rank] for part in parts))
-                  for rank in ("p99", "p99.9"))]
+        failed, p99, p999 = ([row["periods"][period][name] for row in rows]
+                             for name in ("failed", "p99", "p99.9"))
+        return [count(failed), spread(p99), spread(p999).replace("*", "")]
 
     its = results.settings
     cases = {(title, name): rows for fault, title in FAULTS.items()
-             for system, name in SYSTEMS.items()
+             for system, name in CLIENTS.items()
              if (rows := results.select(fault=fault, system=system))}
     if not cases:
         sys.exit("no timeline was measured")
+    runs = " or ".join(map(str, sorted(set(map(len, cases.values())))))
     print(f"![Successful requests and latency while one node fails]({chart.name})\n\n"
-          f"Cassandra {its['cassandra']} after a warm-up of {its['warm_up']} s, and etcd "
+          f"Cassandra {its['cassandra']} after a warm-up of {its['warm_up']} s, with speculation "
+          f"after {its['speculate']} ms, and etcd "
           f"{its['etcd']}. {int(its['rate']):,} requests per second on {int(its['records']):,} "
           f"records of {its['size']} bytes.\nEach fault lasts {its['fault_seconds']} s. "
-          f"Runs for each row: {max(map(len, cases.values()))}. The chart shows the latest. "
-          "Latencies include failed requests.\n"
-          f"The machine: {its['machine']}.\n")
-    table(["Fault", "System", f"First {its['onset']} s: failed", "p99 (ms)", "p99.9 (ms)",
+          f"Runs for each row: {runs}. Cells give the median and the range, and the chart shows "
+          f"the last run.\nThe machine: {results.machines}.\n")
+    table(["Fault", "System and API", f"First {its['onset']} s: failed", "p99 (ms)", "p99.9 (ms)",
            "Later: failed", "p99 (ms)", "p99.9 (ms)"],
           ([*case, *cells(rows, 0), *cells(rows, 1)] for case, rows in cases.items()), 2)
     chart.write_text(charts.timelines({case: rows[-1]["timeline"] for case, rows in cases.items()},
