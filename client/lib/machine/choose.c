@@ -70,6 +70,9 @@ static struct site *choose_fast(struct quorate_client *client, struct site *cons
 
     for (uint32_t i = 0; i < count; i++) {
         expected_us[i] = speed_expected_us(&sites[i]->speed, now_us);
+        // Stalls recur, and the fast answers between them would hide that.
+        if (sites[i]->slow_until_ms > client_now_ms(client))
+            expected_us[i] += (uint64_t)CLIENT_SILENCE_MS_MIN * 1000;
         best_us = expected_us[i] < best_us ? expected_us[i] : best_us;
     }
     for (uint32_t i = 0; i < count; i++)

@@ -152,6 +152,7 @@ enum {
     SITE_SILENCE_MS = 100,    // one that is asked and says nothing for so long is not preferred
     SITE_SLOW_US = 30000,     // after so slow a reply, a ping asks whether to avoid the node,
     SITE_RECHECK_US = 500000, // but at most this often
+    SITE_STALL_MS = 2000,     // how long a node counts as slow after its silence caused a hedge
     SITE_STARTING_MS = 50,    // one that is starting is pinged this often
     SITE_AVOID_MS_MIN = 250,  // after a failure it is asked whether it is back, doubled each
     SITE_AVOID_MS_MAX = 8000  // time up to this
@@ -171,6 +172,7 @@ struct site {
     uint64_t greeter;        // the node that last answered here
     uint32_t failures;       // since it last answered
     uint64_t avoid_until_ms; // prefer others until then
+    uint64_t slow_until_ms;  // see SITE_STALL_MS; an answer does not end this
     struct speed speed;      // of its answers to gets and pings
     uint64_t pinged_us;      // when it was last sent a ping, or answered one
     bool starting;           // by its last answer to a ping

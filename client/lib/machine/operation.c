@@ -670,6 +670,7 @@ static void hedge(struct operation *operation)
         question->site->suspect = true; // it may only be waiting for the leader
     } else if (link_deaf(question)) {
         site_failed(question->site);
+        question->site->slow_until_ms = client_now_ms(client) + SITE_STALL_MS;
         client->outdated = true;
     }
     if (client_now_ms(client) >= question->started_us / 1000 + CLIENT_DOUBT_MS)

@@ -71,6 +71,41 @@ static void a_far_owner_is_passed_over_and_measured_again(void **state)
     asker_close(&asker);
 }
 
+static void an_answer_does_not_end_the_memory_of_a_stall(void **state)
+{
+    struct asker asker;
+    struct site *site;
+    unsigned asked = 0;
+
+    (void)state;
+    asker_open_three(&asker);
+    site = asker.client->view_sites[0];
+    asker.fakes[0].answer = answer_never;
+    while (!site->slow_until_ms) {
+        site_answered(site);
+        asker_get(&asker, key_of(&asker, 0));
+        asker_wait(&asker, asker.done + 1);
+    }
+    asker.fakes[0].answer = answer_well;
+    site->slow_until_ms += 60000; // however slow this machine is
+    for (int i = 0; i < TIMES; i++) {
+        for (int member = 0; member < 3; member++) {
+            struct site *each = asker.client->view_sites[member];
+
+            site_answered(each);
+            each->speed = (struct speed){0};
+            each->pinged_us = turn_now_us();
+            each->slow_until_ms = member ? 0 : each->slow_until_ms;
+        }
+        asked += is_asked(&asker, 0);
+    }
+    assert_in_range(asked, 0, TIMES / 10); // a slow owner is still measured now and then
+    site->slow_until_ms = turn_now_ms();
+    while (!is_asked(&asker, 0))
+        continue;
+    asker_close(&asker);
+}
+
 static void the_own_zone_is_preferred_unless_it_is_slow(void **state)
 {
     char too_long[300] = "";
@@ -416,6 +451,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_far_owner_is_passed_over_and_measured_again),
+        cmocka_unit_test(an_answer_does_not_end_the_memory_of_a_stall),
         cmocka_unit_test(the_own_zone_is_preferred_unless_it_is_slow),
         cmocka_unit_test(a_starting_owner_is_left_alone),
         cmocka_unit_test(a_large_put_is_not_overtaken_during_its_check),
