@@ -175,6 +175,11 @@ bool disk_is_stalled(const struct node *node, uint64_t id)
     return peer && node->now_us < peer->stalled_until_us;
 }
 
+bool disk_is_lagging(const struct node *node)
+{
+    return node->disk_watch->write.upkeeps >= WRITE_STALLED / 2;
+}
+
 bool disk_is_hung(const struct node *node, uint64_t id)
 {
     if (id == node->settings.self.id)

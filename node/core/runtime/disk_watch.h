@@ -16,6 +16,9 @@ bool disk_watch_message(struct node *node, uint64_t from, const struct message *
 // Of a peer, as it last reported, or of this node.
 bool disk_is_stalled(const struct node *node, uint64_t id);
 
+// Whether a write to the log has waited for about half of the time that makes a stall.
+bool disk_is_lagging(const struct node *node);
+
 // Appends a record to the log, so that an idle disk can be measured.
 void disk_watch_write(struct node *node);
 

@@ -1,16 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
-// Confirms that a Redis client which has stopped sending still waits for its replies.
+// A Redis client that ends during its login may be a script, or may have given up and written
+// again. Its write runs at once, unless another connection has written that key meanwhile. It then
+// runs only if probes confirm that its client still waits for replies.
 //
 // Only a closed socket answers data with a reset. A proxy drops urgent data and acknowledges other
 // data itself, so the probes are the last bytes of the previous reply, sent one at a time. The
 // first provokes the client's reset, the second makes the proxy notice it, and the third provokes
 // the proxy's reset. The write's own reply cannot serve, because its first byte states the outcome.
+#include "node/data/written_key.h"
 #include "node/io/frontend/port_private.h"
 
 enum { PROBES_MIN = 3, PROBE_EVERY_MS = 100 };
 
 // ioredis gives up with a half-close, and closes its socket 2 s later.
 enum { CLIENT_LINGER_MS = 2500 };
+
+// A write fails behind a longer login, and a client that has given up is gone after this time.
+enum { SUSPECT_MS = TIMEOUT_MS_DEFAULT + CLIENT_LINGER_MS };
+
+enum { WRITTEN_MAX = 90000 }; // keys, which need 2 MiB
+
+// ---- probes -------------------------------------------------------------------------------------
 
 static void withheld_restore(struct port_probes *probes, struct buffer *output)
 {
@@ -35,7 +45,7 @@ void confirm_on_sending(struct stream *stream)
 
     if (probes->withheld)
         withheld_restore(probes, output);
-    if (conn->client != CLIENT_DOUBTED || stream->over || stream->finishing)
+    if (!probes->is_suspect || stream->over || stream->finishing)
         return;
     probes->withheld =
         (uint8_t)(output->size > sizeof probes->bytes ? sizeof probes->bytes : output->size - 1);
@@ -43,7 +53,7 @@ void confirm_on_sending(struct stream *stream)
     memcpy(probes->bytes, output->data + output->size, probes->withheld);
 }
 
-bool confirm_admits(struct port_conn *conn)
+static bool probes_admit(struct port_conn *conn)
 {
     struct port_probes *probes = &conn->probes;
     uint64_t now_ms = conn->stream.hub->running_ms;
@@ -67,4 +77,50 @@ bool confirm_admits(struct port_conn *conn)
     probes->sent_ms = now_ms;
     port_conn_release(conn); // confirm_on_sending withholds all but the first byte again
     return conn->client == CLIENT_CONFIRMED;
+}
+
+// ---- overtaken writes ---------------------------------------------------------------------------
+
+void confirm_on_login(struct port_conn *conn)
+{
+    conn->login_ms = loop_now_us() / 1000;
+    conn->port->records_until_ms = conn->login_ms + SUSPECT_MS;
+}
+
+static void written_add(struct port *port, uint64_t item, uint64_t now_ms)
+{
+    if (now_ms > port->records_until_ms)
+        port->records_until_ms = 0;
+    if (item && port->records_until_ms && port->written.count < WRITTEN_MAX) {
+        table_set(&port->written, item, (void *)(uintptr_t)now_ms);
+    } else {
+        table_done(&port->written);
+        port->all_written_ms = now_ms;
+    }
+}
+
+static bool is_overtaken(const struct port_conn *conn, uint64_t item)
+{
+    const struct port *port = conn->port;
+
+    return port->all_written_ms > conn->login_ms ||
+           (item ? (uintptr_t)table_find(&port->written, item) > conn->login_ms
+                 : port->written.count > 0);
+}
+
+bool confirm_admits(struct port_conn *conn, struct slice keys)
+{
+    const struct written_key *key = (const void *)keys.data;
+    uint64_t now_ms = conn->stream.hub->running_ms;
+
+    if (conn->client != CLIENT_DOUBTED &&
+        (conn->client == CLIENT_CONFIRMED || now_ms > conn->login_ms + SUSPECT_MS))
+        conn->probes.is_suspect = false;
+    for (size_t i = 0; conn->port->records_until_ms && i < keys.size / sizeof *key; i++) {
+        if (!conn->probes.is_suspect)
+            written_add(conn->port, key[i].item, now_ms);
+        else if (is_overtaken(conn, key[i].item))
+            conn->client = CLIENT_DOUBTED;
+    }
+    return conn->client != CLIENT_DOUBTED || probes_admit(conn);
 }

@@ -25,11 +25,11 @@ enum delayed_verdict delayed_judge(const struct delayed_write *write)
     if (write->delay == DELAY_HOLD ||
         (!was_held && !write->has_advanced && write->waited_ms >= DELAYED_MS))
         return has_given_up ? DELAYED_IS_REFUSED : DELAYED_RUNS;
-    // Logins and pipelines also delay writes on a healthy node, which must serve a client that
-    // still listens. In the other APIs, the request's timeout limits that delay.
-    if (!write->is_redis || !(was_held ? has_given_up : has_waited))
+    // Logins and pipelines also delay writes on a healthy node, where a late end proves nothing.
+    // In the other APIs, the request's timeout limits that delay.
+    if (!write->is_redis)
         return DELAYED_RUNS;
-    if (!was_held && write->unanswered_ms >= TIMEOUT_MS_MIN) // disks or peers have stalled
-        return DELAYED_IS_REFUSED;
-    return was_held || write->has_advanced ? DELAYED_NEEDS_PROBES : DELAYED_RUNS;
+    if (write->delay == DELAY_LOGIN)
+        return has_given_up ? DELAYED_IS_SUSPECT : DELAYED_RUNS;
+    return has_waited && write->is_stuck ? DELAYED_IS_REFUSED : DELAYED_RUNS;
 }

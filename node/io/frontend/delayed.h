@@ -23,12 +23,14 @@ struct delayed_write {
     uint64_t age_ms;        // of the connection at the end
     bool has_advanced;      // the pipeline has, since the write arrived
     bool has_stalled;       // the process has, since the write arrived
+    bool is_stuck;          // the client ended while a stall or fault held up its pipeline
     bool is_tls;
     bool is_shared; // other processes serve the same port
     bool is_redis;
 };
 
-enum delayed_verdict { DELAYED_RUNS, DELAYED_NEEDS_PROBES, DELAYED_IS_REFUSED };
+// A suspect write runs unless it has been overtaken (confirm.c).
+enum delayed_verdict { DELAYED_RUNS, DELAYED_IS_SUSPECT, DELAYED_IS_REFUSED };
 
 enum delayed_verdict delayed_judge(const struct delayed_write *write);
 

@@ -4,6 +4,7 @@
 // waits for a silent owner.
 #include "base/check.h"
 #include "node/data/written_key.h"
+#include "node/io/frontend/delayed.h"
 #include "node/io/frontend/port_private.h"
 
 #include <stdlib.h>
@@ -57,7 +58,7 @@ static void holds_update(struct port_conn *conn)
                    (conn->is_batch && conn->client < CLIENT_DOUBTED);
     struct buffer keys = {0};
 
-    if (!listens || conn->stream.closing)
+    if (!listens || conn->probes.is_suspect || conn->stream.closing)
         conn->port->protocol->writes(conn, &keys);
     holds_set(conn, (const void *)keys.data, keys.size / sizeof(struct written_key));
     buffer_done(&keys);
@@ -89,14 +90,17 @@ static void followers_wake(struct port_conn *conn)
 void port_conn_depart(struct port_conn *conn)
 {
     conn->has_departed = true;
+    if (!conn->end.ms && conn->stream.closing)
+        conn->end.ms = conn->stream.hub->running_ms;
     holds_update(conn);
     if (!conn->hold_count)
         followers_wake(conn);
 }
 
+// The next write of the pipeline goes first, or it would replace those of the followers.
 void port_conn_settle(struct port_conn *conn)
 {
-    if (conn->has_departed && !conn->port->protocol->is_busy(conn))
+    if (conn->has_departed && !conn->stream.input.size && !conn->port->protocol->is_busy(conn))
         port_conn_depart(conn);
 }
 
@@ -107,23 +111,30 @@ void holds_forget(struct port_conn *conn)
     followers_wake(conn);
 }
 
+// Finds a holder whose client had left by `until_ms`. Clients that have both left during their
+// logins need no order, and rule 1 would refuse the one that waits.
 static struct port_conn *other_in(const struct hold *hold, uint64_t table,
-                                  const struct port_conn *conn)
+                                  const struct port_conn *conn, uint64_t until_ms)
 {
-    while (hold && (hold->conn == conn || (table && hold->key.table && hold->key.table != table)))
+    while (hold && (hold->conn == conn || hold->conn->end.ms > until_ms ||
+                    (hold->conn->probes.is_suspect && conn->probes.is_suspect) ||
+                    (table && hold->key.table && hold->key.table != table)))
         hold = hold->next;
     return hold ? hold->conn : NULL;
 }
 
+// Nothing queues behind a waiting flush, so it would starve if it also waited for clients that
+// leave later. The margin allows for a proxy that passes a close on late.
 static struct port_conn *holder_of(struct written_key key, const struct port_conn *conn)
 {
     const struct table *holds = &conn->port->holds;
-    struct port_conn *other = other_in(table_find(holds, key.item), key.table, conn);
+    uint64_t until_ms = key.item ? UINT64_MAX : conn->stream.wait.arrived_ms + DELAYED_MS;
+    struct port_conn *other = other_in(table_find(holds, key.item), key.table, conn, until_ms);
     const struct hold *hold;
 
     for (size_t at = 0; !other && !key.item && (hold = table_next(holds, &at));)
-        other = other_in(hold, key.table, conn);
-    return other ? other : other_in(table_find(holds, 0), key.table, conn);
+        other = other_in(hold, key.table, conn, until_ms);
+    return other ? other : other_in(table_find(holds, 0), key.table, conn, until_ms);
 }
 
 bool holds_admit(struct port_conn *conn, struct slice keys)

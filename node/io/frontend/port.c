@@ -146,7 +146,7 @@ bool port_is_idle(const struct port *port)
     const struct port_conn *conn;
 
     TAILQ_FOREACH(conn, &port->all, entry) {
-        bool owes_reply = stream_unsent(&conn->stream) || conn->client == CLIENT_DOUBTED;
+        bool owes_reply = stream_unsent(&conn->stream) || conn->probes.is_suspect;
 
         if (port->protocol->is_busy(conn) || (!conn->stream.closing && owes_reply))
             return false;

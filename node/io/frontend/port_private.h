@@ -27,7 +27,8 @@ bool holds_admit(struct port_conn *conn, struct slice keys); // or else sets `is
 void holds_forget(struct port_conn *conn);
 
 // confirm.c
-bool confirm_admits(struct port_conn *conn); // sends the next probe of a doubted client when due
+void confirm_on_login(struct port_conn *conn);                  // a password check has begun
+bool confirm_admits(struct port_conn *conn, struct slice keys); // or else probes the client
 void confirm_on_sending(struct stream *stream);
 
 #endif

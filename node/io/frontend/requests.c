@@ -62,8 +62,11 @@ enum login_state port_conn_login(struct port_conn *conn, struct slice name, stru
                                       .password = password,
                                       .done = on_login,
                                       .holder = conn};
+    enum login_state state = logins_ask(conn->port->logins, &question, out, &conn->login);
 
-    return logins_ask(conn->port->logins, &question, out, &conn->login);
+    if (state == LOGIN_LATER && conn->port->protocol->is_probed)
+        confirm_on_login(conn);
+    return state;
 }
 
 // A bulk client can have minutes of work in its socket. If it has named no timeout, only the time

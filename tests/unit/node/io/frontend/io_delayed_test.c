@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-enum { STALL = 1, MOVES = 2, TLS = 4, SHARED = 8, NEW = 16, LOGIN = 32, HOLD = 64 };
-enum { RUNS = DELAYED_RUNS, PROBED = DELAYED_NEEDS_PROBES, REFUSED = DELAYED_IS_REFUSED };
+enum { STALL = 1, MOVES = 2, TLS = 4, SHARED = 8, NEW = 16, LOGIN = 32, HOLD = 64, STUCK = 128 };
+enum { RUNS = DELAYED_RUNS, SUSPECT = DELAYED_IS_SUSPECT, REFUSED = DELAYED_IS_REFUSED };
 
 static const struct situation {
     const char *name;
@@ -35,13 +35,16 @@ static const struct situation {
                   {"a batch behind an abandoned write", HOLD, 1900, 0, 229, RUNS, RUNS},
 
                   {"a batch behind a login", LOGIN, 1000, 0, 229, RUNS, RUNS},
-                  {"ends late in a login", LOGIN, 1000, 500, 500, PROBED, RUNS},
-                  {"sends until it ends in a login", LOGIN, 1000, 0, 230, PROBED, RUNS},
-                  {"a TLS close in a login", LOGIN | TLS, 1000, 0, 50, PROBED, RUNS},
+                  {"ends late in a login", LOGIN, 1000, 500, 500, SUSPECT, RUNS},
+                  {"sends until it ends in a login", LOGIN, 1000, 0, 230, SUSPECT, RUNS},
+                  {"a TLS close in a login", LOGIN | TLS, 1000, 0, 50, SUSPECT, RUNS},
 
                   {"a bulk load", MOVES | STALL | SHARED | TLS, 9000, 0, 900, RUNS, RUNS},
-                  {"ends late in a moving pipeline", MOVES, 900, 500, 229, PROBED, RUNS},
-                  {"times out in a stuck pipeline", MOVES, 900, 500, 230, REFUSED, RUNS}};
+                  {"ends late in a moving pipeline", MOVES, 900, 500, 229, RUNS, RUNS},
+                  {"ends late behind a slow command", MOVES, 900, 500, 500, RUNS, RUNS},
+                  {"the same, if it blocks the node", MOVES | STALL, 400, 300, 300, RUNS, RUNS},
+                  {"a batch in a stuck pipeline", MOVES | STUCK, 900, 19, 19, RUNS, RUNS},
+                  {"times out in a stuck pipeline", MOVES | STUCK, 900, 20, 20, REFUSED, RUNS}};
 
 static int verdict_of(const struct situation *row, bool is_redis)
 {
@@ -53,6 +56,7 @@ static int verdict_of(const struct situation *row, bool is_redis)
                                         .age_ms = row->flags & NEW ? 99 : 60000,
                                         .has_advanced = row->flags & MOVES,
                                         .has_stalled = row->flags & STALL,
+                                        .is_stuck = row->flags & STUCK,
                                         .is_tls = row->flags & TLS,
                                         .is_shared = row->flags & SHARED,
                                         .is_redis = is_redis};
