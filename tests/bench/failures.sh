@@ -132,7 +132,7 @@ timeline() {
     rm -f "$started"
     ycsb rate="$rate" threadcount=$((2 * rate)) seconds=$((before + fault_seconds + after)) \
         periods="$before,$((before + onset)),$((before + fault_seconds))" \
-        started="$started" label.fault="$fault" >"$bench_dir/timeline" &
+        started="$started" label.fault="$fault" label.speculate="$speculate" >"$bench_dir/timeline" &
     generating=$!
     bench_await test -e "$started" && sleep "$before" && "fault_$fault" "$pid"
     status=$?
@@ -166,7 +166,7 @@ if [ -z "${BENCH_ISOLATED:-}" ]; then # only now, because the installations need
 fi
 ip link set lo up || exit 8
 results_begin failures records="$records" rate="$rate" before="$before" fault_seconds="$fault_seconds" \
-    onset="$onset" warm_up="$warm_up" speculate="$speculate" etcd="$(etcd --version | awk '{ print $3; exit }')"
+    onset="$onset" warm_up="$warm_up" etcd="$(etcd --version | awk '{ print $3; exit }')"
 step "the results go to $results"
 for client in $clients; do
     system=$client killed=''

@@ -73,13 +73,13 @@ row=$(PYTHONPATH=tests/bench/ycsb python3 -B tests/bench/applications/tables.py 
 mkdir "$TMPDIR/failures"
 {
     printf '{"machine": "m"'
-    printf ', "%s": "1"' cassandra etcd warm_up speculate rate records size fault_seconds onset before
+    printf ', "%s": "1"' cassandra etcd warm_up rate records size fault_seconds onset before
     echo '}'
 } | tee "$TMPDIR/failures/a" >"$TMPDIR/failures/b"
 for line in 'a native 0 9' 'a native 5 2' 'b native 1 3' 'a etcd 7 1000' 'a redis 0 20' 'a cassandra 0 30'; do
     read -r run system failed p99 <<<"$line"
     printf -v period '{"seconds": 1, "succeeded": 9, "failed": %s, "p50": 1, "p99": %s, "p99.9": 1000}' "$failed" "$p99"
-    printf '{"system": "%s", "fault": "pause", "periods": [%s], "timeline": [%s]}\n' \
+    printf '{"system": "%s", "fault": "pause", "speculate": "1", "periods": [%s], "timeline": [%s]}\n' \
         "$system" "$period, $period" "$period" >>"$TMPDIR/failures/$run"
 done
 python3 -B tests/bench/ycsb/report.py failures "$TMPDIR/failures"/{chart,a,b} >"$TMPDIR/table"

@@ -177,10 +177,11 @@ def failures(results: Results, chart: Path) -> None:
              if (rows := results.select(fault=fault, system=system))}
     if not cases:
         sys.exit("no timeline was measured")
+    delays = "".join(sorted({f", with speculation after {row['speculate']} ms"
+                             for row in results.select(system="cassandra")}))
     runs = " or ".join(map(str, sorted(set(map(len, cases.values())))))
     print(f"![Successful requests and latency while one node fails]({chart.name})\n\n"
-          f"Cassandra {its['cassandra']} after a warm-up of {its['warm_up']} s, with speculation "
-          f"after {its['speculate']} ms, and etcd "
+          f"Cassandra {its['cassandra']} after a warm-up of {its['warm_up']} s{delays}, and etcd "
           f"{its['etcd']}. {int(its['rate']):,} requests per second on {int(its['records']):,} "
           f"records of {its['size']} bytes.\nEach fault lasts {its['fault_seconds']} s. "
           f"Runs for each row: {runs}. Cells give the median and the range, and the chart shows "
