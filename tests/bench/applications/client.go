@@ -185,8 +185,8 @@ func slotOf(key string) uint16 {
 	return crc % slotCount
 }
 
-func refreshMap() error {
-	ctx, cancel := context.WithTimeout(context.Background(), mapRefresh)
+func refreshMap(patience time.Duration) error {
+	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
 	ranges, err := anyNode().client.ClusterSlots(ctx).Result()
 	for _, slots := range ranges {
@@ -205,12 +205,12 @@ func connect(addresses []string) {
 		owners[slot].Store(anyNode())
 	}
 	if len(seeds) > 1 {
-		check(refreshMap())
+		check(refreshMap(time.Minute))
 	}
 	if len(seeds) > 1 && !*counted {
 		go func() {
 			for range time.Tick(mapRefresh) {
-				refreshMap() // if that node is down, the next tick probably asks another
+				refreshMap(mapRefresh) // if that node is down, the next tick probably asks another
 			}
 		}()
 	}
