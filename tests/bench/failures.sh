@@ -18,7 +18,8 @@ records=10000 before=1 onset=5
 after=${AFTER:-2}
 fault_seconds=${FAULT_SECONDS:-10}
 runs=${RUNS:-3}
-warm_up=${WARM_UP:-30} speculate=${SPECULATE_MS:-20} # of Cassandra
+warm_up=${WARM_UP:-30}        # of Cassandra
+speculate=${SPECULATE_MS:-20} # until a client other than the native one first repeats a request
 rate=${RATE:-400}
 clients=${SYSTEMS:-native redis etcd cassandra} # the machine can stall for a while after the JVMs exit
 clients=${clients/quorate/native redis}

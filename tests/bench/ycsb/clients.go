@@ -28,10 +28,7 @@ import (
 	_ "google.golang.org/grpc/balancer/leastrequest"
 )
 
-const (
-	deadline   = time.Second
-	hedgeDelay = 100 * time.Millisecond // doubles with each use
-)
+const deadline = time.Second
 
 // A driver writes a value, or reads it if the value is nil.
 type driver func(ctx context.Context, key string, value []byte) ([]byte, error)
@@ -142,7 +139,7 @@ func (db *hedgedDriver) request(ctx context.Context, key string, value []byte) (
 			return nil, ctx.Err()
 		case <-retry:
 		case <-time.After(delay):
-			delay *= 2
+			delay *= 3
 		}
 	}
 }
@@ -177,9 +174,9 @@ func (db *clientDB) InitThread(ctx context.Context, _, _ int) context.Context { 
 func (db *clientDB) CleanupThread(context.Context) {}
 
 func (db *clientDB) Create(p *properties.Properties) (ycsb.DB, error) {
-	addresses, delay := strings.Split(p.MustGetString("clients.nodes"), ","), hedgeDelay
-	speculation := &gocql.SimpleSpeculativeExecution{NumAttempts: 1,
-		TimeoutDelay: must(time.ParseDuration(p.MustGetString("clients.speculate")))}
+	addresses := strings.Split(p.MustGetString("clients.nodes"), ",")
+	delay := must(time.ParseDuration(p.MustGetString("clients.speculate")))
+	speculation := &gocql.SimpleSpeculativeExecution{NumAttempts: 1, TimeoutDelay: delay}
 	isBulk := p.GetBool("clients.bulk", false)
 	if isBulk {
 		speculation.NumAttempts, delay = 0, time.Hour
