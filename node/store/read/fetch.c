@@ -44,7 +44,8 @@ static uint64_t fetch_block(struct store *store, const uint8_t *tree_key)
     sums_find(store->sums, tree_key, &block);
     if (!block.known)
         return 0;
-    return cache->calls->fetch_span(cache, &(struct cache_span){block.keys, 4 * SUMS_BLOCK_MAX, 0});
+    return cache->calls->fetch_span(
+        cache, &(struct cache_span){block.keys, 4 * SUMS_BLOCK_MAX, 0, CACHE_EXACT});
 }
 
 static uint64_t object_fetch(struct store *store, const uint8_t *tree_key, enum cache_check how,
@@ -92,7 +93,7 @@ uint64_t fetch_object_proven(struct store *store, const uint8_t tree_key[TREE_KE
 uint64_t fetch_range(struct store *store, const struct key_range *range, uint32_t items_max,
                      size_t bytes_max)
 {
-    struct cache_span span = {*range, items_max, bytes_max};
+    struct cache_span span = {*range, items_max, bytes_max, CACHE_EXACT};
     struct cache *cache = store->tree->cache;
     uint64_t ticket;
 
@@ -110,7 +111,7 @@ uint64_t fetch_range(struct store *store, const struct key_range *range, uint32_
 
 uint64_t fetch_records(struct store *store, const struct key_range *range, uint32_t items_max)
 {
-    struct cache_span span = {*range, items_max, PASS_BYTES_MAX};
+    struct cache_span span = {*range, items_max, PASS_BYTES_MAX, CACHE_EXACT};
     struct cache *cache = store->tree->cache;
 
     return is_on_disk(store, range->first) ? cache->calls->fetch_span(cache, &span) : 0;
@@ -188,7 +189,8 @@ uint64_t store_fetch_scan(struct store *store, const struct store_scan *scan,
 
 uint64_t store_fetch_glance(struct store *store, const struct key *key)
 {
-    struct cache_span span = {.items_max = STORE_GLANCE_ITEMS, .bytes_max = STORE_GLANCE_BYTES};
+    struct cache_span span = {
+        .items_max = STORE_GLANCE_ITEMS, .bytes_max = STORE_GLANCE_BYTES, .how = CACHE_RECENT};
     struct cache *cache = store->tree->cache;
     uint8_t tree_key[TREE_KEY_SIZE];
 

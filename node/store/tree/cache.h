@@ -12,17 +12,18 @@
 #include "node/core/store.h"
 #include "node/store/tree/tree.h"
 
+// How old the knowledge that a page is cached may be.
+enum cache_check {
+    CACHE_EXACT,  // for scans and background work, which read the pages that are evicted first
+    CACHE_RECENT, // for the key of a request: cheaper, but the read may block in rare cases
+};
+
 // The first records of a range.
 struct cache_span {
     struct key_range keys;
     uint32_t items_max;
     size_t bytes_max; // of values; 0: only the keys will be read
-};
-
-// How old the knowledge that a page is cached may be.
-enum cache_check {
-    CACHE_EXACT,  // for scans and background work, which read the pages that are evicted first
-    CACHE_RECENT, // for the key of a request: cheaper, but the read may block in rare cases
+    enum cache_check how;
 };
 
 struct cache;
@@ -33,7 +34,7 @@ struct cache_calls {
                           enum cache_check how, size_t *out_bytes);
     // Whether a recent search has probably found this key. Touches no page.
     bool (*knows_key)(struct cache *cache, const uint8_t tree_key[TREE_KEY_SIZE]);
-    // Always exact. With ticket 0, the range has been cut to end where the limits were reached.
+    // With ticket 0, the range has been cut to end where the limits were reached.
     uint64_t (*fetch_span)(struct cache *cache, struct cache_span *span);
     // The number of the newest fetch that has completed.
     uint64_t (*fetched)(struct cache *cache);

@@ -235,6 +235,7 @@ static uint64_t fetch_span(struct cache *cache, struct cache_span *span)
     if (!walk_begin(cache, &walk))
         return 0;
     walk.span = span;
+    walk.how = span->how;
     walk.items = (uint64_t)span->items_max + 1;
     walk.pages_left = walk.items + 1;
     memcpy(walk.before, span->keys.first, TREE_KEY_SIZE);

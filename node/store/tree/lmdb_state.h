@@ -36,6 +36,8 @@ struct tree_lmdb {
     MDB_txn *write;
     uint64_t put_bytes;                // by it
     uint8_t prefetched[TREE_KEY_SIZE]; // its keys ascend, and those below this need no prefetch
+    uint64_t disk_reads;               // a count that changes when the thread reads the disk
+    uint64_t cached_keys;              // that were offered for prefetching since it last changed
     struct lmdb_guard guard;
     struct lmdb_seal seal;            // of the last commit of this life
     MDB_cursor *writers[TREE_TABLES]; // at the last change; NULL: none yet

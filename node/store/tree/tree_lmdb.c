@@ -278,13 +278,31 @@ static struct tree_count lmdb_count(struct tree *tree)
     return (struct tree_count){lmdb->guard.routes[TREE_OBJECTS].table.records, stat.ms_entries};
 }
 
+// Writes have mostly just read their leaves. Prefetching therefore pauses after many keys without a
+// disk read, until the next such read. It never pauses if the kernel does not count a thread's I/O.
+static bool prefetch_pays(struct tree_lmdb *lmdb)
+{
+    enum { CHECK_KEYS = 32, CACHED_KEYS_MIN = 4096 };
+    struct rusage usage;
+
+    if (++lmdb->cached_keys % CHECK_KEYS == 0) {
+        bool is_counted = getrusage(RUSAGE_THREAD, &usage) == 0 && usage.ru_oublock > 0;
+        uint64_t reads = is_counted ? (uint64_t)(usage.ru_inblock + usage.ru_majflt) : 0;
+
+        if (!is_counted || reads != lmdb->disk_reads)
+            lmdb->cached_keys = 0;
+        lmdb->disk_reads = reads;
+    }
+    return lmdb->cached_keys < CACHED_KEYS_MIN;
+}
+
 static void lmdb_prefetch(struct tree *tree, const uint8_t tree_key[TREE_KEY_SIZE])
 {
     struct tree_lmdb *lmdb = lmdb_of(tree);
     const struct lmdb_guard *guard = &lmdb->guard;
     uint64_t leaf;
 
-    if (tree_key_compare(tree_key, lmdb->prefetched) < 0)
+    if (!prefetch_pays(lmdb) || tree_key_compare(tree_key, lmdb->prefetched) < 0)
         return;
     leaf = lmdb_ahead_leaf(&guard->commit.view, &guard->routes[TREE_OBJECTS].table, tree_key,
                            lmdb->prefetched);

@@ -390,6 +390,41 @@ static void the_scrub_keeps_to_its_budget_without_lagging(void **state)
     assert_true(passes_period_ms(passes, PASS_SCRUB, now_ms) > 2 * SECONDS * 1000);
 }
 
+// Prefetches the leaves of the first keys, as a checkpoint does.
+static void leaves_prefetch(int count)
+{
+    struct tree *tree = site.store->tree;
+    uint8_t tree_key[TREE_KEY_SIZE];
+    char name[16];
+
+    for (int i = 0; i < count; i++) {
+        struct key key = kit_key_number(i, name);
+
+        key_tree(&key, tree_key);
+        assert_int_equal(tree->calls->begin(tree), 0);
+        tree->calls->prefetch(tree, tree_key);
+        tree->calls->abort(tree);
+    }
+}
+
+static void a_checkpoint_prefetches_again_after_a_disk_read(void **state)
+{
+    size_t before;
+
+    (void)state;
+    evict();
+    site.store->tree->calls->wait(site.store->tree);
+    for (int i = 0; i < 5000; i++)
+        leaves_prefetch(1);
+    evict();
+    before = resident_pages();
+    leaves_prefetch(500);
+    for (int ms = 0; resident_pages() < before + 200; ms++) {
+        assert_true(ms < 30000);
+        usleep(1000);
+    }
+}
+
 static void a_replay_reads_its_pages_in_parallel(void **state)
 {
     enum { WRITES = 1000 };
@@ -418,6 +453,7 @@ int main(void)
         cmocka_unit_test(many_missing_writes_are_read_in_short_bursts),
         cmocka_unit_test(a_batched_search_follows_only_cached_pages),
         cmocka_unit_test(a_stale_bit_costs_one_read_and_misleads_no_scan),
+        cmocka_unit_test(a_checkpoint_prefetches_again_after_a_disk_read),
         cmocka_unit_test(the_scrub_keeps_to_its_budget_without_lagging),
         cmocka_unit_test(a_replay_reads_its_pages_in_parallel),
         cmocka_unit_test(a_cached_file_needs_no_checks),
