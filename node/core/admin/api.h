@@ -13,8 +13,8 @@ uint64_t census_fetch(struct node *node, const struct request *request);
 // NULL if gossip has not seen it. The result is valid until the next step.
 const struct member_view *peer_view(const struct node *node, uint64_t id);
 
-// Whether a member is down, or a disk or peer has owed its part of a request since this time, which
-// must lie over UPKEEP_US in the past. It visits every operation.
+// Whether a member has just failed, or a disk or peer has owed its part of a request since this
+// time, which must lie over UPKEEP_US in the past. It visits every operation.
 bool node_sees_stall(const struct node *node, uint64_t since_us);
 
 #endif

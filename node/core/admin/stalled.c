@@ -28,6 +28,16 @@ static bool poll_is_stalled(const struct node *node, const struct poll *poll, ui
     return false;
 }
 
+// Requests can wait for a new leader after a failure. They bypass a member that has been down for
+// longer, or has announced its shutdown.
+static bool has_just_failed(const struct node *node, uint64_t id)
+{
+    const struct peer *peer = peer_find(node, id);
+
+    return peer && !node_reachable(node, id) && peer->phase != PEER_STOPPING &&
+           node->now_us < peer->absent_us + (uint64_t)TIMEOUT_MS_DEFAULT * 1000;
+}
+
 bool node_sees_stall(const struct node *node, uint64_t since_us)
 {
     uint64_t for_us = node->now_us - since_us;
@@ -38,7 +48,7 @@ bool node_sees_stall(const struct node *node, uint64_t since_us)
     for (uint32_t i = 0; node->topology && i < members_count(node); i++) {
         uint64_t id = member_at(node, i);
 
-        if (!node_reachable(node, id) || disk_is_stalled(node, id) ||
+        if (has_just_failed(node, id) || disk_is_stalled(node, id) ||
             peer_is_overdue(node, id, for_us))
             return true;
     }

@@ -7,8 +7,12 @@
 // data itself, so the probes are the last bytes of the previous reply, sent one at a time. The
 // first provokes the client's reset, the second makes the proxy notice it, and the third provokes
 // the proxy's reset. The write's own reply cannot serve, because its first byte states the outcome.
+#include "node/data/group.h"
 #include "node/data/written_key.h"
+#include "node/io/frontend/delayed.h"
 #include "node/io/frontend/port_private.h"
+
+#include <sys/param.h>
 
 enum { PROBES_MIN = 3, PROBE_EVERY_MS = 100 };
 
@@ -18,7 +22,10 @@ enum { CLIENT_LINGER_MS = 2500 };
 // A write fails behind a longer login, and a client that has given up is gone after this time.
 enum { SUSPECT_MS = TIMEOUT_MS_DEFAULT + CLIENT_LINGER_MS };
 
-enum { WRITTEN_MAX = 90000 }; // keys, which need 2 MiB
+enum {
+    WRITTEN_MAX = 90000,       // keys, which need 2 MiB; beyond them, every key counts as written
+    ANY_ITEM = GROUP_DATABASES // for the latest write of a database; item 0 is a flush
+};
 
 // ---- probes -------------------------------------------------------------------------------------
 
@@ -87,40 +94,54 @@ void confirm_on_login(struct port_conn *conn)
     conn->port->records_until_ms = conn->login_ms + SUSPECT_MS;
 }
 
-static void written_add(struct port *port, uint64_t item, uint64_t now_ms)
+static uint64_t written_ms(const struct port *port, uint64_t table, uint64_t item)
 {
-    if (now_ms > port->records_until_ms)
-        port->records_until_ms = 0;
-    if (item && port->records_until_ms && port->written.count < WRITTEN_MAX) {
-        table_set(&port->written, item, (void *)(uintptr_t)now_ms);
-    } else {
-        table_done(&port->written);
-        port->all_written_ms = now_ms;
-    }
+    return MAX(port->all_written_ms, (uintptr_t)table_find(&port->written, table + item));
 }
 
-static bool is_overtaken(const struct port_conn *conn, uint64_t item)
+static void written_add(struct port *port, uint64_t table, uint64_t item, uint64_t ms)
 {
-    const struct port *port = conn->port;
+    if (ms > written_ms(port, table, item))
+        table_set(&port->written, table + item, (void *)(uintptr_t)ms);
+}
 
-    return port->all_written_ms > conn->login_ms ||
-           (item ? (uintptr_t)table_find(&port->written, item) > conn->login_ms
-                 : port->written.count > 0);
+// A suspect's write dates from before its login. It thus overtakes the clients whose retry it can
+// be, but not its own pipeline or a script that began at the same time.
+static void write_note(struct port_conn *conn, uint64_t table, uint64_t item)
+{
+    struct port *port = conn->port;
+    uint64_t ms = conn->stream.hub->running_ms;
+
+    if (conn->probes.is_suspect) {
+        ms = conn->login_ms - BATCH_END_MS;
+        if (written_ms(port, table, item ? item : ANY_ITEM) > conn->login_ms ||
+            written_ms(port, table, 0) > conn->login_ms)
+            conn->client = CLIENT_DOUBTED;
+    }
+    written_add(port, table, item, ms);
+    written_add(port, table, ANY_ITEM, ms);
 }
 
 bool confirm_admits(struct port_conn *conn, struct slice keys)
 {
     const struct written_key *key = (const void *)keys.data;
     uint64_t now_ms = conn->stream.hub->running_ms;
+    struct port *port = conn->port;
 
     if (conn->client != CLIENT_DOUBTED &&
         (conn->client == CLIENT_CONFIRMED || now_ms > conn->login_ms + SUSPECT_MS))
         conn->probes.is_suspect = false;
-    for (size_t i = 0; conn->port->records_until_ms && i < keys.size / sizeof *key; i++) {
-        if (!conn->probes.is_suspect)
-            written_add(conn->port, key[i].item, now_ms);
-        else if (is_overtaken(conn, key[i].item))
-            conn->client = CLIENT_DOUBTED;
+    for (size_t i = 0; port->records_until_ms && i < keys.size / sizeof *key; i++) {
+        uint64_t last = key[i].table ? key[i].table : GROUP_DATABASES;
+
+        for (uint64_t table = MAX(key[i].table, 1); table <= last; table++)
+            write_note(conn, table, key[i].item);
+        if (now_ms > port->records_until_ms)
+            port->records_until_ms = 0;
+        if (!port->records_until_ms || port->written.count >= WRITTEN_MAX) {
+            table_done(&port->written);
+            port->all_written_ms = now_ms;
+        }
     }
     return conn->client != CLIENT_DOUBTED || probes_admit(conn);
 }

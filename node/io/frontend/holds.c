@@ -58,6 +58,12 @@ static void holds_update(struct port_conn *conn)
                    (conn->is_batch && conn->client < CLIENT_DOUBTED);
     struct buffer keys = {0};
 
+    // The pipeline pauses for an acknowledgement, and its next write must still go first.
+    if (conn->client == CLIENT_REPLIED_TO && !listens && !conn->stream.closing &&
+        conn->hold_count && conn->stream.hub->running_ms < conn->served_ms + DELAYED_MS) {
+        conn->holds_ms = conn->stream.hub->running_ms;
+        return;
+    }
     if (!listens || conn->probes.is_suspect || conn->stream.closing)
         conn->port->protocol->writes(conn, &keys);
     holds_set(conn, (const void *)keys.data, keys.size / sizeof(struct written_key));
@@ -97,7 +103,8 @@ void port_conn_depart(struct port_conn *conn)
         followers_wake(conn);
 }
 
-// The next write of the pipeline goes first, or it would replace those of the followers.
+// The next write of the pipeline goes first, or it would replace those of the followers. Its later
+// writes can still do so, once the client or its proxy has acknowledged a reply.
 void port_conn_settle(struct port_conn *conn)
 {
     if (conn->has_departed && !conn->stream.input.size && !conn->port->protocol->is_busy(conn))
@@ -111,13 +118,11 @@ void holds_forget(struct port_conn *conn)
     followers_wake(conn);
 }
 
-// Finds a holder whose client had left by `until_ms`. Clients that have both left during their
-// logins need no order, and rule 1 would refuse the one that waits.
+// Finds a holder whose client had left by `until_ms`.
 static struct port_conn *other_in(const struct hold *hold, uint64_t table,
                                   const struct port_conn *conn, uint64_t until_ms)
 {
     while (hold && (hold->conn == conn || hold->conn->end.ms > until_ms ||
-                    (hold->conn->probes.is_suspect && conn->probes.is_suspect) ||
                     (table && hold->key.table && hold->key.table != table)))
         hold = hold->next;
     return hold ? hold->conn : NULL;
