@@ -106,7 +106,8 @@ static void written_add(struct port *port, uint64_t table, uint64_t item, uint64
 }
 
 // A suspect's write dates from before its login. It thus overtakes the clients whose retry it can
-// be, but not its own pipeline or a script that began at the same time.
+// be, but not its own pipeline or a script that began at the same time. A retry through
+// another process of the port is not seen here, so any suspect may then have been overtaken.
 static void write_note(struct port_conn *conn, uint64_t table, uint64_t item)
 {
     struct port *port = conn->port;
@@ -114,7 +115,8 @@ static void write_note(struct port_conn *conn, uint64_t table, uint64_t item)
 
     if (conn->probes.is_suspect) {
         ms = conn->login_ms - BATCH_END_MS;
-        if (written_ms(port, table, item ? item : ANY_ITEM) > conn->login_ms ||
+        if (port->listener.is_shared ||
+            written_ms(port, table, item ? item : ANY_ITEM) > conn->login_ms ||
             written_ms(port, table, 0) > conn->login_ms)
             conn->client = CLIENT_DOUBTED;
     }

@@ -36,5 +36,5 @@ soon 0 cluster init --nodes 1 --replicas 1 --shards 16 --if-absent
 soon 0 cluster status
 read -r first second <"/proc/${node_pids[3]}/task/${node_pids[3]}/children"
 python3 -B tests/system/frontend/waits_clients.py "$TMPDIR/ports3" "$first" "$second" \
-    TwoProcesses || fail 'waits_clients.py with several processes'
+    TwoProcesses SharedLogins || fail 'waits_clients.py with several processes'
 [ "$failures" = 0 ]
