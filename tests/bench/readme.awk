@@ -15,7 +15,7 @@ BEGIN {
     else
         print "| Workload | Compared with | Throughput ratio (range) |\n|---|---|---:|"
 }
-table == "failures" && $2 ~ /^(Killed|Paused|Disk hangs)$/ {
+table == "failures" && $2 ~ /^(Paused|Disk hangs|5% packet loss)$/ {
     split($4, failed, " ")
     split($5, p99, /\*\*/)
     cells[$2] = cells[$2] " " p99[2] " ms" (failed[1] == "0" ? "" : " (" failed[1] " failed)") " |"
