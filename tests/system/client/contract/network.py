@@ -35,13 +35,19 @@ class SlowLink(Proxy):
     """Passes replies at 20 Mbit/s, each after `delay`, and counts their bytes."""
 
     sent = delay = 0
+    has_stalled = False  # within a large reply, for so long that a client may ask another node
 
     async def relay(self, requests, client, address):
         async def copy(source, target):
+            now = asyncio.get_running_loop().time
+            written = now()
             with contextlib.closing(target):
                 while data := await source.read(1 << 16):
                     await asyncio.sleep(len(data) / 2.5e6 if target is client else self.delay)
                     target.write(data)
+                    if target is client and 1 << 16 <= self.sent < len(LARGE):
+                        self.has_stalled |= now() - written >= 0.5
+                    written = now()
                     await target.drain()
                     self.sent += len(data)
 
@@ -119,9 +125,10 @@ async def large_value(table):
         for delay in 0, 0.15:
             await situation.warm_up()
             for link in links:
-                link.sent, link.delay = 0, delay
+                link.sent, link.delay, link.has_stalled = 0, delay, False
             answer = await client.ask("read", "siblings", "large", "-")
-            copies = round(sum(link.sent for link in links) / len(LARGE))
+            sent = sum(link.sent for link in links if not link.has_stalled)
+            copies = max(1, round(sent / len(LARGE)))
             situation.judge(client, "get", f"ok {copies}" if answer == f"ok {LARGE}" else answer)
 
     await eventually(table.admin.bucket("siblings").put, "large", LARGE, blind="overwrite")
