@@ -265,7 +265,8 @@ static int order_check(struct dynamo *dynamo, struct operation *op, const struct
     if (named->right == DYNAMO_WRITE) {
         dynamo_parsed_keys(dynamo, op->request, &items);
     } else { // item 1 stands for the table's description
-        struct written_key key = {hash_64(table_of(op->request)), named->begin != tables_delete};
+        struct written_key key = {.table = hash_64(table_of(op->request)),
+                                  .item = named->begin != tables_delete};
 
         buffer_add(&items, &key, sizeof key);
     }

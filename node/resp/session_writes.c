@@ -5,15 +5,52 @@
 #include "node/data/hash.h"
 #include "node/data/written_key.h"
 #include "node/resp/connection.h"
+#include "node/resp/fields.h"
 #include "node/resp/listing/scan.h"
 #include "node/resp/own.h"
 #include "node/resp/rename.h"
 #include "node/resp/script/api.h"
+#include "node/resp/sorted/api.h"
 #include "node/resp/task.h"
+
+#include <ctype.h>
 
 static void key_add(uint64_t table, uint64_t hash, struct buffer *out)
 {
-    buffer_add(out, &(struct written_key){table, hash}, sizeof(struct written_key));
+    struct written_key key = {.table = table, .item = hash};
+
+    buffer_add(out, &key, sizeof key);
+}
+
+// The distance between the fields or members of a command that writes only those, or else 0.
+static uint32_t member_step(const struct command *command)
+{
+    void (*start)(struct task *) = command->start;
+
+    if (start == hash_hdel || start == set_sadd || start == set_srem || start == sorted_zrem)
+        return 1;
+    return command->name[0] == 'h' || start == sorted_zadd || start == sorted_zincrby ? 2 : 0;
+}
+
+// Names the parts of a key that a command writes. A very large command names the whole key.
+static void parts_add(const struct command *command, const struct resp_args *args,
+                      struct written_key key, struct buffer *out)
+{
+    enum { ARGS_MAX = 1 << 16 };
+    uint32_t step = args->count < ARGS_MAX ? member_step(command) : 0;
+    bool has_scores = command->start == sorted_zadd || command->start == sorted_zincrby;
+
+    key.adds = command->flags & COMMAND_ADDS ||
+               (step && (command->start == sorted_zincrby || command->start == set_sadd));
+    if (!step)
+        buffer_add(out, &key, sizeof key);
+    for (uint32_t at = has_scores ? 3 + args->count % 2 : 2; step && at < args->count; at += step) {
+        struct slice before = args->items[at - 1];
+
+        key.member = (uint32_t)hash_64(args->items[at]);
+        if (!has_scores || before.size != 2 || !isalpha(before.data[0])) // an option, as in GT CH
+            buffer_add(out, &key, sizeof key);
+    }
 }
 
 // A running flush names no key, because it would block all writes for a long time.
@@ -30,8 +67,14 @@ static bool command_writes(const struct command *command, const struct resp_args
         return false;
     if (command->flags & COMMAND_ALL && !is_running)
         key_add(table, 0, out);
-    for (uint32_t i = keys.first; i < keys.end; i += keys.step)
-        key_add(table, hash_64(args->items[i]), out);
+    for (uint32_t i = keys.first; i < keys.end; i += keys.step) {
+        struct written_key key = {.table = table, .item = hash_64(args->items[i])};
+
+        if (is_running)
+            buffer_add(out, &key, sizeof key);
+        else
+            parts_add(command, args, key, out);
+    }
     return true;
 }
 

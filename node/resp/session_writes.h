@@ -6,7 +6,7 @@
 #include "node/resp/session.h"
 
 // Of the command that has just been parsed, or for EXEC of its block. Returns whether it writes,
-// which a script can do without naming a key.
+// which a script can do without naming a key. Only this function names fields and members.
 bool session_next_writes(const struct session *session, const struct command *command,
                          struct buffer *out);
 

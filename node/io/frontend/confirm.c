@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A Redis client that ends during its login may be a script, or may have given up and written
-// again. Its write runs at once, unless another connection has written that key meanwhile. It then
+// again. Its write runs at once, unless it could undo a write that has arrived meanwhile. It then
 // runs only if probes confirm that its client still waits for replies.
 //
 // Only a closed socket answers data with a reset. A proxy drops urgent data and acknowledges other
@@ -8,7 +8,7 @@
 // first provokes the client's reset, the second makes the proxy notice it, and the third provokes
 // the proxy's reset. The write's own reply cannot serve, because its first byte states the outcome.
 #include "node/data/group.h"
-#include "node/data/written_key.h"
+#include "node/data/hash.h"
 #include "node/io/frontend/delayed.h"
 #include "node/io/frontend/port_private.h"
 
@@ -21,11 +21,6 @@ enum { CLIENT_LINGER_MS = 2500 };
 
 // A write fails behind a longer login, and a client that has given up is gone after this time.
 enum { SUSPECT_MS = TIMEOUT_MS_DEFAULT + CLIENT_LINGER_MS };
-
-enum {
-    WRITTEN_MAX = 90000,       // keys, which need 2 MiB; beyond them, every key counts as written
-    ANY_ITEM = GROUP_DATABASES // for the latest write of a database; item 0 is a flush
-};
 
 // ---- probes -------------------------------------------------------------------------------------
 
@@ -91,59 +86,54 @@ static bool probes_admit(struct port_conn *conn)
 void confirm_on_login(struct port_conn *conn)
 {
     conn->login_ms = loop_now_us() / 1000;
-    conn->port->records_until_ms = conn->login_ms + SUSPECT_MS;
-}
-
-static uint64_t written_ms(const struct port *port, uint64_t table, uint64_t item)
-{
-    return MAX(port->all_written_ms, (uintptr_t)table_find(&port->written, table + item));
-}
-
-static void written_add(struct port *port, uint64_t table, uint64_t item, uint64_t ms)
-{
-    if (ms > written_ms(port, table, item))
-        table_set(&port->written, table + item, (void *)(uintptr_t)ms);
+    conn->port->loop->write_times->needed_until_ms = conn->login_ms + SUSPECT_MS;
 }
 
 // A suspect's write dates from before its login. It thus overtakes the clients whose retry it can
-// be, but not its own pipeline or a script that began at the same time. A retry through
-// another process of the port is not seen here, so any suspect may then have been overtaken.
-static void write_note(struct port_conn *conn, uint64_t table, uint64_t item)
+// be, but not its own pipeline or a script that began at the same time.
+static void write_note(struct port_conn *conn, struct written_key key)
 {
-    struct port *port = conn->port;
+    struct write_times *times = conn->port->loop->write_times;
     uint64_t ms = conn->stream.hub->running_ms;
 
     if (conn->probes.is_suspect) {
         ms = conn->login_ms - BATCH_END_MS;
-        if (port->listener.is_shared ||
-            written_ms(port, table, item ? item : ANY_ITEM) > conn->login_ms ||
-            written_ms(port, table, 0) > conn->login_ms)
+        if (write_times_latest(times, key) > conn->login_ms)
             conn->client = CLIENT_DOUBTED;
     }
-    written_add(port, table, item, ms);
-    written_add(port, table, ANY_ITEM, ms);
+    write_times_add(times, key, ms);
+}
+
+void confirm_on_request(struct port_conn *conn, const struct request *request)
+{
+    struct written_key key = {.adds = request->method == METHOD_ADD};
+    struct slice name, rest;
+
+    if (conn->port->protocol->is_probed || !method_writes(request->method) ||
+        !bucket_is_redis(request->bucket) || group_decode(request->key, &name, &rest))
+        return;
+    key.table = (uint64_t)__builtin_ctz(bucket_database_bit(request->bucket)) + 1;
+    key.item = hash_64(name);
+    if (rest.size) // it begins with the kind
+        key.member = (uint32_t)hash_64(slice_of(rest.data + 1, rest.size - 1));
+    write_note(conn, key);
 }
 
 bool confirm_admits(struct port_conn *conn, struct slice keys)
 {
-    const struct written_key *key = (const void *)keys.data;
-    uint64_t now_ms = conn->stream.hub->running_ms;
-    struct port *port = conn->port;
+    const struct written_key *listed = (const void *)keys.data;
+    bool records = conn->port->protocol->is_probed && port_records_writes(conn->port);
 
     if (conn->client != CLIENT_DOUBTED &&
-        (conn->client == CLIENT_CONFIRMED || now_ms > conn->login_ms + SUSPECT_MS))
+        (conn->client == CLIENT_CONFIRMED ||
+         conn->stream.hub->running_ms > conn->login_ms + SUSPECT_MS))
         conn->probes.is_suspect = false;
-    for (size_t i = 0; port->records_until_ms && i < keys.size / sizeof *key; i++) {
-        uint64_t last = key[i].table ? key[i].table : GROUP_DATABASES;
+    for (size_t i = 0; records && i < keys.size / sizeof *listed; i++) {
+        struct written_key key = listed[i];
+        uint64_t last = key.table ? key.table : GROUP_DATABASES;
 
-        for (uint64_t table = MAX(key[i].table, 1); table <= last; table++)
-            write_note(conn, table, key[i].item);
-        if (now_ms > port->records_until_ms)
-            port->records_until_ms = 0;
-        if (!port->records_until_ms || port->written.count >= WRITTEN_MAX) {
-            table_done(&port->written);
-            port->all_written_ms = now_ms;
-        }
+        for (key.table = MAX(key.table, 1); key.table <= last; key.table++)
+            write_note(conn, key);
     }
     return conn->client != CLIENT_DOUBTED || probes_admit(conn);
 }

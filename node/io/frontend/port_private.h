@@ -29,6 +29,8 @@ void holds_forget(struct port_conn *conn);
 // confirm.c
 void confirm_on_login(struct port_conn *conn);                  // a password check has begun
 bool confirm_admits(struct port_conn *conn, struct slice keys); // or else probes the client
+// Records a write of a Redis key through another API.
+void confirm_on_request(struct port_conn *conn, const struct request *request);
 void confirm_on_sending(struct stream *stream);
 
 #endif

@@ -115,6 +115,8 @@ bool port_conn_ask(struct port_conn *conn, struct event *event, uint32_t id, boo
     if (!event->ticket)
         return false;
     event->requester = &conn->requester;
+    if (port_records_writes(port) && event->kind == EVENT_REQUEST)
+        confirm_on_request(conn, event->request);
     if (is_silent)
         tickets_find(port->tickets, event->ticket)->silent = true;
     loop_ask(port->loop, port->protocol->name, &conn->stream, event);
