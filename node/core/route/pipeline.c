@@ -2,11 +2,31 @@
 #include "node/core/route/pipeline.h"
 
 #include "node/core/bucket/locality.h"
+#include "node/core/lock/claim.h"
+#include "node/core/runtime/operation.h"
 #include "node/core/runtime/park.h"
+#include "node/core/runtime/peers.h"
 
 static bool is_local(const struct node *node, const struct request *request, uint32_t shard)
 {
     return locality_of(node, request, shard).allowed != RANKS_ALL;
+}
+
+// A `local` request does not wait for another region. A read from a 0.8 node does not wait for a
+// lock, because that node does not mark the writes of its Redis clients as unordered.
+static bool may_overtake(const struct node *node, const struct origin *origin,
+                         const struct request *request, uint32_t shard,
+                         const struct order_entry *earlier)
+{
+    if (origin->peer && !method_writes(request->method) &&
+        !peer_has(node, origin->peer, FEATURE_0_9)) {
+        const struct op *claim = op_find(node, earlier->waiter.op->origin.claim);
+
+        if (claim && !((const struct claim *)claim)->is_granted)
+            return true;
+    }
+    return is_local(node, request, shard) && !is_local(node, earlier->request, shard) &&
+           !order_is_held(origin, request, earlier);
 }
 
 // A request must not keep a lock that the earlier write has yet to get. A shared claim with a
@@ -28,15 +48,15 @@ bool pipeline_holds(struct node *node, const struct origin *origin, const struct
     struct origin waiting = *origin;
     struct op *write;
 
-    // A `local` request does not wait for another region.
-    while (earlier && is_local(node, request, shard) && !is_local(node, earlier->request, shard) &&
-           !order_is_held(origin, request, earlier))
+    while (earlier && may_overtake(node, origin, request, shard, earlier))
         earlier = order_next(node, origin, request, earlier);
     if (!earlier)
         return false;
     write = earlier->waiter.op;
     waiting.is_held = order_is_held(origin, request, earlier);
-    if (may_prepare && write->origin.is_past_gate && !waiting.is_held)
+    waiting.follows_coordinated =
+        !waiting.is_held && (write->origin.is_past_gate || write->origin.follows_coordinated);
+    if (may_prepare && waiting.follows_coordinated)
         return false;
     claim_yield(node, &waiting, &write->origin);
     // The limit on writes that wait for room keeps them from crowding out reads.

@@ -13,8 +13,8 @@ static inline bool request_is_plain_write(const struct request *request)
 }
 
 // Returns true if it has parked the request, which restarts right after that write. With
-// `may_prepare`, the request continues if this node is already coordinating the earlier write. The
-// caller must then ask again before the request takes effect.
+// `may_prepare`, the request continues if this node is already coordinating the earlier write, or
+// one that it follows. The caller must then ask again before the request takes effect.
 bool pipeline_holds(struct node *node, const struct origin *origin, const struct request *request,
                     uint32_t shard, bool may_prepare);
 

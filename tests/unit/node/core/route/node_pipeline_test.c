@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Which requests wait behind a write that waits for its key's lock, and what that costs.
+#include "node/core/runtime/peers.h"
 #include "node/core/runtime/queue.h"
 #include "node/data/typed.h"
 #include "tests/lib/query.h"
@@ -149,6 +150,41 @@ static void a_forwarded_read_follows_a_native_write_but_no_redis_command(void **
     expect(get, 'c');
 }
 
+static void a_read_from_a_0_8_node_does_not_wait_for_a_lock(void **state)
+{
+    const struct node *old = world_node(world, owners[1])->turn.node;
+
+    (void)state;
+    peer_find(world_node(world, owners[0])->turn.node, old->settings.self.id)->features &=
+        ~(uint32_t)FEATURE_0_9;
+    lock(1, false);
+    ask_at(1, METHOD_PUT, "b");
+    world_run(world, 1000);
+    expect(ask_at(1, METHOD_GET, NULL), 'a');
+}
+
+// A round trip for each put would take far more simulated time.
+static void puts_share_their_read_across_other_writes(void **state)
+{
+    struct request put = request_of(METHOD_PUT, "b"), expire = request_of(METHOD_EXPIRE, NULL);
+    uint64_t last = 0, began_us;
+
+    (void)state;
+    put.bucket = expire.bucket = slice_of_text("plain");
+    put.write.blind = BLIND_OVERWRITE;
+    expire.set = EXPIRE_SET_TTL;
+    put.write.ttl_ms = expire.write.ttl_ms = 60000;
+    assert_int_equal(world_wait(world, world_request(world, owners[0], &put)).err, 0);
+    assert_int_equal(world_wait(world, world_request(world, owners[0], &expire)).err, 0);
+    began_us = world_now_us(world);
+    for (int i = 0; i < 200; i++) {
+        last = world_request(world, owners[0], &put);
+        (void)world_request(world, owners[0], &expire);
+    }
+    assert_int_equal(world_wait(world, last).err, 0);
+    assert_in_range(world_now_us(world) - began_us, 1, 3000);
+}
+
 // Each restart of a request takes a new operation id.
 static void a_long_pipeline_shares_its_reads_and_restarts_rarely(void **state)
 {
@@ -192,6 +228,8 @@ int main(void)
         TEST(a_write_gives_up_a_lock_that_an_earlier_one_needs),
         TEST(a_client_with_the_same_port_on_another_host_does_not_wait),
         TEST(a_forwarded_read_follows_a_native_write_but_no_redis_command),
+        TEST(a_read_from_a_0_8_node_does_not_wait_for_a_lock),
+        TEST(puts_share_their_read_across_other_writes),
         TEST(a_long_pipeline_shares_its_reads_and_restarts_rarely),
         cmocka_unit_test(a_restarted_write_returns_to_its_place_among_those_of_its_age),
     };
