@@ -32,12 +32,12 @@ static uint32_t member_step(const struct command *command)
     return command->name[0] == 'h' || start == sorted_zadd || start == sorted_zincrby ? 2 : 0;
 }
 
-// Names the parts of a key that a command writes. A very large command names the whole key.
+// Names the parts of a key that a command writes. A very large command or block names whole keys.
 static void parts_add(const struct command *command, const struct resp_args *args,
                       struct written_key key, struct buffer *out)
 {
-    enum { ARGS_MAX = 1 << 16 };
-    uint32_t step = args->count < ARGS_MAX ? member_step(command) : 0;
+    enum { PARTS_MAX = 1 << 16 };
+    uint32_t step = out->size / sizeof key + args->count < PARTS_MAX ? member_step(command) : 0;
     bool has_scores = command->start == sorted_zadd || command->start == sorted_zincrby;
 
     key.adds = command->flags & COMMAND_ADDS ||

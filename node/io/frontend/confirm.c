@@ -85,8 +85,12 @@ static bool probes_admit(struct port_conn *conn)
 
 void confirm_on_login(struct port_conn *conn)
 {
-    conn->login_ms = loop_now_us() / 1000;
-    conn->port->loop->write_times->needed_until_ms = conn->login_ms + SUSPECT_MS;
+    _Atomic uint64_t *until_ms = &conn->port->loop->write_times->needed_until_ms;
+    uint64_t old_ms = *until_ms;
+
+    do // another process may set a later time meanwhile
+        conn->login_ms = loop_now_us() / 1000;
+    while (!atomic_compare_exchange_weak(until_ms, &old_ms, conn->login_ms + SUSPECT_MS));
 }
 
 // A suspect's write dates from before its login. It thus overtakes the clients whose retry it can
@@ -110,7 +114,8 @@ void confirm_on_request(struct port_conn *conn, const struct request *request)
     struct slice name, rest;
 
     if (conn->port->protocol->is_probed || !method_writes(request->method) ||
-        !bucket_is_redis(request->bucket) || group_decode(request->key, &name, &rest))
+        !bucket_is_redis(request->bucket) || group_decode(request->key, &name, &rest) ||
+        port_conn_is_denied(conn, request))
         return;
     key.table = (uint64_t)__builtin_ctz(bucket_database_bit(request->bucket)) + 1;
     key.item = hash_64(name);

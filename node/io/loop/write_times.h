@@ -19,7 +19,7 @@ struct write_times {
 void write_times_add(struct write_times *times, struct written_key key, uint64_t ms);
 
 // The time of the latest write that a write of `key` could undo. It is never too early. It is too
-// late for about 1% of the keys once 80,000 others have been written since.
+// late for about 1% of the keys once 80,000 other keys and members have been written since.
 uint64_t write_times_latest(const struct write_times *times, struct written_key key);
 
 #endif
