@@ -163,7 +163,8 @@ static void tickets_notify(struct stage_client *self, enum event_kind kind)
 static void on_linger_end(void *data, uint64_t number)
 {
     (void)number;
-    tickets_notify(data, EVENT_CLIENT_GONE);
+    if (node_of(data)) // the node may have stopped meanwhile
+        tickets_notify(data, EVENT_CLIENT_GONE);
 }
 
 static void client_close(struct stage_client *self)
