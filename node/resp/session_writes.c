@@ -37,11 +37,14 @@ static void parts_add(const struct command *command, const struct resp_args *arg
                       struct written_key key, struct buffer *out)
 {
     enum { PARTS_MAX = 1 << 16 };
-    uint32_t step = out->size / sizeof key + args->count < PARTS_MAX ? member_step(command) : 0;
+    uint32_t step = member_step(command);
     bool has_scores = command->start == sorted_zadd || command->start == sorted_zincrby;
 
-    key.adds = command->flags & COMMAND_ADDS ||
-               (step && (command->start == sorted_zincrby || command->start == set_sadd));
+    if (step && out->size / sizeof key + args->count >= PARTS_MAX)
+        step = 0;
+    else
+        key.adds = command->flags & COMMAND_ADDS || command->start == sorted_zincrby ||
+                   command->start == set_sadd;
     if (!step)
         buffer_add(out, &key, sizeof key);
     for (uint32_t at = has_scores ? 3 + args->count % 2 : 2; step && at < args->count; at += step) {

@@ -116,6 +116,34 @@ static void test_written_keys_are_exact(void **state)
         typed_store_release(store, 0);
 }
 
+static bool may_write_unless_last_is_whole(void *client, struct slice keys)
+{
+    const struct written_key *end = (const void *)(keys.data + keys.size);
+
+    (void)client;
+    return end[-1].member || end[-1].adds;
+}
+
+// As an increment of the whole key, HINCRBY would not conflict with a write of its field.
+static void test_large_block_writes_whole_keys(void **state)
+{
+    static struct session_calls calls;
+    struct typed_store *store = *state;
+    struct buffer block = {0};
+
+    calls = *store->all.calls;
+    calls.may_write = may_write_unless_last_is_whole;
+    store->all.calls = &calls;
+    store->session.checks_writes = true;
+    buffer_add_format(&block, "MULTI");
+    for (int i = 0; i < 1 << 16; i++)
+        buffer_add_format(&block, i % 4096 ? " k" : "\r\nDEL k");
+    buffer_add_format(&block, "\r\nHINCRBY h f 1\r\nEXEC\r\n");
+    assert_int_equal(session_take(&store->session, buffer_slice(&block)),
+                     block.size - strlen("EXEC\r\n"));
+    buffer_done(&block);
+}
+
 static void test_client_that_gave_up_only_reads(void **state)
 {
     static const char *const writes[] = {"SET a 1\r\n", "EVAL return 0\r\n",
@@ -598,6 +626,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_order_of_answers, begin, end),
         cmocka_unit_test_setup_teardown(test_written_keys_are_exact, begin, end),
+        cmocka_unit_test_setup_teardown(test_large_block_writes_whole_keys, begin, end),
         cmocka_unit_test_setup_teardown(test_client_that_gave_up_only_reads, begin, end),
         cmocka_unit_test_setup_teardown(test_same_key_waits, begin, end),
         cmocka_unit_test_setup_teardown(test_long_command_yields, begin, end),
