@@ -14,7 +14,10 @@ _Noreturn void check_failed(const char *condition, const char *file, int line)
 static void *memory_must(void *memory, size_t size)
 {
     if (!memory) {
-        fprintf(stderr, "quorate: out of memory (%zu bytes): lower the memory settings\n", size);
+        fprintf(stderr,
+                "quorate: out of memory (%zu bytes): lower the memory settings, or remove any "
+                "limit on virtual memory (ulimit -v, LimitAS)\n",
+                size);
         abort();
     }
     return memory;

@@ -76,6 +76,8 @@ static const struct failure {
      "cannot create the copy beside the data file: give the node's user write permission there"},
     {ERR_PRECONDITION,
      "the data file is a mount point and cannot be replaced: mount its directory instead"},
+    {ERR_TOO_LARGE, "there is no address space to map a copy of the data file: remove the limit on "
+                    "virtual memory (ulimit -v, LimitAS), and restart the node"},
     {ERR_IO, "reading the data file or writing its copy failed: check the disk"},
 };
 
@@ -104,7 +106,7 @@ static void end(struct store *store, int err)
             store->now_ms + RETRY_MS + RETRY_TIMES * compact->reported.elapsed_ms;
         while (failure->err != ERR_IO && failure->err != err)
             failure += 1;
-        compact->reported.err = failure->err;
+        compact->reported.err = err == ERR_TOO_LARGE ? ERR_IO : failure->err;
         compact->reported.text = slice_of_text(failure->text);
     }
     compact->ended = compact->reported;

@@ -30,7 +30,7 @@ extern const char *const lmdb_env_names[TREE_TABLES];
 int lmdb_env_check(const char *path, struct lmdb_flaw *flaw);
 
 // Opens the environment of a directory, made if it has none. `flags`: MDB_NOSYNC or 0. Nothing is
-// open after an error (those of lmdb_env_err).
+// open after an error (those of lmdb_env_err, or ERR_TOO_LARGE if the address space is too small).
 int lmdb_env_open(const char *path, uint64_t map_bytes, unsigned flags, struct lmdb_env *out);
 
 // Makes the map larger. No transaction is open. Errors as above.

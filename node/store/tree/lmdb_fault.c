@@ -117,6 +117,17 @@ _Noreturn void lmdb_fault_end_io(const char *path, uint64_t at)
     _exit(err_exit(ERR_IO));
 }
 
+_Noreturn void lmdb_fault_end_map(const char *path)
+{
+    struct last_line *line = fault_line_begin(path, " cannot be mapped", LMDB_FAULT_NOWHERE);
+
+    last_line_text(line, "out of address space: stopping now; no acknowledged write is lost; "
+                         "remove the limit on virtual memory (ulimit -v, LimitAS), then start the "
+                         "node again");
+    last_line_write(line);
+    _exit(err_exit(ERR_IO));
+}
+
 // ---------------------------------------------------------------- what is in memory
 
 // /proc/self/maps lists the files. A line is: begin-end rights offset device inode path

@@ -30,4 +30,7 @@ _Noreturn void lmdb_fault_end(const char *path, const char *what, uint64_t at);
 // The same for an I/O error, after which the file may well be intact.
 _Noreturn void lmdb_fault_end_io(const char *path, uint64_t at);
 
+// The same if there is no address space for the file's map.
+_Noreturn void lmdb_fault_end_map(const char *path);
+
 #endif

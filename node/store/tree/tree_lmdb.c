@@ -361,6 +361,8 @@ static int remap_err(const struct tree_lmdb *lmdb, int err)
 {
     if (err == ERR_DAMAGED)
         lmdb_fault_end(lmdb->path, "the list of tables cannot be read", LMDB_FAULT_NOWHERE);
+    if (err == ERR_TOO_LARGE)
+        lmdb_fault_end_map(lmdb->path);
     return err;
 }
 
@@ -529,7 +531,7 @@ static int env_open(struct tree_lmdb *lmdb, uint64_t map_bytes, struct lmdb_flaw
         err = ERR_DAMAGED;
     if (err == ERR_DAMAGED && out_flaw)
         *out_flaw = flaw;
-    return err;
+    return err == ERR_TOO_LARGE ? ERR_IO : err; // the caller explains errno
 }
 
 int tree_lmdb_open(const char *path, const struct engine_place *place,

@@ -44,6 +44,31 @@ kill -STOP "$(pid_of 3 1)" # nor may it block a shutdown
 kill "${supervisors[3]}"
 ends 3 8
 
+# limit_address_space N: leaves the running node 48 MiB, which is less than its map needs to grow.
+limit_address_space() {
+    local pid=${supervisors[$1]}
+    prlimit --pid "$pid" --as=$(($(awk '/^VmSize/ { print $2 }' "/proc/$pid/status") + 49152 << 10))
+}
+MALLOC_ARENA_MAX=1 start 5 --bootstrap n5 --bootstrap-replicas 1 --map-initial 64M
+soon 0 -e "$(address 5 client)" put k v
+limit_address_space 5
+says 8 -e "$(address 5 client)" compact
+has 'no address space'
+stop 5
+MALLOC_ARENA_MAX=1 start 6 --bootstrap n6 --bootstrap-replicas 1 --map-initial 256K
+soon 0 -e "$(address 6 client)" put k v
+limit_address_space 6
+for i in {1..20}; do
+    head -c 50000 /dev/urandom >value
+    says 0 -e "$(address 6 client)" put "k$i" @value
+done
+"$QUORATE_BIN/quorate" -e "$(address 6 client)" compact &>/dev/null # it begins with a checkpoint
+ends 6 8
+logged 6 'out of address space' && ! logged 6 'repair the disk' || fail "the wrong cause: $(cat n6.log)"
+start 6 --map-initial 256K
+soon 0 -e "$(address 6 client)" get k20 --format json
+stop 6
+
 ulimit -v 900000
 tries 4 && fail 'a map of 1G fitted'
 logged 4 'ulimit -v' || fail "the wrong cause: $(cat n4.log)"
