@@ -127,15 +127,20 @@ struct certificate_wish ca_inspect(const char *path, struct arena *arena)
     return found;
 }
 
+static bool has_host(const struct certificate_wish *wish, const char *host)
+{
+    for (size_t i = 0; i < wish->host_count; i++) {
+        if (strcasecmp(wish->hosts[i], host) == 0)
+            return true;
+    }
+    return false;
+}
+
 void ca_warn_of_hosts(const char *path, const struct certificate_wish *has,
                       const struct certificate_wish *wanted)
 {
     for (size_t i = 0; i < wanted->host_count; i++) {
-        size_t at = 0;
-
-        while (at < has->host_count && strcasecmp(has->hosts[at], wanted->hosts[i]) != 0)
-            at++;
-        if (at == has->host_count)
+        if (!has_host(has, wanted->hosts[i]))
             complain("warning: %s lacks the host %s, so clients cannot connect to that name", path,
                      wanted->hosts[i]);
     }
@@ -149,6 +154,11 @@ int ca_issue(const char *directory, const struct certificate_wish *wish, const c
     int code = sign(directory, wish, NULL, path);
     struct certificate_wish issued = ca_inspect(path, &arena);
 
+    // A new first host is a node that has moved, so its old address is not missed.
+    if (old.host_count && issued.host_count && !has_host(&old, issued.hosts[0])) {
+        old.hosts += 1;
+        old.host_count -= 1;
+    }
     ca_warn_of_hosts(path, &issued, &old);
     if (!code && issued.days < wish->days)
         complain("warning: the CA expires within %u days, and %s with it; man quorate-node "
