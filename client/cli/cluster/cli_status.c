@@ -70,7 +70,8 @@ static void verdict_text(const struct cluster_report *report, struct output *out
     struct diagnosis_text text = diagnosis_describe(diagnosis);
     bool *is_unhealthy = arena_new(report->arena, report->count * sizeof(bool));
     bool *is_behind = arena_new(report->arena, report->count * sizeof(bool));
-    struct name_list unhealthy, behind;
+    bool *is_filling = arena_new(report->arena, report->count * sizeof(bool));
+    struct name_list unhealthy, behind, filling;
     uint32_t nodes = 0;
 
     for (uint32_t i = 0; i < report->count; i++) {
@@ -79,10 +80,12 @@ static void verdict_text(const struct cluster_report *report, struct output *out
         nodes += member->is_expected && member->first == member;
         if (!member->is_expected || diagnosis->members[i].faults)
             continue;
-        is_unhealthy[i] = *member->trouble;
+        is_filling[i] = strcmp(member->trouble, "filling") == 0;
+        is_unhealthy[i] = *member->trouble && !is_filling[i];
         is_behind[i] = !*member->trouble && member->is_catching_up;
     }
     unhealthy = diagnosis_names(diagnosis, is_unhealthy);
+    filling = diagnosis_names(diagnosis, is_filling);
     behind = diagnosis_names(diagnosis, is_behind);
     if (report->is_degraded)
         output_painted(output, COLOUR_RED, "degraded: ");
@@ -95,6 +98,7 @@ static void verdict_text(const struct cluster_report *report, struct output *out
     if (*text.summary)
         output_format(output, "%s; ", text.summary);
     clause_add(output, &unhealthy, "unhealthy");
+    clause_add(output, &filling, "copying shards from other replicas");
     clause_add(output, &behind, "fetching missed writes");
     if (diagnosis->side_count > 1)
         output_painted(output, COLOUR_RED, "some clients lack a quorum");
