@@ -157,3 +157,9 @@ struct swim_path swim_path_to(const struct swim *swim, uint64_t node_id)
     }
     return path;
 }
+
+bool swim_is_isolated(const struct swim *swim)
+{
+    return swim->members.count > 2 &&
+           swim->now_ms > swim->datagram_ms + 2 * (uint64_t)swim->settings.timing.probe_interval_ms;
+}

@@ -112,6 +112,7 @@ struct swim {
     size_t action_count;
     size_t action_capacity;
     struct packet packet; // the datagram being read
+    uint64_t datagram_ms; // when the last one arrived
     struct swim_counts counts;
     struct loss_check checks[LOSS_CHECKS];
 };

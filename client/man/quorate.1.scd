@@ -377,7 +377,7 @@ fallback nodes during an outage.
 	Otherwise it prints the reasons and exits with 3. A replica is caught up if it has every write that
 	any reachable member had a few seconds ago. *--wait* keeps trying for that long. The command reserves
 	nothing, and needs read permission for all buckets. An unreliable network causes only a warning, as long
-	as the node's links are up and it has caught up.
+	as the node's links are up and it has caught up. So does a node that has failed repeatedly in the last five minutes.
 
 *cluster plan* STEP [*--dry-run*]
 	Changes the membership and the assignment of shards. Steps are staged one at a time, are visible to

@@ -27,13 +27,13 @@ static void answer_take(const struct report *report, const struct teller *teller
     struct slice lines = teller->load.symptoms;
     enum reach reach;
     uint64_t peer;
-    uint8_t symptoms;
+    unsigned symptoms;
 
     while (link_symptoms_next(&lines, &peer, &symptoms)) {
         const struct row *row = report_row_of(report, peer);
 
         if (row)
-            member->symptoms[row - report->rows] = symptoms;
+            diagnosed_report(member, (size_t)(row - report->rows), symptoms);
     }
     member->contact = CONTACT_ANSWERED;
     member->has_links = teller->load.links.size > 0;

@@ -11,8 +11,11 @@ static const char *cell_of(const struct diagnosis *diagnosis, uint32_t from, uin
     static const char *const cells[] = {
         [REACH_UNKNOWN] = "?",      [REACH_LINKED] = "yes", [REACH_ALIVE] = "yes",
         [REACH_BLOCKED] = "gossip", [REACH_LOST] = "no",    [REACH_STOPPED] = "no"};
+    const struct diagnosed_member *a = &diagnosis->members[from], *b = &diagnosis->members[to];
+    // A small side of a partition takes long to declare all the others dead.
+    bool is_parted = a->reach[to] != REACH_UNKNOWN && b->is_running && a->part != b->part;
 
-    return cells[diagnosis->members[from].reach[to]];
+    return cells[is_parted ? REACH_LOST : a->reach[to]];
 }
 
 static bool are_alike(const struct diagnosis *diagnosis, uint32_t a, uint32_t b)

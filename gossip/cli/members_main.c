@@ -30,7 +30,7 @@ static bool is_ambiguous(const struct survey *survey)
     for (size_t i = 0; i < survey->count; i++) {
         struct slice lines = survey->tellers[i].load.symptoms;
         uint64_t peer;
-        uint8_t symptoms;
+        unsigned symptoms;
 
         while (link_symptoms_next(&lines, &peer, &symptoms)) {
             if (symptoms & SYMPTOMS_CURRENT)

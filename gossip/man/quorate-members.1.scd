@@ -28,7 +28,8 @@ The first line starts with _healthy_ or _degraded_, and names any fault: a membe
 or has stopped, a partition, a lost or one-way link, packet loss, links that keep timing out, a blocked peer or
 gossip port, an advertised loopback address, a release that is too old, or an expired certificate.
 The summary ends with a warning if a node is much slower than its peers, which changes no exit status.
-Lines labelled _impact_, _action_ and _warning_ say what clients lose, what to do, which links had trouble in the last minute, and which
+Lines labelled _impact_, _action_ and _warning_ say what clients lose, what to do, which links had trouble in the last minute,
+which members crashed or were cut off at least three times in the last five minutes, and which
 certificates expire within 30 days. In a pipe they go to stderr, and the summary is one line, which
 also counts the owners that are down and the shards without a quorum. The summary gives the
 number of members in each state, the topology epoch of the live members, and

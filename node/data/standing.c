@@ -55,13 +55,13 @@ void link_symptoms_add(struct buffer *lines, uint64_t peer, unsigned symptoms)
         round_trip_add(lines, (struct round_trip){peer, symptoms});
 }
 
-bool link_symptoms_next(struct slice *rest, uint64_t *peer, uint8_t *symptoms)
+bool link_symptoms_next(struct slice *rest, uint64_t *peer, unsigned *symptoms)
 {
     struct round_trip line;
 
     if (!round_trip_next(rest, &line))
         return false;
     *peer = line.peer;
-    *symptoms = (uint8_t)line.us;
+    *symptoms = (unsigned)line.us;
     return true;
 }

@@ -61,9 +61,15 @@ enum symptom {
 
 enum { SYMPTOMS_CURRENT = SYMPTOM_LOSS | SYMPTOM_TIMEOUTS };
 
-// The lines of status.link_symptoms have the format of round trips.
+// A member is flapping if it has failed so often within so many minutes.
+enum { FLAPPING_FAILURES = 3, FLAPPING_MINUTES = 5 };
+
+// The lines of status.link_symptoms have the format of round trips. The number is a set of enum
+// symptom, or the failures of a flapping member shifted by so many bits. Releases before 1.0 read
+// the latter as an empty set, so those lines come first.
+enum { FAILURES_SHIFT = 8 };
 void link_symptoms_add(struct buffer *lines, uint64_t peer, unsigned symptoms);
-bool link_symptoms_next(struct slice *rest, uint64_t *peer, uint8_t *symptoms);
+bool link_symptoms_next(struct slice *rest, uint64_t *peer, unsigned *symptoms);
 
 // Whether so many living owners of a shard are too few for a quorum.
 static inline bool owners_are_short(uint32_t living, uint32_t replicas)

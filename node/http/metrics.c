@@ -337,13 +337,22 @@ void metrics_write_figures(const struct figures *figures, struct buffer *out)
     add_single(out, "quorate_loop_major_faults_total", "counter",
                "page faults that blocked the event loop on the disk", figures->loop_faults);
     siblings_write(&figures->siblings, out);
-    if (!figures->buckets)
-        return;
-    add_head(out, "quorate_bucket_requests_total", "counter",
-             "client requests for keys, by bucket and kind (read or write)");
-    for (uint32_t i = 0; i < figures->buckets->count; i++)
-        bucket_write(&figures->buckets->named[i], out);
-    bucket_write(&figures->buckets->others, out);
+    if (figures->buckets) {
+        add_head(out, "quorate_bucket_requests_total", "counter",
+                 "client requests for keys, by bucket and kind (read or write)");
+        for (uint32_t i = 0; i < figures->buckets->count; i++)
+            bucket_write(&figures->buckets->named[i], out);
+        bucket_write(&figures->buckets->others, out);
+    }
+    add_head(out, "quorate_member_failures", "gauge",
+             "times that a member crashed or was cut off in the last 5 minutes; only if above 0");
+}
+
+void metrics_write_failures(const char *member, uint32_t count, struct buffer *out)
+{
+    buffer_add_format(out, "quorate_member_failures{");
+    add_label(out, "member", slice_of_text(member));
+    buffer_add_format(out, "} %" PRIu32 "\n", count);
 }
 
 // ---- the process --------------------------------------------------------------------------------

@@ -25,6 +25,9 @@ void metrics_write_refused(const char *command, uint64_t count, struct buffer *o
 
 void metrics_write_figures(const struct figures *figures, struct buffer *out);
 
+// Directly follows metrics_write_figures, once for each member that has failed recently.
+void metrics_write_failures(const char *member, uint32_t count, struct buffer *out);
+
 // Appends the open client connections of each port.
 void metrics_write_connections(uint32_t native, uint32_t http, uint32_t redis, struct buffer *out);
 

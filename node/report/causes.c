@@ -95,6 +95,26 @@ static enum fault_kind cause_of(const struct diagnosis *diagnosis, uint32_t inde
     return gossip_is_blocked(diagnosis, index) ? FAULT_GOSSIP_PORT : FAULT_KINDS;
 }
 
+// Both ends of a bad connection may report each other. A report is therefore ignored if more
+// members report its sender than its subject.
+static void flaps_attribute(struct diagnosis *diagnosis)
+{
+    struct diagnosed_member *members = diagnosis->members;
+    size_t count = diagnosis->count;
+    uint32_t *reporters = arena_new(diagnosis->arena, count * sizeof *reporters);
+
+    for (size_t i = 0; i < count * count; i++)
+        reporters[i % count] += members[i / count].failures[i % count] > 0;
+    for (size_t i = 0; i < count * count; i++) {
+        size_t from = i / count, to = i % count;
+        bool blames_itself = from != to && members[from].failures[from];
+
+        if (members[to].name && reporters[from] + blames_itself <= reporters[to] &&
+            members[from].failures[to] > members[to].flaps)
+            members[to].flaps = members[from].failures[to];
+    }
+}
+
 void causes_find(struct diagnosis *diagnosis)
 {
     struct diagnosed_member *members = diagnosis->members;
@@ -103,6 +123,7 @@ void causes_find(struct diagnosis *diagnosis)
     pairs_attribute(diagnosis, pairs, SYMPTOM_LOSS | SYMPTOM_RECENT_LOSS);
     pairs_attribute(diagnosis, pairs, SYMPTOM_TIMEOUTS | SYMPTOM_RECENT_TIMEOUTS);
     pairs_attribute(diagnosis, pairs, SYMPTOM_RECENT_RESETS);
+    flaps_attribute(diagnosis);
     for (uint32_t i = 0; i < diagnosis->sorted_count; i++) {
         struct diagnosed_member *member = &members[diagnosis->sorted[i]];
 

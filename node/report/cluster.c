@@ -157,13 +157,14 @@ static void links_read(struct diagnosis *diagnosis, uint32_t from, const struct 
     uint8_t *reach = diagnosis->members[from].reach;
     struct slice rest = status->link_symptoms;
     struct link_down link;
-    uint8_t symptoms;
+    unsigned symptoms;
 
     while (link_symptoms_next(&rest, &link.peer, &symptoms)) {
         const struct diagnosed_member *to = table_find(by_id, link.peer);
 
         if (to)
-            diagnosis->members[from].symptoms[to - diagnosis->members] = symptoms;
+            diagnosed_report(&diagnosis->members[from], (size_t)(to - diagnosis->members),
+                             symptoms);
     }
     rest = status->links_why;
     memset(reach, REACH_LINKED, diagnosis->count);

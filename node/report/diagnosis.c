@@ -18,6 +18,7 @@ struct diagnosis diagnosis_begin(uint32_t count, struct arena *arena)
     for (uint32_t i = 0; i < count; i++)
         diagnosis.members[i] = (struct diagnosed_member){.reach = arena_new(arena, count),
                                                          .symptoms = arena_new(arena, count),
+                                                         .failures = arena_new(arena, count),
                                                          .host = "",
                                                          .node = i};
     return diagnosis;

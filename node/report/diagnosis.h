@@ -49,6 +49,7 @@ struct diagnosed_member {
     uint64_t certificate_end_ms; // since 1970; 0: none
     uint32_t slow;               // enum slow_reason; it is a warning, and not a fault
     uint8_t *symptoms;           // a set of enum symptom for each member
+    uint8_t *failures;           // of each member that it reports as flapping
     const char *host;            // its label, which the processes of a node share
     bool is_on_loopback;         // it advertises such an address to other machines
     bool has_namesake;           // a running node outside the topology has its name
@@ -56,6 +57,7 @@ struct diagnosed_member {
     uint32_t node;   // the index of its node's first process
     unsigned recent; // the loss, timeouts and resets of enum symptom that its node causes
     unsigned faults; // 1 << FAULT_* for each fault that involves it
+    uint32_t flaps;  // its recent failures if it is flapping, which is a warning
     bool is_running; // it answered, or a member that answered reaches it
     // These two identify a set of running members by the index of the one that sorts first.
     uint32_t part;         // connected by gossip or links; several parts are a partition
@@ -85,6 +87,13 @@ struct diagnosis {
 
 // Starts a diagnosis in which nothing is known about any member.
 struct diagnosis diagnosis_begin(uint32_t count, struct arena *arena);
+
+// Takes the number from a line of the member's link_symptoms.
+static inline void diagnosed_report(struct diagnosed_member *member, size_t about, unsigned number)
+{
+    member->symptoms[about] |= (uint8_t)number;
+    member->failures[about] |= (uint8_t)(number >> FAILURES_SHIFT);
+}
 
 // Call it once. It reads only its argument.
 void diagnose(struct diagnosis *diagnosis);

@@ -70,11 +70,12 @@ void name_list_add(struct name_list *list, const char *name)
     char *end = list->text + list->shown_size;
     size_t room = sizeof list->text - list->shown_size;
 
-    if (++list->count > NAME_LIST_SHOWN)
+    if (++list->count > NAME_LIST_SHOWN + 1)
         (void)snprintf(end, room, " and %u more", list->count - NAME_LIST_SHOWN);
     else
-        list->shown_size += (size_t)snprintf(end, room, "%s%.*s", list->count > 1 ? ", " : "",
-                                             NAME_LIST_NAME_MAX, name);
+        (void)snprintf(end, room, "%s%.*s", list->count > 1 ? ", " : "", NAME_LIST_NAME_MAX, name);
+    if (list->count <= NAME_LIST_SHOWN)
+        list->shown_size += strlen(end);
 }
 
 // ---- sets of members ----------------------------------------------------------------------------
@@ -315,9 +316,31 @@ static void recent_describe(const struct diagnosis *diagnosis, enum symptom symp
                  arena_text(diagnosis->arena, "%s: %s within the last minute", names.text, what));
 }
 
+const char *diagnosis_flapping(const struct diagnosis *diagnosis)
+{
+    bool *selected = selection_new(diagnosis);
+    uint32_t least = UINT32_MAX, most = 0;
+
+    for (uint32_t i = 0; i < diagnosis->count; i++) {
+        uint32_t flaps = diagnosis->members[i].flaps;
+
+        selected[i] = flaps > 0;
+        least = flaps && flaps < least ? flaps : least;
+        most = flaps > most ? flaps : most;
+    }
+    if (!most)
+        return NULL;
+    return arena_text(diagnosis->arena,
+                      "%s: went down or lost the network %s%u times within the last %d minutes; "
+                      "check the log and the cable",
+                      diagnosis_names(diagnosis, selected).text, least < most ? "at least " : "",
+                      least, FLAPPING_MINUTES);
+}
+
 struct diagnosis_text diagnosis_describe(const struct diagnosis *diagnosis)
 {
     struct diagnosis_text text = {0};
+    const char *flapping = diagnosis_flapping(diagnosis);
     struct buffer summary = {0};
     bool is_unsettled = false;
 
@@ -348,6 +371,8 @@ struct diagnosis_text diagnosis_describe(const struct diagnosis *diagnosis)
     if (is_unsettled)
         note_add(&text, "action",
                  "ask again shortly, because a partition may be starting or ending");
+    if (flapping)
+        note_add(&text, "warning", flapping);
     recent_describe(diagnosis, SYMPTOM_RECENT_LOSS, "packets were lost", &text);
     recent_describe(diagnosis, SYMPTOM_RECENT_TIMEOUTS, "links timed out repeatedly", &text);
     recent_describe(diagnosis, SYMPTOM_RECENT_RESETS, "links were reset repeatedly", &text);

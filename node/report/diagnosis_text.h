@@ -5,13 +5,13 @@
 
 #include "node/report/diagnosis.h"
 
-enum { NAME_LIST_SHOWN = 5, NAME_LIST_NAME_MAX = 128, DIAGNOSIS_NOTES_MAX = 37 };
+enum { NAME_LIST_SHOWN = 5, NAME_LIST_NAME_MAX = 128, DIAGNOSIS_NOTES_MAX = 38 };
 
-// "n1, n2, n3, n4, n5 and 12 more". A zeroed list is empty and ready.
+// "n1, n2, n3, n4, n5 and 12 more", but never "and 1 more". A zeroed list is empty and ready.
 struct name_list {
     uint32_t count;
     size_t shown_size; // of the text before "and"
-    char text[NAME_LIST_SHOWN * (NAME_LIST_NAME_MAX + 2) + 32];
+    char text[(NAME_LIST_SHOWN + 1) * (NAME_LIST_NAME_MAX + 2) + 32];
 };
 
 void name_list_add(struct name_list *list, const char *name);
@@ -28,6 +28,9 @@ struct diagnosis_text {
 };
 
 struct diagnosis_text diagnosis_describe(const struct diagnosis *diagnosis);
+
+// The warning about members that keep failing; NULL if there are none.
+const char *diagnosis_flapping(const struct diagnosis *diagnosis);
 
 // Names the members for which `selected` is true. A node's name stands for all its processes.
 struct name_list diagnosis_names(const struct diagnosis *diagnosis, const bool *selected);

@@ -52,6 +52,7 @@ struct stop_check {
     uint32_t short_shards;
     bool may_catch_up;     // an owner of such a shard only lacks writes
     struct buffer reasons; // lines
+    struct buffer warning; // about flapping members
 };
 
 // A member of the report during one poll.
@@ -176,6 +177,7 @@ static bool shard_check(struct stop_check *check, const struct cluster_report *r
 static void shards_check(struct stop_check *check, const struct cluster_report *report,
                          struct stop_member *members)
 {
+    const char *flapping = diagnosis_flapping(&report->diagnosis);
     struct buffer *out = &check->reasons;
     uint32_t too_few = 0;
     bool is_network = false;
@@ -207,6 +209,8 @@ static void shards_check(struct stop_check *check, const struct cluster_report *
         check->may_catch_up |= found->missing > 0;
         is_network |= found->obstacle && member->is_cut_off;
     }
+    if (flapping)
+        buffer_add_format(&check->warning, "%s", flapping);
     if (is_network)
         buffer_add_format(out, "%s\n", diagnosis_describe(&report->diagnosis).summary);
 }
@@ -220,7 +224,7 @@ static int check_poll(struct stop_check *check)
     int code = survey_members(check->replicas.client, METHOD_STATUS, false, &survey);
 
     check->short_shards = 0;
-    check->reasons.size = 0;
+    check->reasons.size = check->warning.size = 0;
     check->may_catch_up = false;
     if (code)
         return code;
@@ -299,10 +303,14 @@ int command_cluster_can_stop(struct cli *cli)
     check.replicas.client = survey_client_open(cli);
     code = check_run(&check);
     buffer_add_u8(&check.reasons, 0);
+    if (check.warning.size)
+        complain("cluster can-stop: warning: %.*s", (int)check.warning.size,
+                 (const char *)check.warning.data);
     if (!code)
         result_show(&check, (const char *)check.reasons.data);
     quorate_close(check.replicas.client);
     buffer_done(&check.reasons);
+    buffer_done(&check.warning);
     arena_done(&check.arena);
     return check.short_shards ? err_exit(ERR_UNAVAILABLE) : code;
 }

@@ -9,6 +9,9 @@ void observe_new(struct node *node);
 void observe_done(struct node *node);
 void observe_upkeep(struct node *node);
 
+// The link to the peer has come up or gone down.
+void observe_peer(struct node *node, const struct peer *peer);
+
 // Fills in the client requests, and the latencies of the last 5 to 10 seconds.
 void observe_status(const struct node *node, struct status *status);
 

@@ -20,6 +20,7 @@ void observe_done(struct node *node)
 {
     traffic_done(&node->observe->traffic);
     slow_log_done(&node->observe->slow);
+    failures_done(node);
     free(node->observe);
 }
 
@@ -41,6 +42,7 @@ void observe_upkeep(struct node *node)
     struct observe_state *observe = node->observe;
     struct status status = {0};
 
+    failures_upkeep(node);
     traffic_tick(&observe->traffic, node->now_us);
     if (node->now_us < observe->trend.due_us)
         return;

@@ -20,7 +20,13 @@ struct observe_state {
     struct trend trend;
     struct slow_log slow;
     struct traffic traffic;
+    struct table failures; // by member, including this node
+    uint64_t cut_off_us;   // when this node last was cut off
+    bool is_isolated;      // see node_set_isolated
 };
+
+void failures_upkeep(struct node *node);
+void failures_done(struct node *node);
 
 // The node's `on_slow` (slow.c).
 const struct reply *slow_record(struct node *node, const struct origin *origin,

@@ -609,11 +609,21 @@ bool links_is_up(const struct links *links, uint64_t id)
 void links_sweep(struct links *links, const struct swim *swim)
 {
     const struct loop *loop = links->loop;
+    const struct topology *topology;
     const struct link *link;
 
     if (!swim)
         return;
+    topology = node_topology(loop->turn.node);
+    node_set_isolated(loop->turn.node, swim_is_isolated(swim));
     links->symptoms.size = 0;
+    for (uint32_t i = 0; topology && i < topology->member_count; i++) {
+        uint32_t failures = node_failures_of(loop->turn.node, topology->members[i].id);
+
+        if (failures >= FLAPPING_FAILURES)
+            link_symptoms_add(&links->symptoms, topology->members[i].id,
+                              failures << FAILURES_SHIFT);
+    }
     TAILQ_FOREACH(link, &links->all, entry) {
         link_symptoms_add(&links->symptoms, link->id,
                           link_history_symptoms(&link->history, swim_path_to(swim, link->id),

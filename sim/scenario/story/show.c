@@ -201,6 +201,27 @@ static void show_keys(struct stage *stage)
     buffer_add_format(stage->out, "\n");
 }
 
+static void show_failures(struct stage *stage)
+{
+    for (uint32_t who = 0; who < sim_nodes(stage->sim); who++) {
+        const struct node *node = host_node(stage->sim, who);
+        const struct topology *topology = node ? node_topology(node) : NULL;
+        size_t start;
+
+        if (!topology)
+            continue;
+        buffer_add_format(stage->out, "n%" PRIu32 " counts", who + 1);
+        start = stage->out->size;
+        for (uint32_t i = 0; i < topology->member_count; i++) {
+            uint32_t count = node_failures_of(node, topology->members[i].id);
+
+            if (count)
+                buffer_add_format(stage->out, " %s:%" PRIu32, topology->members[i].name, count);
+        }
+        buffer_add_format(stage->out, "%s\n", stage->out->size == start ? " none" : "");
+    }
+}
+
 void scene_show(struct stage *stage, struct phrase *words)
 {
     if (phrase_flag(words, "guests"))
@@ -211,6 +232,8 @@ void scene_show(struct stage *stage, struct phrase *words)
         stage_show_record(stage);
     else if (phrase_flag(words, "keys"))
         show_keys(stage);
+    else if (phrase_flag(words, "failures"))
+        show_failures(stage);
     else
         show_key(stage, words);
 }

@@ -66,6 +66,7 @@ static void make(const struct status *status, struct buffer *out)
     out->size = 0;
     metrics_write(status, &latencies, out);
     metrics_write_figures(&figures, out);
+    metrics_write_failures("n4", 3, out);
     metrics_write_connections(5, 1, 3, out);
     metrics_write_redis(3, 70, 4, 5, out);
     metrics_write_refused("lpush", 2, out);

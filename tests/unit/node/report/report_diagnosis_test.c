@@ -315,6 +315,48 @@ static void the_other_end_of_a_link_is_not_blamed(void **state)
     arena_done(&arena);
 }
 
+static void a_flapping_member_gets_a_warning(void **state)
+{
+    static const struct {
+        uint8_t asked, failures[4][4];
+        const char *warning;
+    } rows[] = {
+        {15, {{0, 0, 3}, {0, 0, 4}}, "n3: went down or lost the network 4 times"},
+        {1, {{0, 3, 5}}, "n2, n3: went down or lost the network at least 3 times"},
+        {15, {{0, 0, 3}, {0, 0, 3}, {3, 3, 0, 3}, {0, 0, 3}}, "n3: "}, // it blames the others
+        {4, {[2] = {3, 0, 4}}, "n3: "}};                               // only it answers
+    struct truth truth = {.count = 4};
+    struct arena arena = {0};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        struct diagnosis diagnosis = observe(&truth, rows[i].asked, &arena);
+        struct diagnosis_text text;
+
+        for (size_t k = 0; k < 16; k++)
+            diagnosed_report(&diagnosis.members[k / 4], k % 4,
+                             (unsigned)rows[i].failures[k / 4][k % 4] << FAILURES_SHIFT);
+        diagnose(&diagnosis);
+        text = diagnosis_describe(&diagnosis);
+        assert_true(diagnosis.faults == 0 && text.note_count == 1);
+        assert_string_equal(text.notes[0].label, "warning");
+        assert_memory_equal(text.notes[0].text, rows[i].warning, strlen(rows[i].warning));
+    }
+    arena_done(&arena);
+}
+
+static void a_list_never_hides_a_single_name(void **state)
+{
+    struct name_list list = {0};
+
+    (void)state;
+    for (const char *name = "a\0b\0c\0d\0e\0f\0"; *name; name += 2)
+        name_list_add(&list, name);
+    assert_string_equal(list.text, "a, b, c, d, e, f");
+    name_list_add(&list, "g");
+    assert_string_equal(list.text, "a, b, c, d, e and 2 more");
+}
+
 // n2 and n3 are a quorum of the first shard, but n1 reaches neither.
 static void the_impact_depends_on_the_node_of_the_client(void **state)
 {
@@ -381,6 +423,8 @@ int main(void)
         cmocka_unit_test(the_impact_depends_on_the_node_of_the_client),
         cmocka_unit_test(a_restart_does_not_explain_a_partition),
         cmocka_unit_test(symptoms_name_their_node),
+        cmocka_unit_test(a_flapping_member_gets_a_warning),
+        cmocka_unit_test(a_list_never_hides_a_single_name),
         cmocka_unit_test(the_other_end_of_a_link_is_not_blamed),
         cmocka_unit_test(long_lists_are_shortened),
         cmocka_unit_test(certificates_warn_for_thirty_days_and_then_fail),
