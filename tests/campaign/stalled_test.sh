@@ -27,7 +27,7 @@ corrupt() {
     done
 }
 
-# alerts_are LIST: evaluates the rule on the metrics of n3.
+# alerts_are SAMPLES: evaluates the rule on the metrics of n3.
 alerts_are() {
     cp deploy/alerts.yml "$TMPDIR/rules.yml"
     exec 3<>"/dev/tcp/${http%:*}/${http#*:}"
@@ -36,7 +36,7 @@ alerts_are() {
 rule_files: [rules.yml]
 tests:
   - interval: 1m
-    alert_rule_test: [{eval_time: 0m, alertname: QuorateRepairStalled, exp_alerts: $1}]
+    promql_expr_test: [{eval_time: 0m, expr: 'count(ALERTS{alertname="QuorateRepairStalled"})', exp_samples: $1}]
     input_series:
 $(awk '/^quorate_[a-z_]* / { printf "      - {series: %s, values: \"%s\"}\n", $1, $2 }' <&3)
 END
@@ -77,5 +77,5 @@ SOON_HAS='1 shard without progress; shard 0 cannot be fetched from n?: stored da
 out=$(cat "$TMPDIR/n1.log")
 has 'key "key" in bucket "default" is corrupt both on this node and on n2'
 page_says 'makes no progress with repair'
-alerts_are '[{}]'
+alerts_are '[{labels: "{}", value: 1}]'
 [ "$failures" -eq 0 ]

@@ -1,8 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# Prometheus' own checker takes what a node answers at /metrics, and the rules of
-# deploy/alerts.yml; what clients did is counted once.
+# Prometheus' own checker takes what a node answers at /metrics; what clients did is counted once.
 set -u
 cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=tests/lib/need.sh
@@ -10,7 +9,6 @@ cd "$(dirname "$0")/../../.." || exit 1
 need promtool
 # shellcheck source=tests/lib/cluster.sh
 . tests/lib/cluster.sh
-rules=$PWD/deploy/alerts.yml
 cd "${TMPDIR:?}" || exit 1
 failures=0
 fail() {
@@ -51,7 +49,5 @@ scrape 0
 awk '/^quorate_memory_used_bytes/ { used += $2 } /^RssAnon/ { rss = $2 * 1024 }
     END { exit !(used > 0.75 * rss && used < 1.25 * rss) }' 0.txt "/proc/${pids[0]}/status" ||
     fail "the purposes do not add up to RssAnon: $(grep -h 'memory_used\|RssAnon' 0.txt "/proc/${pids[0]}/status")"
-promtool check rules "$rules" >rules.log 2>&1 || fail "the alerting rules: $(cat rules.log)"
-grep -q 'rules found' rules.log || fail "no alerting rules: $(cat rules.log)"
 cluster_end || fail 'a node did not end well'
 [ "$failures" -eq 0 ] || exit 1

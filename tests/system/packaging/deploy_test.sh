@@ -109,6 +109,13 @@ awk '/^```/ { on = $0 == "```ini"; next } on' "$guides/deploy.md" |
     sed 's,/etc/quorate/,,; s,/var/lib/quorate,data,' >"$TMPDIR/10.0.0.1/node.conf"
 run 10.0.0.1 'quorate-node --config node.conf --check'
 
+follow monitor.md
+if [ -n "${SCRAPE:-}" ]; then
+    # shellcheck source=tests/release/prometheus.sh
+    . "$guides/../../tests/release/prometheus.sh"
+    exit
+fi
+
 follow secure.md
 run you 'quorate -e 10.0.0.1 ping --tls-cert secrets/ca/shop.pem    # repeat until exit code 5'
 printed revoked

@@ -1,0 +1,142 @@
+# SPDX-License-Identifier: Apache-2.0
+#
+# For `promtool test rules`: each alert is silent at first, and later fires once with its severity.
+rule_files: [../../../deploy/alerts.yml]
+tests:
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="quorate"}', values: 1x20 0x20}
+    promql_expr_test:
+      - expr: &alert 'count by (severity) (ALERTS{alertname="QuorateNodeAway", alertstate="firing"})'
+        eval_time: 19m
+      - {expr: *alert, eval_time: 23m, exp_samples: [{labels: '{severity="warning"}', value: 1}]}
+  - interval: 1m
+    input_series:
+      - {series: 'quorate_process_up{process="2"}', values: 1x20 0x20}
+    promql_expr_test:
+      - expr: &alert 'count by (severity) (ALERTS{alertname="QuorateProcessDown", alertstate="firing"})'
+        eval_time: 19m
+      - {expr: *alert, eval_time: 23m, exp_samples: [{labels: '{severity="warning"}', value: 1}]}
+  - interval: 1m
+    input_series:
+      - {series: 'quorate_member_failures{instance="a", member="n4"}', values: 2x20 3x20}
+      - {series: 'quorate_member_failures{instance="b", member="n4"}', values: 2x20 4x20}
+    promql_expr_test:
+      - expr: &alert 'count by (severity) (ALERTS{alertname="QuorateNodeFlapping", alertstate="firing"})'
+        eval_time: 20m
+      - {expr: *alert, eval_time: 21m, exp_samples: [{labels: '{severity="warning"}', value: 1}]}
+  - interval: 1m
+    input_series:
+      - {series: 'quorate_request_errors_total{code="TIMEOUT"}', values: 0+1x20 70+50x20}
+      - {series: 'quorate_request_errors_total{code="INVALID"}', values: 0+500x40}
+      - {series: 'quorate_request_duration_seconds_count', values: 0+1000x40}
+    promql_expr_test:
+      - expr: &alert 'count by (severity) (ALERTS{alertname="QuorateFails", alertstate="firing"})'
+        eval_time: 24m
+      - {expr: *alert, eval_time: 30m, exp_samples: [{labels: '{severity="critical"}', value: 1}]}
+  - interval: 1m
+    input_series:
+      - {series: 'quorate_repair_age_seconds', values: 0+60x40}
+    promql_expr_test:
+      - expr: &alert 'count by (severity) (ALERTS{alertname="QuorateCopiesDiffer", alertstate="firing"})'
+        eval_time: 10m
+      - {expr: *alert, eval_time: 11m, exp_samples: [{labels: '{severity="warning"}', value: 1}]}
+  - interval: 1m
+    input_series:
+      - {series: 'quorate_shards_stalled', values: 0x20 1x20}
+    promql_expr_test:
+      - expr: &alert 'count by (severity) (ALERTS{alertname="QuorateRepairStalled", alertstate="firing"})'
+        eval_time: 20m
+      - {expr: *alert, eval_time: 21m, exp_samples: [{labels: '{severity="warning"}', value: 1}]}
+  - interval: 1m
+    input_series:
+      - {series: 'quorate_moves_idle_seconds{instance="a"}', values: 900x40}
+      - {series: 'quorate_moves_idle_seconds{instance="b"}', values: 0x20 61x20}
+    promql_expr_test:
+      - expr: &alert 'count by (severity) (ALERTS{alertname="QuorateRepairStalled", alertstate="firing"})'
+        eval_time: 20m
+      - {expr: *alert, eval_time: 21m, exp_samples: [{labels: '{severity="warning"}', value: 1}]}
+  - interval: 1m
+    input_series:
+      - {series: 'quorate_shards_without_quorum', values: 0x20 9x20}
+    promql_expr_test:
+      - expr: &alert 'count by (severity) (ALERTS{alertname="QuorateShardsWithoutQuorum", alertstate="firing"})'
+        eval_time: 21m
+      - {expr: *alert, eval_time: 22m, exp_samples: [{labels: '{severity="critical"}', value: 1}]}
+  - interval: 1m
+    input_series:
+      - {series: 'quorate_damaged_keys', values: 0 5 5 0x17 1x20}
+    promql_expr_test:
+      - expr: &alert 'count by (severity) (ALERTS{alertname="QuorateKeysDamaged", alertstate="firing"})'
+        eval_time: 30m
+      - {expr: *alert, eval_time: 31m, exp_samples: [{labels: '{severity="critical"}', value: 1}]}
+  - interval: 1m
+    input_series:
+      - {series: 'quorate_digest_alarms_total', values: 0x20 1x20}
+    promql_expr_test:
+      - expr: &alert 'count by (severity) (ALERTS{alertname="QuorateDigestAlarm", alertstate="firing"})'
+        eval_time: 20m
+      - {expr: *alert, eval_time: 21m, exp_samples: [{labels: '{severity="critical"}', value: 1}]}
+  - interval: 1m
+    input_series:
+      - {series: 'quorate_expiry_lag_seconds', values: 0+60x40}
+    promql_expr_test:
+      - expr: &alert 'count by (severity) (ALERTS{alertname="QuorateExpiryBehind", alertstate="firing"})'
+        eval_time: 5m
+      - {expr: *alert, eval_time: 6m, exp_samples: [{labels: '{severity="warning"}', value: 1}]}
+  - interval: 1m
+    input_series:
+      - {series: 'quorate_pass_lag_seconds', values: 0+3600x40}
+    promql_expr_test:
+      - expr: &alert 'count by (severity) (ALERTS{alertname="QuoratePassBehind", alertstate="firing"})'
+        eval_time: 6m
+      - {expr: *alert, eval_time: 7m, exp_samples: [{labels: '{severity="warning"}', value: 1}]}
+  - interval: 1m
+    input_series:
+      - {series: 'quorate_disk_stalled', values: 0x20 1x20}
+    promql_expr_test:
+      - expr: &alert 'count by (severity) (ALERTS{alertname="QuorateDiskStalled", alertstate="firing"})'
+        eval_time: 21m
+      - {expr: *alert, eval_time: 22m, exp_samples: [{labels: '{severity="critical"}', value: 1}]}
+  - interval: 1m
+    input_series:
+      - {series: 'quorate_slow_cause{cause="none"}', values: 1x40}
+      - {series: 'quorate_slow_cause{cause="disk"}', values: _x21 1x20}
+    promql_expr_test:
+      - expr: &alert 'count by (severity) (ALERTS{alertname="QuorateNodeSlow", alertstate="firing"})'
+        eval_time: 22m
+      - {expr: *alert, eval_time: 23m, exp_samples: [{labels: '{severity="warning"}', value: 1}]}
+  - interval: 1m
+    input_series:
+      - {series: 'quorate_disk_free_bytes', values: 16x20 14x20}
+      - {series: 'quorate_disk_size_bytes', values: 100x40}
+    promql_expr_test:
+      - expr: &alert 'count by (severity) (ALERTS{alertname="QuorateDiskLow", alertstate="firing"})'
+        eval_time: 25m
+      - {expr: *alert, eval_time: 26m, exp_samples: [{labels: '{severity="warning"}', value: 1}]}
+  - interval: 1m
+    input_series:
+      - {series: 'quorate_puts_refused', values: 0x20 1x20}
+    promql_expr_test:
+      - expr: &alert 'count by (severity) (ALERTS{alertname="QuorateRefusesPuts", alertstate="firing"})'
+        eval_time: 20m
+      - {expr: *alert, eval_time: 21m, exp_samples: [{labels: '{severity="critical"}', value: 1}]}
+  - interval: 1m
+    input_series:
+      - {series: 'quorate_backup_complete_timestamp_seconds', values: -92400x40}
+    promql_expr_test:
+      - expr: &alert 'count by (severity) (ALERTS{alertname="QuorateBackupOld", alertstate="firing"})'
+        eval_time: 30m
+      - {expr: *alert, eval_time: 31m, exp_samples: [{labels: '{severity="warning"}', value: 1}]}
+  - interval: 1m
+    promql_expr_test:
+      - expr: &alert 'count by (severity) (ALERTS{alertname="QuorateBackupOld", alertstate="firing"})'
+        eval_time: 9m
+      - {expr: *alert, eval_time: 10m, exp_samples: [{labels: '{severity="warning"}', value: 1}]}
+  - interval: 1m
+    input_series:
+      - {series: 'quorate_certificate_end_seconds', values: 2593200x40}
+    promql_expr_test:
+      - expr: &alert 'count by (severity) (ALERTS{alertname="QuorateCertificateEnds", alertstate="firing"})'
+        eval_time: 20m
+      - {expr: *alert, eval_time: 21m, exp_samples: [{labels: '{severity="warning"}', value: 1}]}
