@@ -47,7 +47,7 @@ endif
 MAKEFLAGS += --no-print-directory --no-builtin-rules
 
 # Link-time optimization saves the node a tenth of its own CPU time, but the link takes a minute.
-export LTO ?= $(if $(filter install deb release-check bench% profile,$(MAKECMDGOALS)),yes)
+export LTO ?= $(if $(filter install deb release-files release-check bench% profile,$(MAKECMDGOALS)),yes)
 
 # Warnings are errors only in the developers' checks and in CI.
 STRICT := quick check release-check asan clang tsan $(if $(filter true,$(CI)),test%)
@@ -95,7 +95,7 @@ SYSTEM   := $(filter $(PLAIN),$(SYSTEM))
 CHECKS   := $(filter $(PLAIN),$(CHECKS))
 endif
 FUZZERS  := $(call pick,$(patsubst %.c,build/fuzz/%,$(wildcard tests/fuzz/*_fuzz.c)))
-BIN      := $(CURDIR)/build/release/bin
+BIN      := "$$PWD/build/release/bin"
 
 RELEASE  := $(call programs,release,release) $(call pick,$(wildcard tests/release/*_test.sh) $(SIZED))
 
@@ -125,7 +125,7 @@ with_plants    = $(if $(filter %plants_test.sh,$(SYSTEM)),\
     --meanwhile 'build with planted bugs' '$(MAKE) CFG=plant cfg-simulator')
 
 .PHONY: all asan clang tsan demo quick test test-unit test-system test-s3 release-check check check-static other-system bench \
-        bench-programs profile fuzz e2e soak soak-cluster plants coverage sim-reference install dist deb clean deps deps-extra help
+        bench-programs profile fuzz e2e soak soak-cluster plants coverage sim-reference install dist deb release-files clean deps deps-extra help
 
 all: ## build the programs and the client library in build/release/
 	@tests/deps.sh --check
@@ -157,7 +157,7 @@ test-system: deps ## run all tests that start real processes, with the release p
 
 release-check: deps ## before a release: old upgrades, packages, outside clients, campaigns; needs root
 	@tests/deps.sh --release
-	+$(Q)PATH=$$PATH:$(CURDIR)/build/tools/bin NO_SKIP=yes THOROUGH=yes TEST_TIMEOUT=10800 SYSTEM_JOBS=2 \
+	+$(Q)PATH="$$PATH:$$PWD/build/tools/bin" NO_SKIP=yes THOROUGH=yes TEST_TIMEOUT=10800 SYSTEM_JOBS=2 \
 	    tests/run.sh --before 'release build' '$(MAKE) CFG=release cfg-programs cfg-library cfg-helpers \
 	    $(filter build/%,$(RELEASE))' $(call with_asserts,$(RELEASE)) $(if $(T),,$(call with_units,asan)) \
 	    $(RELEASE) $(if $(T),,$(UNIT))
@@ -242,6 +242,11 @@ deb: ## build Debian packages of the programs and the library in build/deb/
 	@tests/deps.sh --build && tests/deps.sh --packages
 	$(Q)$(MAKE) CFG=release cfg-programs cfg-library
 	$(Q)rm -rf build/deb && client/package/deb.sh $(VERSION) build/deb
+
+release-files: ## build all that a release publishes, with checksums, in build/release-files/
+	@tests/deps.sh --build && tests/deps.sh --packages && tests/deps.sh --clients
+	$(Q)$(MAKE) CFG=release cfg-programs cfg-library
+	$(Q)rm -rf build/release-files && client/package/release.sh $(VERSION) build/release-files
 
 clean: ## remove build/
 	rm -rf build
@@ -541,37 +546,45 @@ $(B)/lib/libquorate.so: $(LIBRARY_OBJECTS) $(B)/sources
 # ---------------------------------------------------------------- install
 LIBDIR      ?= $(PREFIX)/lib
 MAN_SOURCES := $(wildcard */man/*.scd)
-COMPLETIONS := $(DESTDIR)$(PREFIX)/share/bash-completion/completions
+# A path as one word of the shell. Not every shell expands the tilde of PREFIX=~/.local.
+quoted       = '$(subst ','\'',$(if $(filter ~/%,$(firstword $1)),$(subst ~/,$(HOME)/,$1),$1))'
+escaped      = $(subst $() ,\ ,$1)
+TO_PREFIX   := $(call quoted,$(DESTDIR)$(PREFIX))
+TO_LIBDIR   := $(call quoted,$(DESTDIR)$(LIBDIR))
+COMPLETIONS := $(TO_PREFIX)/share/bash-completion/completions
 cfg-install:
-	install -d $(DESTDIR)$(PREFIX)/bin
-	$(if $(BIN_PROGRAMS),install -m 755 $(BIN_PROGRAMS) $(DESTDIR)$(PREFIX)/bin)
-	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/quorate/scripts sim/cluster/scripts/*.txt
-	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/quorate/lessons sim/scenario/lessons/*.txt
+	install -d $(TO_PREFIX)/bin
+	$(if $(BIN_PROGRAMS),install -m 755 $(BIN_PROGRAMS) $(TO_PREFIX)/bin)
+	install -D -m 644 -t $(TO_PREFIX)/share/quorate/scripts sim/cluster/scripts/*.txt
+	install -D -m 644 -t $(TO_PREFIX)/share/quorate/lessons sim/scenario/lessons/*.txt
 	install -d $(COMPLETIONS)
 	for file in $(wildcard */completion/*.bash); do \
 	    install -m 644 $$file $(COMPLETIONS)/$$(basename $$file .bash) || exit 1; done
 ifneq ($(LIBRARY),)
-	install -d $(DESTDIR)$(PREFIX)/include $(DESTDIR)$(LIBDIR)/pkgconfig
+	install -d $(TO_PREFIX)/include $(TO_LIBDIR)/pkgconfig
 	install -m 644 client/quorate.h client/quorate_access.h client/quorate_changes.h \
 	        client/quorate_if.h client/quorate_keys.h client/quorate_location.h client/quorate_lock.h \
 	        client/quorate_plan.h client/quorate_status.h client/quorate_tls.h client/quorate_types.h \
-	    $(DESTDIR)$(PREFIX)/include/
-	install -m 644 $(B)/lib/libquorate.a $(DESTDIR)$(LIBDIR)/libquorate.a
-	install -m 755 $(B)/lib/libquorate.so $(DESTDIR)$(LIBDIR)/$(SONAME)
-	ln -sf $(SONAME) $(DESTDIR)$(LIBDIR)/libquorate.so
-	printf '%s\n' 'prefix=$(PREFIX)' 'libdir=$(LIBDIR)' 'includedir=$${prefix}/include' '' \
+	    $(TO_PREFIX)/include/
+	install -m 644 $(B)/lib/libquorate.a $(TO_LIBDIR)/libquorate.a
+	install -m 755 $(B)/lib/libquorate.so $(TO_LIBDIR)/$(SONAME)
+	ln -sf $(SONAME) $(TO_LIBDIR)/libquorate.so
+	printf '%s\n' $(call quoted,prefix=$(call escaped,$(PREFIX))) $(call quoted,libdir=$(call escaped,$(LIBDIR))) \
+	    'includedir=$${prefix}/include' '' \
 	    'Name: quorate' 'Description: client of the quorate key-value store' \
 	    'Version: $(VERSION)' 'Cflags: -I$${includedir}' 'Libs: -L$${libdir} -lquorate' \
 	    'Libs.private: -lssl -lcrypto -luv -lxxhash $(MSGPACK_LIBS) -pthread' \
-	    >$(DESTDIR)$(LIBDIR)/pkgconfig/quorate.pc
+	    >$(TO_LIBDIR)/pkgconfig/quorate.pc
+	chmod 644 $(TO_LIBDIR)/pkgconfig/quorate.pc
 endif
 	@command -v scdoc >/dev/null || \
 	    echo 'scdoc is missing, so no manual pages were installed: install scdoc and run this again'
 	@! command -v scdoc >/dev/null || for page in $(MAN_SOURCES); do \
-	    name=$$(basename $$page .scd); folder=$(DESTDIR)$(PREFIX)/share/man/man$${name##*.}; \
-	    install -d $$folder && scdoc <$$page >$$folder/$$name && echo "$$folder/$$name" || exit 1; \
+	    name=$$(basename $$page .scd); folder=$(TO_PREFIX)/share/man/man$${name##*.}; \
+	    install -d "$$folder" && scdoc <$$page >"$$folder/$$name" && chmod 644 "$$folder/$$name" && \
+	    echo "$$folder/$$name" || exit 1; \
 	done
-	$(if $(DESTDIR),,@client/package/loader.sh $(LIBDIR) $(SONAME))
+	$(if $(DESTDIR),,@client/package/loader.sh $(call quoted,$(LIBDIR)) $(SONAME))
 
 -include $(patsubst %.c,$(B)/obj/%.d,$(ALL_SOURCES))
 endif

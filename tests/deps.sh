@@ -12,6 +12,7 @@
 #                            tests need; no service is started
 #   deps.sh --release        install what make release-check needs as well, or fail
 #   deps.sh --packages       install what make deb packs with
+#   deps.sh --clients        install what make release-files packs the Python and Node.js clients with
 # The first three download llhttp and lua-cjson to build/src if the system has no package of them.
 set -u
 cd "$(dirname "$0")/.." || exit 1
@@ -46,7 +47,7 @@ gcc-aarch64-linux-gnu libc6-dev-arm64-cross qemu-user
 golang-github-hashicorp-memberlist-dev python3-django-redis python3-flask-limiter
 php-cli php-redis default-jdk-headless maven'
 # Debian lacks these, or has versions that are too old. They come from conda-forge.
-release_tools='minio-server seaweedfs terraform terraform-provider-aws go'
+release_tools='minio-server seaweedfs terraform terraform-provider-aws go actionlint'
 
 # command:package
 test_tools='redis-cli:redis-tools curl:curl ip:iproute2 openssl:openssl'
@@ -323,6 +324,10 @@ case "${1:-}" in
     ;;
 --packages)
     install_packaging
+    exit
+    ;;
+--clients)
+    require npm python3-build python3-setuptools python3-wheel
     exit
     ;;
 esac

@@ -5,6 +5,7 @@
 #   deb.sh 0.1.0 build/deb
 set -eu
 cd "$(dirname "$0")/../.."
+umask 022
 version=$1
 folder=$2
 place=$folder/quorate-$version
@@ -30,7 +31,7 @@ END
 cd "$place"
 # Nothing is compiled here, so that a compiler's packages need not be there.
 dpkg-buildpackage --build=binary --no-sign --no-check-builddeps >../log 2>&1 || {
-    tail -n 20 ../log
+    tail -n 20 ../log >&2
     exit 1
 }
 ls ../*.deb | sed "s|^\.\.|$folder|"

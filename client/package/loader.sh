@@ -7,5 +7,6 @@ PATH=$PATH:/usr/sbin:/sbin
 [ "$(id -u)" != 0 ] || ldconfig
 if ! ldconfig -p | grep -qF "=> $1/$2"; then
     echo "the dynamic loader does not search $1; programs that use libquorate need:"
-    echo "    export LD_LIBRARY_PATH=$1 PKG_CONFIG_PATH=$1/pkgconfig"
+    folder=$(echo "$1" | sed 's/ /\\ /g')
+    printf '    export LD_LIBRARY_PATH=%s PKG_CONFIG_PATH=%s/pkgconfig\n' "$folder" "$folder"
 fi

@@ -23,6 +23,11 @@ for file in usr/bin/quorate-node usr/share/man/man1/quorate.1.gz usr/include/quo
     etc/quorate/node.conf usr/share/doc/quorate/docs/{guide/upgrade,internals/scenarios}.md; do
     [ -s "$root/$file" ] || fail "$file is in no package"
 done
+while read -r page; do
+    for link in $(grep -oP '\]\(\K[^):# ]+(?=[)#])' "$page"); do
+        [ -e "${page%/*}/$link" ] || fail "a dead link in ${page#"$root"}: $link"
+    done
+done < <(find "$root/usr/share/doc" -name '*.md')
 zcmp -s "$root/usr/share/doc/quorate/changelog.gz" CHANGELOG.md || fail 'the changelog is not the real one'
 find "$root" -name quorate-backup.timer | grep -q . || fail 'the backup timer is in no package'
 ldd "$root/usr/bin/quorate-node" | grep sodium && fail 'the node depends on libsodium'

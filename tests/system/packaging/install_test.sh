@@ -41,6 +41,16 @@ check_install() {
     there share/man/man1/quorate{,-node,-members,-sim}.1 share/man/man3/libquorate.3
 }
 
+check_awkward_path() {
+    local private
+    (umask 077 && make CFG=release cfg-install DESTDIR="$TMPDIR/my stage" PREFIX='/my programs') >"$TMPDIR/log" 2>&1 ||
+        fail "$(cat "$TMPDIR/log")"
+    private=$(find "$TMPDIR/my stage" ! -perm -o=r)
+    [ -z "$private" ] || fail "others cannot read $private"
+    eval "set -- $(PKG_CONFIG_PATH="$TMPDIR/my stage/my programs/lib/pkgconfig" pkg-config --cflags quorate)"
+    [ "$1" = '-I/my programs/include' ] || fail "pkg-config gives $1"
+}
+
 # The program in the manual, and one that runs: both as a reader would, and linked statically.
 check_library() {
     # shellcheck disable=SC2046
@@ -72,5 +82,6 @@ check_sources() {
 }
 
 check_install
+check_awkward_path
 check_library
 check_sources
