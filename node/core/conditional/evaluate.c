@@ -86,7 +86,7 @@ static const char *unchanged_refusal(struct node *node, const struct request *re
     struct clock seen = clock_in(&node->arena);
 
     if (live->count == 0)
-        return "the key no longer has a value";
+        return "the key has no value (--if-absent creates it)";
     check(token_decode(request->write.token, request->bucket, request->key, &seen) == 0);
     for (uint32_t i = 0; i < live->count; i++) {
         if (!clock_contains(&seen, live->versions[i].dot))

@@ -43,7 +43,7 @@ token del claim --if "$before"
 says 0 del claim --if "$token"
 says 7 del claim --if "$token"
 says 7 put claim emil --if "$token"
-has 'no longer has a value'
+has 'has no value (--if-absent creates it)'
 says 1 get claim
 says 0 put claim emil --if-absent --ttl 1ms --format json
 has '"dot":"'
