@@ -361,8 +361,9 @@ static error_t take_key(int key, char *text, struct argp_state *state)
     struct reading *reading = state->input;
     const struct option_table *table;
     const struct option_row *row;
+    bool is_option = key != ARGP_KEY_ARG && key < ARGP_KEY_END;
 
-    for (int i = 0; (row = option_row_at(reading->line, i, &table)) != NULL; i++) {
+    for (int i = 0; is_option && (row = option_row_at(reading->line, i, &table)) != NULL; i++) {
         if (row->name && key_of(row, i) == key) {
             if (!reading->line->is_reread)
                 say_begun(row, text, state);
@@ -393,7 +394,7 @@ static const char *version_line(const char *program)
     return text;
 }
 
-int option_read_line(const struct option_line *line, int argc, char **argv)
+static int line_parse(const struct option_line *line, int argc, char **argv)
 {
     struct arena arena = {0};
     struct argp argp = {.options = options_make(line, argc, argv, &arena),
@@ -402,13 +403,23 @@ int option_read_line(const struct option_line *line, int argc, char **argv)
     struct reading reading = {line, argv + 1,
                               arena_new(&arena, (size_t)row_count(line) * sizeof *reading.given)};
 
-    check_declared(line);
-    argv[0] = (char *)line->program;
     argp_program_version = line->version ? version_line(line->version) : NULL;
     argp_err_exit_status = EXIT_USAGE;
     (void)argp_parse(&argp, argc, argv, 0, NULL, &reading);
     arena_done(&arena);
     return (int)(reading.arguments - argv) - 1;
+}
+
+// Setting up argp costs more than a request, which matters to the lines of a script.
+int option_read_line(const struct option_line *line, int argc, char **argv)
+{
+    int plain = 1;
+
+    check_declared(line);
+    argv[0] = (char *)line->program;
+    while (plain < argc && argv[plain][0] != '-')
+        plain++;
+    return line->arguments && plain == argc ? argc - 1 : line_parse(line, argc, argv);
 }
 
 _Noreturn void option_fail(const char *program, const struct buffer *why)
