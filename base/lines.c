@@ -139,7 +139,7 @@ int lines_read(struct lines *lines, bool may_wait, struct slice *out)
 
     while (!(ends = line_find(lines, out)) && !lines->has_ended &&
            out->size <= lines->line_max + 1) {
-        if (!may_wait && poll(&(struct pollfd){.fd = lines->file, .events = POLLIN}, 1, 0) == 0)
+        if (!may_wait && poll(&(struct pollfd){.fd = lines->file, .events = POLLIN}, 1, 0) <= 0)
             return ERR_AGAIN;
         got = fill(lines);
     }
@@ -187,6 +187,13 @@ static int explain(const struct lines *lines, int got, struct buffer *why)
 int lines_next(struct lines *lines, struct slice *out, struct buffer *why)
 {
     return explain(lines, lines_read(lines, true, out), why);
+}
+
+int lines_next_ready(struct lines *lines, struct slice *out, struct buffer *why)
+{
+    int got = lines_read(lines, false, out);
+
+    return got == ERR_AGAIN ? got : explain(lines, got, why);
 }
 
 int lines_take(struct lines *lines, size_t size, struct slice *out, struct buffer *why)

@@ -43,6 +43,9 @@ int lines_read(struct lines *lines, bool may_wait, struct slice *out);
 // The same, but it waits, refuses a file that is not text, and appends a message to `why`.
 int lines_next(struct lines *lines, struct slice *out, struct buffer *why);
 
+// As lines_next, but returns ERR_AGAIN instead of waiting. With `is_plain`, it never blocks.
+int lines_next_ready(struct lines *lines, struct slice *out, struct buffer *why);
+
 // As lines_next, for a file of records of `size` bytes.
 int lines_take(struct lines *lines, size_t size, struct slice *out, struct buffer *why);
 

@@ -7,14 +7,13 @@
 #include "client/bench/options.h"
 #include "client/cli/backup/cli_backup.h"
 #include "client/cli/cli_command.h"
+#include "client/cli/cli_run.h"
 #include "client/cli/observe/cli_observe.h"
 #include "client/cli/security/cli_cert.h"
 #include "client/cli/security/cli_secrets.h"
 #include "client/cli/security/cli_user.h"
 #include "client/demo/demo.h"
-#include "client/lib/turn.h"
 #include "client/shell/shell.h"
-#include "net/secret.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -481,6 +480,15 @@ static void suggestions_add(const char *word, struct buffer *out)
     }
 }
 
+// A byte order mark or a no-break space would make the word look like a command.
+static const char *visible(const char *word, struct buffer *out)
+{
+    for (; *word; word++)
+        buffer_add_format(out, *word >= ' ' && *word <= '~' ? "%c" : "\\x%02x", (uint8_t)*word);
+    buffer_add_u8(out, 0);
+    return (const char *)out->data;
+}
+
 static _Noreturn void command_unknown(int argc, char **argv)
 {
     bool wants_help = argc == 2 && !strcmp(argv[1], "--help");
@@ -496,7 +504,7 @@ static _Noreturn void command_unknown(int argc, char **argv)
         complain("unknown command %s; did you mean %.*s?", argv[0], (int)meant.size,
                  (const char *)meant.data);
     else
-        complain("unknown command %s; quorate --help lists the commands", argv[0]);
+        complain("unknown command %s; quorate --help lists the commands", visible(argv[0], &meant));
     buffer_done(&meant);
     exit(EXIT_USAGE);
 }
@@ -530,26 +538,6 @@ static void options_behind(char **argv, int leading, int words)
     (void)memcpy(argv, moved, (size_t)words * sizeof *argv);
 }
 
-static int run(const struct command *command, int argc, char **argv)
-{
-    struct cli cli = {.commands = commands};
-    uint64_t started_us = turn_now_us();
-    int code;
-    int written;
-
-    output_init(&cli.output);
-    cli_read(&cli, command, argc, argv);
-    code = command->run(&cli);
-    written = output_done(&cli.output);
-    if (cli.is_timed)
-        (void)fprintf(stderr, "time     %.1f ms, including the connection\n",
-                      (double)(turn_now_us() - started_us) / 1000);
-    buffer_done(&cli.endpoints);
-    buffer_done(&cli.context);
-    secret_forget(&cli.password);
-    return code ? code : written;
-}
-
 // A socket must not take the number of a standard stream that is closed. What is written to
 // standard output then fails, as it should.
 static void streams_hold(void)
@@ -571,6 +559,7 @@ static void stdio_end(void)
 
 int main(int argc, char **argv)
 {
+    struct cli cli = {.commands = commands};
     const struct command *command;
     int leading, words;
 
@@ -597,5 +586,7 @@ int main(int argc, char **argv)
     if (!command)
         command_unknown(argc - 1 - leading, argv + 1 + leading);
     options_behind(argv + 1, leading, words);
-    return run(command, argc - words, argv + words);
+    output_init(&cli.output);
+    cli.session = session_inherit();
+    return cli_run(&cli, command, argc - words, argv + words);
 }

@@ -33,11 +33,13 @@ struct cli {
     struct buffer password;         // once it has been read
     const char *region;             // NULL: not given
     const struct command *commands; // all of the program's; the last has no name
+    struct quorate_client *client;  // of cli_client; NULL: none yet
     // in a shell
-    struct session *session; // NULL: there is no shell
-    bool keeps_endpoints;    // no other node gets requests
-    bool may_use_spares;     // the endpoints are the shell's, and have not been tested yet
-    bool uses_spares;        // they did not answer
+    struct session *session;       // NULL: there is no shell
+    struct shared_clients *shared; // NULL: the command is a process of its own
+    bool keeps_endpoints;          // no other node gets requests
+    bool may_use_spares;           // the endpoints are the shell's, and have not been tested yet
+    bool uses_spares;              // they did not answer
     bool is_timed;
     bool wants_last_context;
     // requests for keys
@@ -117,6 +119,9 @@ const struct command *cli_command_find(const struct command *commands, int argc,
 // The command's option at `index`, or NULL after the last. A heading has no name.
 const struct option_row *command_option(const struct command *command, int index);
 
+// Whether the words are sure to have no option for the connection, and none that only prints help.
+bool cli_options_are_plain(const struct command *command, char *const *words);
+
 // Reads all options of a command. Ends the program for --help, and with 2 for what is wrong.
 void cli_read(struct cli *cli, const struct command *command, int argc, char **argv);
 
@@ -134,6 +139,9 @@ void program_path(const char *name, char out[4096]);
 
 void cli_pause(uint32_t ms);
 uint64_t cli_wall_ms(void); // since 1970
+
+// Whether the command's requests must go to its endpoints, and to no other node.
+bool cli_stays_with_endpoints(const struct cli *cli);
 
 // Opens a client for the endpoints; ends the program when they are malformed, or a file for TLS is.
 struct quorate_client *cli_open(struct cli *cli);

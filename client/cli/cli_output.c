@@ -3,6 +3,8 @@
 
 #include "base/err.h"
 #include "base/text.h"
+#include "node/data/advice.h"
+#include "node/data/method.h"
 
 #include <errno.h>
 #include <stdarg.h>
@@ -52,7 +54,7 @@ int output_done(struct output *output)
     bool was_used = output->buffer.size > 0 || output->err;
 
     output_write(output);
-    if (was_used)
+    if (was_used && !output->stays_open)
         output_close(output);
     buffer_done(&output->buffer);
     if (!output->err || output->err == EPIPE)
@@ -138,6 +140,47 @@ void complain(const char *format, ...)
     va_end(arguments);
 }
 
+static struct speaker {
+    const char *command;
+    bool on_keys, is_typed_write;
+} speaker;
+
+void complain_as(const char *command, bool on_keys, bool is_typed_write)
+{
+    speaker = (struct speaker){command, on_keys, is_typed_write};
+}
+
+// The size of the method's name that begins the message, or 0.
+static size_t title_size(const char *message)
+{
+    for (enum method method = 0; speaker.command && method < METHOD_COUNT; method++) {
+        size_t size = strlen(method_title(method));
+
+        if (strncmp(message, method_title(method), size) == 0 &&
+            (message[size] == ':' ||
+             (message[size] == ' ' && method_has_key(method) && speaker.on_keys)))
+            return size;
+    }
+    return 0;
+}
+
+const char *failure_text(const struct quorate_result *result)
+{
+    static struct buffer text;
+    const char *message = result->message[0] ? result->message : err_text(result->err);
+    const char *token = speaker.is_typed_write ? strstr(message, ADVICE_TOKEN) : NULL;
+    size_t title = title_size(message);
+
+    text.size = 0;
+    buffer_add_format(&text, "%s", title ? speaker.command : "");
+    buffer_add(&text, message + title,
+               (token ? (size_t)(token - message) : strlen(message)) - title);
+    if (token)
+        buffer_add_format(&text, "; retry%s", token + strlen(ADVICE_TOKEN));
+    buffer_add_u8(&text, 0);
+    return (const char *)text.data;
+}
+
 // What to do, where the sentence of the library or the node cannot know it.
 static const char *advice(int err)
 {
@@ -153,7 +196,7 @@ static const char *advice(int err)
 
 int complain_result(const struct quorate_result *result)
 {
-    const char *message = result->message[0] ? result->message : err_text(result->err);
+    const char *message = failure_text(result);
     const char *todo = advice(result->err);
 
     // Some sentences say it already.

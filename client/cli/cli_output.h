@@ -13,6 +13,7 @@ struct output {
     bool terminal;       // standard output is one
     bool error_terminal; // standard error is one
     bool no_colour;
+    bool stays_open;      // later commands of this process write to it too
     struct buffer buffer; // of standard output, not yet written
     int err;              // 0, or why nothing more can be written
 };
@@ -53,6 +54,13 @@ bool output_good(const struct output *output);
 
 // "quorate: ..." on standard error, with a line end.
 void complain(const char *format, ...) __attribute__((format(printf, 1, 2)));
+
+// Names the running command. In messages, it replaces the protocol method of a request without a
+// key, and of any request if the command is `on_keys`. A typed write has no token to retry with.
+void complain_as(const char *command, bool on_keys, bool is_typed_write);
+
+// The message of a failed request, in terms of that command. It is valid until the next call.
+const char *failure_text(const struct quorate_result *result);
 
 // Complains about a failed request and what to do; returns the exit code.
 int complain_result(const struct quorate_result *result);

@@ -42,6 +42,12 @@ struct session *session_inherit(void);
 // Fills in what the command's own options leave open.
 void session_apply(struct cli *cli, const struct command *command);
 
+// Whether the command runs in a shell whose prompt shows a bucket.
+bool session_has_bucket(const struct cli *cli);
+
+// If it does, tells the user of a terminal which buckets the command uses instead.
+void session_note_buckets(const struct cli *cli, const char *command, const char *buckets);
+
 // Stores the password if `user` is the session's. The session may be NULL.
 void session_set_password(struct session *session, const char *user, struct slice password);
 

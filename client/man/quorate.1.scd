@@ -911,8 +911,19 @@ of them, and it asks for a password once, which also serves a command with its o
 except for *ping*, *compact*, *bench* and *get --latest*. Tab completes commands, options and buckets. Ctrl-C interrupts the
 running command.
 
-Quotes and backslashes group words, and _#_ begins a comment. Nothing is expanded, and there are no pipes or
-redirections. A line has up to 64 words, each below 128 KiB.
+Nothing is expanded, and there are no pipes or redirections. A line has up to 64 words, each below 128 KiB, which spaces
+or tabs separate.
+
+- Single quotes keep everything between them. Use them for JSON and Windows paths. To include a single quote, write '\\''.
+- In double quotes, a backslash before a letter, a digit or a non-ASCII character stays, so "\\n" is two characters.
+  Outside quotes, it is refused. Before any other character, it stands for that character. It cannot end a line.
+- A word that begins with {, [, "{ or "[ is refused if it would lose a double quote inside it.
+- _#_ at the start of a word begins a comment. After a command, one without a space, such as #general, gets a warning.
+- A word that begins with an unquoted >, | or && is refused on a terminal, and gets a warning in a script.
+- As on the command line, an argument that begins with - must follow *--*, and a value that begins with @ needs *--literal*.
+
+On a terminal, an open quote continues on the next line, and Ctrl-C discards the command. A pasted tab is inserted, and does not complete.
+Other control characters are keys of the line editor, so put such values into a file. All other bytes are kept, whatever their encoding.
 
 The shell remembers the causal context of each key that *get* has read. *put* and *del* use it with *--context* _last_ or
 *--if* _last_, and fail with exit code 2 if there is none. A successful write with that context replaces it with its
@@ -922,20 +933,25 @@ own. A *put* without a context still adds a sibling.
 	Change settings, or show them. The names are _r_, _w_, _pr_ and _pw_ (a level), _strict_ (yes or no), _bucket_, and
 	_node_ (a name or HOST:PORT, which then gets all requests). The prompt shows what differs from the default, and an option
 	on a command wins. Settings apply only to *get*, *put*, *del*, *expire*, *keys*, *watch*, *counter*, *set* and *hash*.
-	The last three ignore a bucket that is not typed. *keys* takes no level but _r_, and *watch* takes none.
+	The last three ignore a bucket that is not typed. *keys* takes no level but _r_. *watch*, conditional writes and *get --latest* take none.
+	While a bucket is set, *load* needs *-b* for records that name no bucket. On a terminal, commands that ignore the bucket say so.
 
 *\\unset* [NAME...]
 	Return these settings, or all of them and *\\trace*, to their defaults.
 
 *\\trace* *on*|*off*
-	Time those commands, and add *--explain* where they have it. Each command opens a new connection, and its time includes that.
+	Time those commands, and add *--explain* where they have it. The time includes connecting, which on a terminal every command does.
 
 *\\help*, *\\quit*
 	List these commands, or exit (also Ctrl-D).
 
 If standard input is not a terminal, it runs as a script. The first command that fails ends the script and
-sets the exit code. *!* before a command means that it is expected to fail. Commands on keys print _text_ unless they have
-*--format*, and no command can read standard input.
+sets the exit code, and standard error names its line. *!* before a command means that it is expected to fail. Commands on keys print _text_ unless they have
+*--format*, and no command can read standard input. As for *load*, lines end with LF or CR LF, and a UTF-8 byte order mark is ignored.
+A quote must end on its line.
+
+A script's commands on keys share their connections, and go directly to the owners of each key. *watch*, other commands, and lines with *!* or
+with a connection option such as *-e* or *--timeout* start a process that connects again, which is much slower.
 
 The history omits unknown commands, usage errors, *user add*, *user password*, and lines that seem to hold a password or
 an encryption key. It does store the values that you write, unless the line begins with a space.

@@ -184,7 +184,7 @@ static void shared_add(const char *first, const char *last, char quote, struct b
         if (quote == '\'')
             buffer_add_format(out, first[i] == quote ? "'\\'%c" : "%c", first[i]);
         else
-            buffer_add_format(out, strchr(quote ? "\"\\" : " #'\"\\", first[i]) ? "\\%c" : "%c",
+            buffer_add_format(out, strchr(quote ? "\"\\" : " #'\"\\>|&", first[i]) ? "\\%c" : "%c",
                               first[i]);
     }
     if (!last[size])
@@ -221,7 +221,7 @@ bool complete_line(void *data, const char *typed, struct buffer *out)
     else if (is_valid)
         offer_command(&matches, words.items + skipped, count - skipped);
     has_printed = matches_end(&matches, words.quote, out);
-    if (words.quote && !matches.items.size) // a tab in a pasted value
+    if (words.quote && !matches.items.size) // a tab in a value
         buffer_add_u8(out, '\t');
     arena_done(&matches.arena);
     buffer_done(&matches.items);

@@ -2,63 +2,53 @@
 #include "client/shell/console.h"
 
 #include "base/check.h"
+#include "base/err.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <unistd.h>
 
-enum { READ_SIZE = 4096, LINE_SIZE_MAX = 2 << 20 };
+enum { LINE_SIZE_MAX = 2 << 20 };
+
+static void terminal_restore(struct console *console);
+
+// False when Ctrl-C or another signal has ended the wait.
+static bool input_await(struct console *console)
+{
+    struct events *events = console->events;
+
+    while (!events_input(events)) {
+        if (events->interrupted || events->ending)
+            return false;
+        events->continued = false;
+        if (console->prompt)
+            terminal_restore(console);
+    }
+    return true;
+}
 
 // ---- plain --------------------------------------------------------------------------------------
 
-// False when nothing came, and nothing will: the end, Ctrl-C or a signal.
-static bool bytes_read(struct console *console)
-{
-    ssize_t size;
-
-    if (!events_input(console->events))
-        return false;
-    do {
-        size = read(STDIN_FILENO, buffer_reserve(&console->bytes, READ_SIZE), READ_SIZE);
-    } while (size < 0 && errno == EINTR);
-    if (size > 0)
-        console->bytes.size += (size_t)size;
-    else if (size < 0)
-        console->failure = "cannot read standard input";
-    else
-        console->over = true;
-    return size > 0;
-}
-
-// The last line of a file may lack its end.
 static const char *line_read(struct console *console)
 {
-    char *line, *end;
+    struct slice line;
+    int got;
 
-    buffer_drop(&console->bytes, console->taken);
-    console->taken = 0;
-    do {
-        (void)buffer_reserve(&console->bytes, 1);
-        line = (char *)console->bytes.data;
-        end = memchr(line, '\n', console->bytes.size);
-    } while (!end && console->bytes.size <= LINE_SIZE_MAX && bytes_read(console));
-    line = (char *)console->bytes.data; // the last read may have moved it
-    if (memchr(line, 0, end ? (size_t)(end - line) : console->bytes.size))
-        console->failure = "a line contains a NUL byte";
-    else if (!end && console->bytes.size > LINE_SIZE_MAX)
-        console->failure = "a line is longer than 2 MiB";
-    if (console->failure)
+    if (console->failure.size)
         return NULL;
-    if (!end && (!console->over || !console->bytes.size))
+    do
+        got = lines_next_ready(&console->input, &line, &console->failure);
+    while (got == ERR_AGAIN && input_await(console));
+    if (got <= 0)
         return NULL;
-    if (!end) {
-        buffer_add_u8(&console->bytes, 0);
-        line = (char *)console->bytes.data;
-        end = line + console->bytes.size - 1;
+    if (memchr(line.data, 0, line.size)) {
+        buffer_add_format(&console->failure, "line %llu contains a NUL byte",
+                          (unsigned long long)console->input.number);
+        return NULL;
     }
-    *end = 0;
-    console->taken = (size_t)(end + 1 - line);
-    return line;
+    console->bytes.size = 0;
+    buffer_add_slice(&console->bytes, line);
+    buffer_add_u8(&console->bytes, 0);
+    return (const char *)console->bytes.data;
 }
 
 // ---- libedit ------------------------------------------------------------------------------------
@@ -66,30 +56,58 @@ static const char *line_read(struct console *console)
 #ifdef QUORATE_LIBEDIT
 
 #include <histedit.h>
+#include <limits.h>
 #include <locale.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <wchar.h>
+#include <wctype.h>
+
+// libedit edits characters. It keeps any other byte as RAW_BYTE plus its value, which is a
+// surrogate and so no character.
+enum { RAW_BYTE = 0xdc00 };
+enum { PASTE_MS = 10 }; // nobody types the next key so soon
 
 static struct console *edited; // a process has one terminal
 static EditLine *editor;
 static History *lines;
+static char held[MB_LEN_MAX]; // read, but not yet given to libedit
+static size_t held_size;
 
 // libedit waits for a key here, and so the loop goes on. Reads a whole character.
 static int key_read(EditLine *line, wchar_t *key)
 {
-    mbstate_t state = {0};
     size_t size;
-    char byte;
 
     (void)line;
-    do {
-        if (!events_input(edited->events) || read(STDIN_FILENO, &byte, 1) != 1)
+    while ((size = mbrtowc(key, held, held_size, &(mbstate_t){0})) == (size_t)-2) {
+        if (!input_await(edited) || read(STDIN_FILENO, held + held_size++, 1) != 1) {
+            held_size = 0;
             return -1;
-        size = mbrtowc(key, &byte, 1, &state);
-    } while (size == (size_t)-2);
-    if (size == (size_t)-1)
-        *key = '?';
+        }
+    }
+    if (size == (size_t)-1 || (*key >= 0x80 && !iswprint((wint_t)*key))) {
+        *key = RAW_BYTE + (uint8_t)held[0];
+        size = 1;
+    }
+    size += !size; // a NUL
+    memmove(held, held + size, held_size -= size);
     return 1;
+}
+
+// Appends the bytes that were typed, and a NUL.
+static const char *keys_add(const wchar_t *key, const wchar_t *end, struct buffer *out)
+{
+    for (; key < end; key++) {
+        size_t size = wcrtomb((char *)buffer_reserve(out, MB_LEN_MAX), *key, &(mbstate_t){0});
+
+        if (size == (size_t)-1)
+            buffer_add_u8(out, (uint8_t)(*key - RAW_BYTE));
+        else
+            out->size += size;
+    }
+    buffer_add_u8(out, 0);
+    return (const char *)out->data;
 }
 
 static const char *prompt_of(EditLine *line)
@@ -100,14 +118,17 @@ static const char *prompt_of(EditLine *line)
 
 static unsigned char tab_press(EditLine *line, int key)
 {
-    const LineInfo *info = el_line(line);
+    const LineInfoW *info = el_wline(line);
     struct buffer typed = {0}, added = {0};
     bool has_listed;
 
     (void)key;
-    buffer_add(&typed, info->buffer, (size_t)(info->cursor - info->buffer));
-    buffer_add_u8(&typed, 0);
-    has_listed = edited->complete(edited->data, (const char *)typed.data, &added);
+    if (!edited->complete || poll(&(struct pollfd){STDIN_FILENO, POLLIN, 0}, 1, PASTE_MS) > 0) {
+        (void)el_insertstr(line, "\t");
+        return CC_REFRESH;
+    }
+    has_listed =
+        edited->complete(edited->data, keys_add(info->buffer, info->cursor, &typed), &added);
     buffer_add_u8(&added, 0);
     (void)el_insertstr(line, (const char *)added.data);
     if (has_listed)
@@ -151,29 +172,37 @@ void console_remember(const char *line)
 {
     HistEvent event;
 
-    (void)history(lines, &event, H_ENTER, line);
+    if (mbstowcs(NULL, line, 0) != (size_t)-1) // libedit cannot recall other bytes
+        (void)history(lines, &event, H_ENTER, line);
 }
 
 static const char *line_edit(struct console *console)
 {
-    const char *line;
+    const wchar_t *line;
     int size;
 
     el_resize(editor);
     (void)el_set(editor, EL_PREP_TERM, 1); // before the prompt invites input
-    line = el_gets(editor, &size);
+    line = el_wgets(editor, &size);
     if (!line || size < 1 || console->events->interrupted || console->events->ending)
         return NULL;
     buffer_reset(&console->bytes, SIZE_MAX);
-    buffer_add(&console->bytes, line, (size_t)size - (line[size - 1] == '\n'));
-    buffer_add_u8(&console->bytes, 0);
-    return (const char *)console->bytes.data;
+    return keys_add(line, line + size - (line[size - 1] == '\n'), &console->bytes);
 }
 
 static void line_show_again(struct console *console)
 {
     (void)console;
     (void)el_set(editor, EL_REFRESH);
+}
+
+// Another program has had the terminal, and has left it in its own mode.
+static void terminal_restore(struct console *console)
+{
+    (void)el_set(editor, EL_PREP_TERM, 0);
+    (void)el_set(editor, EL_PREP_TERM, 1);
+    (void)fputs("\r\33[K", isatty(STDOUT_FILENO) ? stdout : stderr);
+    line_show_again(console);
 }
 
 #else
@@ -201,6 +230,12 @@ static void line_show_again(struct console *console)
     (void)fputs(console->prompt, stdout);
 }
 
+static void terminal_restore(struct console *console)
+{
+    line_show_again(console);
+    (void)fflush(stdout);
+}
+
 #endif
 
 // ---- both ---------------------------------------------------------------------------------------
@@ -208,22 +243,26 @@ static void line_show_again(struct console *console)
 void console_init(struct console *console, struct events *events)
 {
     *console = (struct console){.events = events, .terminal = isatty(STDIN_FILENO)};
+    (void)lines_open("-", LINE_SIZE_MAX, &console->input, &console->failure);
+    console->input.is_plain = true;
     if (console->terminal)
         editor_open(console);
 }
 
 void console_done(struct console *console)
 {
+    lines_close(&console->input);
     buffer_done(&console->bytes);
+    buffer_done(&console->failure);
 }
 
 const char *console_next(struct console *console, const char *prompt)
 {
     const char *line;
 
-    console->events->interrupted = false;
     if (!console->terminal)
         return line_read(console);
+    console->events->interrupted = console->events->continued = false;
     console->prompt = prompt;
     line = line_edit(console);
     console->prompt = NULL;

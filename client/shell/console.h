@@ -4,20 +4,20 @@
 #ifndef CLIENT_SHELL_CONSOLE_H
 #define CLIENT_SHELL_CONSOLE_H
 
-#include "base/buffer.h"
+#include "base/lines.h"
 #include "client/shell/events.h"
 
 enum { CONSOLE_HISTORY = 1000 }; // lines
 
 struct console {
     struct events *events;
-    bool terminal;      // somebody sits there
-    const char *prompt; // shown now; NULL: no line is being typed
-    struct buffer bytes;
-    size_t taken; // of bytes, by the lines before
-    bool over;
-    const char *failure; // why the input has ended early, or NULL
+    bool terminal;         // somebody sits there
+    const char *prompt;    // shown now; NULL: no line is being typed
+    struct lines input;    // unless libedit reads it
+    struct buffer bytes;   // the last line
+    struct buffer failure; // why the input has ended early; empty: it has not
     // For Tab: appends what continues the text before the cursor. Returns whether it has printed.
+    // If it is NULL, Tab inserts a tab.
     bool (*complete)(void *data, const char *typed, struct buffer *out);
     void *data;
 };

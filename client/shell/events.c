@@ -2,21 +2,36 @@
 #include "client/shell/events.h"
 
 #include "base/check.h"
+#include "base/signals.h"
 
+#include <errno.h>
 #include <fcntl.h>
-#include <signal.h>
+#include <string.h>
 #include <unistd.h>
 
 enum { LOOK_MS = 20 };
 
-static void on_signal(uv_signal_t *handle, int signal)
-{
-    struct events *events = handle->data;
+static struct events *signalled; // a process has one
 
+static void on_signal(int signal)
+{
+    struct events *events = signalled;
+    const char *last_words = events->last_words;
+    bool only_wakes = signal == SIGCHLD || signal == SIGCONT;
+    int saved = errno;
+
+    if (last_words && !only_wakes) {
+        (void)!write(STDERR_FILENO, last_words, signal == SIGINT ? strlen(last_words) : 0);
+        signal_exit(signal);
+    }
     if (signal == SIGINT)
         events->interrupted = true;
-    else if (signal != SIGCHLD) // that one only wakes
+    else if (signal == SIGCONT)
+        events->continued = true;
+    else if (!only_wakes)
         events->ending = signal;
+    (void)uv_async_send(&events->wakeup);
+    errno = saved;
 }
 
 static void on_timer(uv_timer_t *timer)
@@ -36,16 +51,16 @@ static void input_watch(struct events *events)
 
 void events_init(struct events *events)
 {
-    static const int wanted[EVENTS_SIGNALS] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGCHLD};
+    static const int wanted[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGCHLD, SIGCONT};
+    const struct sigaction action = {.sa_handler = on_signal, .sa_flags = SA_RESTART};
 
     *events = (struct events){0};
     check(uv_loop_init(&events->loop) == 0);
     check(uv_timer_init(&events->loop, &events->timer) == 0);
-    for (int i = 0; i < EVENTS_SIGNALS; i++) {
-        check(uv_signal_init(&events->loop, &events->signals[i]) == 0);
-        events->signals[i].data = events;
-        check(uv_signal_start(&events->signals[i], on_signal, wanted[i]) == 0);
-    }
+    check(uv_async_init(&events->loop, &events->wakeup, NULL) == 0);
+    signalled = events;
+    for (size_t i = 0; i < sizeof wanted / sizeof *wanted; i++)
+        check(sigaction(wanted[i], &action, NULL) == 0);
     input_watch(events);
 }
 
@@ -76,7 +91,7 @@ bool events_input(struct events *events)
     events->readable = events->input_always;
     if (!events->input_always)
         check(uv_poll_start(&events->input, UV_READABLE, on_input) == 0);
-    while (!events->readable && !events->interrupted && !events->ending)
+    while (!events->readable && !events->interrupted && !events->ending && !events->continued)
         (void)uv_run(&events->loop, UV_RUN_ONCE);
     if (!events->input_always)
         (void)uv_poll_stop(&events->input);

@@ -4,20 +4,23 @@
 #ifndef CLIENT_SHELL_EVENTS_H
 #define CLIENT_SHELL_EVENTS_H
 
+#include <signal.h>
 #include <stdbool.h>
 #include <uv.h>
 
-enum { EVENTS_SIGNALS = 5 };
-
 struct events {
     uv_loop_t loop;
-    uv_signal_t signals[EVENTS_SIGNALS];
+    uv_async_t wakeup; // after a signal
     uv_timer_t timer;
     uv_poll_t input;
     bool input_always; // a file, which has no need to be waited for
     bool readable;
-    bool interrupted; // Ctrl-C; whoever minds sets it back
-    int ending;       // the signal that asks the shell to end; 0: none
+    volatile sig_atomic_t interrupted; // Ctrl-C; whoever minds sets it back
+    volatile sig_atomic_t continued;   // after Ctrl-Z; the same
+    volatile sig_atomic_t ending;      // the signal that asks the shell to end; 0: none
+    // Set while a call blocks outside the loop. Ctrl-C then prints this to standard error, and
+    // exits at once. The other signals that end the shell exit silently.
+    const char *volatile last_words;
 };
 
 // Stays where it is, and goes with the process.

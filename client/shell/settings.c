@@ -84,9 +84,10 @@ static void node_find(void *data, const struct quorate_result *result)
         }
     }
     change->err = result->err ? result->err : ERR_INVALID;
-    buffer_add_format(change->why, "node: %s",
-                      result->err ? result->message
-                                  : "give a name from cluster status, HOST:PORT or any");
+    complain_as("node", false, false);
+    buffer_add_format(change->why, "%s",
+                      result->err ? failure_text(result)
+                                  : "node: give a name from cluster status, HOST:PORT or any");
 }
 
 static int node_change(struct change *change, const char *name)

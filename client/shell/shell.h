@@ -4,6 +4,7 @@
 #ifndef CLIENT_SHELL_SHELL_H
 #define CLIENT_SHELL_SHELL_H
 
+#include "client/cli/cli_run.h"
 #include "client/cli/cli_session.h"
 #include "client/shell/console.h"
 #include "client/shell/words.h"
@@ -30,6 +31,8 @@ struct shell {
     const struct shell_host *host; // may be NULL
     struct session *session;
     struct console console;
+    struct shared_clients clients;    // of a script
+    struct buffer line;               // with the lines that continue its quote
     const struct own_word *words[32]; // the host's and the shell's; ends with NULL
     char name[16];                    // begins the prompt
     struct buffer buckets;            // that recent commands have named, each with a NUL

@@ -14,11 +14,14 @@ struct words {
     bool refused;    // "! " stood before it: it is to fail
     char quote;      // that the last word leaves open, or 0
     bool is_in_word; // the line ends inside its last word
+    // Accepted, but probably not meant:
+    const char *redirection; // the first word that begins with a bare >, | or &&, or NULL
+    const char *tag;         // in the line: a comment after words, with no space after its #
     char *bytes;
 };
 
-// Splits a line as a shell does: quotes, and backslashes within the line; # begins a comment. No
-// words at all are no error. ERR_INVALID: `why` gets a sentence. words_done in any case.
+// Splits a line by the quoting rules in quorate(1). No words at all are no error. ERR_INVALID: a
+// word would not mean what it shows, and `why` gets a sentence. words_done in any case.
 int words_split(const char *line, struct words *out, struct buffer *why);
 void words_done(struct words *words);
 

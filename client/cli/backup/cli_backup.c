@@ -13,6 +13,7 @@
 #include "client/cli/backup/backup_lines.h"
 #include "client/cli/backup/backup_report.h"
 #include "client/cli/backup/backup_users.h"
+#include "client/cli/cli_session.h"
 #include "client/lib/api.h"
 #include "node/data/feed/feed.h"
 #include "node/data/item_mark.h"
@@ -217,6 +218,8 @@ static int failure_handle(struct backup *backup, int err, const char *message)
 {
     bool is_late = now_ms() - backup->progress_ms > PATIENCE_MS;
 
+    if (strncmp(message, "backup: ", 8) == 0)
+        message += 8;
     if (!may_pass(err) || (is_late && !options.follow)) {
         complain("backup: %s", message);
         return err_exit(err);
@@ -276,7 +279,7 @@ static int page_read(struct backup *backup)
     else if (err == ERR_INVALID && backup->chain.label.cursor.size)
         code = generation_start(backup, "the cluster rejects the saved cursor");
     else if (err)
-        code = failure_handle(backup, err, result->message);
+        code = failure_handle(backup, err, failure_text(result));
     else if (page_reports_loss(result->changes))
         code = generation_start(backup, "a disk of the cluster was lost or rolled back");
     else if ((err = page_save(backup, result->changes)))
@@ -346,7 +349,7 @@ static int users_update(struct backup *backup, bool *out_changed)
 
         err = backup_users_fetch(backup->client, &backup->chain.label.users, out_changed, &result);
         if (err)
-            code = failure_handle(backup, err, result->message);
+            code = failure_handle(backup, err, failure_text(result));
         if (err && !code)
             code = signal_handle(backup);
         quorate_result_free(result);
@@ -469,6 +472,7 @@ int command_backup(struct cli *cli)
     bool users_changed;
     int code;
 
+    session_note_buckets(cli, "backup", "all buckets");
     if (options.follow)
         backup_store_wait_out_outages(&is_signalled);
     code = backup_chain_open(chain, cli->arguments[0], &options.keys);

@@ -7,6 +7,7 @@
 #include "client/cli/backup/backup_users.h"
 #include "client/cli/backup/cli_backup.h"
 #include "client/cli/cli_rules.h"
+#include "client/cli/cli_session.h"
 #include "client/cli/transfer/cli_definition.h"
 #include "client/cli/transfer/cli_load.h"
 #include "client/cli/transfer/cli_order.h"
@@ -445,6 +446,7 @@ static int restoration_run(struct restoration *restoration)
 
 int command_restore(struct cli *cli)
 {
+    bool is_chosen = options.bucket || options.table;
     const char *refusal = options_refusal();
     struct restoration restoration = {
         .cli = cli,
@@ -453,8 +455,11 @@ int command_restore(struct cli *cli)
                   .shows_progress = cli->output.error_terminal},
         .users = {.cli = cli, .keyring = options.keyring},
         .supply = {.name = cli->arguments[0], .take = record_take, .data = &restoration}};
-    int code = refusal ? err_exit(ERR_INVALID) : restoration_check(&restoration);
+    int code;
 
+    if (!refusal && !is_chosen)
+        session_note_buckets(cli, "restore", is_full() ? "all buckets" : "the bucket default");
+    code = refusal ? err_exit(ERR_INVALID) : restoration_check(&restoration);
     if (refusal)
         complain("restore: %s", refusal);
     else if (code)

@@ -4,6 +4,7 @@
 #include "client/cli/cli_command.h"
 #include "client/cli/cli_json.h"
 #include "client/cli/cli_record.h"
+#include "client/cli/cli_run.h"
 #include "client/quorate_keys.h"
 
 #include <inttypes.h>
@@ -98,7 +99,7 @@ int command_keys(struct cli *cli)
                                            .r = cli->get.r,
                                            .timeout_ms = cli->timeout_ms};
     uint64_t left = keys_options.limit ? keys_options.limit : UINT64_MAX;
-    struct quorate_client *client = cli_open(cli);
+    struct quorate_client *client = cli_client(cli);
     enum format format = format_of(cli);
     struct buffer last = {0}; // where the page ended
     bool more = true, any = false;
@@ -123,9 +124,12 @@ int command_keys(struct cli *cli)
     if (!code && !any && cli->bucket && !*prefix && !keys_options.after &&
         cli->output.error_terminal)
         complain("keys: bucket %s is empty or does not exist", cli->bucket);
+    if (!code && !any && !keys_options.after && strpbrk(prefix, "*?"))
+        complain(
+            "keys: the argument is a prefix, not a pattern: omit * and ?, and what follows them");
     if (!code && more && left == 0)
         more_say(&last);
     buffer_done(&last);
-    quorate_close(client);
+    keys_options = (struct keys_options){0}; // the next line of a script has its own
     return code;
 }

@@ -7,6 +7,7 @@
 #include "client/cli/cli_command.h"
 #include "client/cli/cli_json.h"
 #include "client/cli/cli_record.h"
+#include "client/cli/cli_run.h"
 #include "client/cli/data/cli_shown.h"
 #include "client/lib/api.h"
 #include "node/data/typed.h"
@@ -91,11 +92,9 @@ int command_counter_add(struct cli *cli)
 
     if (code)
         return code;
-    client = cli_open(cli);
+    client = cli_client(cli);
     (void)quorate_counter_add(client, key_of(cli), amount, &cli->put, &result);
-    code = total_end(cli, result);
-    quorate_close(client);
-    return code;
+    return total_end(cli, result);
 }
 
 int command_hash_add(struct cli *cli)
@@ -107,11 +106,9 @@ int command_hash_add(struct cli *cli)
 
     if (code)
         return code;
-    client = cli_open(cli);
+    client = cli_client(cli);
     (void)quorate_hash_add(client, field_of(cli, cli->arguments[1]), amount, &cli->put, &result);
-    code = total_end(cli, result);
-    quorate_close(client);
-    return code;
+    return total_end(cli, result);
 }
 
 int command_counter_get(struct cli *cli)
@@ -161,7 +158,7 @@ int whole_end(struct cli *cli, struct quorate_key key, const char *word,
 // Each member or field for itself; ends at the first failure.
 static int parts_write(struct cli *cli, part_writer *write, bool adds)
 {
-    struct quorate_client *client = cli_open(cli);
+    struct quorate_client *client = cli_client(cli);
     int64_t changed = 0;
     int code = 0;
 
@@ -176,7 +173,6 @@ static int parts_write(struct cli *cli, part_writer *write, bool adds)
     }
     if (!code || changed > 0)
         changes_show(cli, key_of(cli), adds ? "added" : "removed", changed);
-    quorate_close(client);
     return code;
 }
 
@@ -204,7 +200,7 @@ int command_hash_remove(struct cli *cli)
 
 int command_hash_put(struct cli *cli)
 {
-    struct quorate_client *client = cli_open(cli);
+    struct quorate_client *client = cli_client(cli);
     struct quorate_result *result;
     int code = 0;
 
@@ -214,7 +210,6 @@ int command_hash_put(struct cli *cli)
     else
         changes_show(cli, key_of(cli), "added", !result->replaced);
     quorate_result_free(result);
-    quorate_close(client);
     return code;
 }
 
@@ -251,7 +246,7 @@ static void part_show(struct cli *cli, enum group_kind kind, const struct quorat
 static int parts_show(struct cli *cli, enum group_kind kind)
 {
     struct quorate_fields_options options = {.r = cli->get.r, .timeout_ms = cli->timeout_ms};
-    struct quorate_client *client = cli_open(cli);
+    struct quorate_client *client = cli_client(cli);
     struct quorate_key key = key_of(cli);
     struct quorate_result *page, *last = NULL;
     bool more = true, any = false;
@@ -273,7 +268,6 @@ static int parts_show(struct cli *cli, enum group_kind kind)
         last = page;
     }
     quorate_result_free(last);
-    quorate_close(client);
     return code || any ? code : missing(key, kind == GROUP_SET ? "set members" : "hash get", NULL);
 }
 
@@ -284,7 +278,7 @@ int command_set_members(struct cli *cli)
 
 int command_set_has(struct cli *cli)
 {
-    struct quorate_client *client = cli_open(cli);
+    struct quorate_client *client = cli_client(cli);
     struct quorate_bytes member = quorate_text(cli->arguments[1]);
     struct quorate_result *result;
     struct buffer json = {0};
@@ -305,7 +299,6 @@ int command_set_has(struct cli *cli)
     warn_if_fallback_only(key_of(cli), result);
     code = code || result->found ? code : err_exit(ERR_NOT_FOUND);
     quorate_result_free(result);
-    quorate_close(client);
     return code;
 }
 
@@ -341,12 +334,11 @@ int command_hash_get(struct cli *cli)
 
     if (cli->argument_count == 1)
         return parts_show(cli, GROUP_HASH);
-    client = cli_open(cli);
+    client = cli_client(cli);
     for (int i = 1; i < cli->argument_count; i++) {
         int next = field_show(cli, client, cli->arguments[i]);
 
         code = next && (!code || code == err_exit(ERR_NOT_FOUND)) ? next : code;
     }
-    quorate_close(client);
     return code;
 }

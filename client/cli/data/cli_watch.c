@@ -233,7 +233,7 @@ int command_watch(struct cli *cli)
             code = failure_report(result);
         } else {
             if (!is_failing)
-                complain("%s; retrying", result->message);
+                complain("%s; retrying", failure_text(result));
             cli_pause(RETRY_MS);
         }
         is_failing = err;

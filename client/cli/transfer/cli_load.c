@@ -9,6 +9,7 @@
 #include "base/err.h"
 #include "base/text.h"
 #include "client/cli/cli_command.h"
+#include "client/cli/cli_session.h"
 #include "client/cli/transfer/cli_definition.h"
 #include "client/cli/transfer/cli_import.h"
 #include "client/cli/transfer/cli_load_report.h"
@@ -230,6 +231,27 @@ static void deferred_load(struct load *load)
         record_send(load, load->source.input.number);
 }
 
+// A record without a bucket goes to `default`, which a shell's prompt may contradict.
+static bool contradicts_prompt(const struct source *source)
+{
+    return session_has_bucket(source->cli) && !source->cli->bucket && !load_options.table &&
+           !source->record.bucket_size && !source->record.has_rules &&
+           source_has_prefix(slice_of_bytes(record_key(&source->record).key));
+}
+
+static void contradiction_explain(struct source *source)
+{
+    struct buffer name = {0};
+
+    text_add_quoted(&name, source->cli->session->settings.bucket);
+    (void)snprintf(
+        source->why, sizeof source->why,
+        "the record names no bucket, and load does not use the shell's: give -b %.*s, or "
+        "-b default",
+        (int)name.size, (const char *)name.data);
+    buffer_done(&name);
+}
+
 static void record_load(struct load *load)
 {
     const struct record *record = &load->source.record;
@@ -240,6 +262,11 @@ static void record_load(struct load *load)
     load->records++;
     if (!is_wanted(load)) {
         load->source.filtered++;
+        return;
+    }
+    if (!load->supply && contradicts_prompt(&load->source)) {
+        contradiction_explain(&load->source);
+        load_report_line(load);
         return;
     }
     load->ttls += record->has_ttl;
@@ -353,6 +380,33 @@ static int marks_check(const struct load *load)
     return err_exit(ERR_INVALID);
 }
 
+// The same for the buckets of its records. Other input fails at the first such record.
+static int buckets_check(const struct load *load)
+{
+    const struct cli *cli = load->cli;
+    enum source_step step = SOURCE_ENDED;
+    struct source ahead = {0};
+
+    if (!session_has_bucket(cli) || cli->bucket || load_options.table)
+        return 0;
+    if (load->source.input.file_size && strcmp(cli->arguments[0], "-") != 0 &&
+        source_open(&ahead, cli) == 0) {
+        ahead.has_buckets = true; // the load itself reports that
+        do
+            step = source_take(&ahead, true);
+        while (step == SOURCE_BAD || (step == SOURCE_RECORD && !contradicts_prompt(&ahead)));
+    }
+    if (step == SOURCE_RECORD) {
+        contradiction_explain(&ahead);
+        complain("%s:%llu: %s; nothing was written", ahead.input.name,
+                 (unsigned long long)ahead.input.number, ahead.why);
+    } else {
+        session_note_buckets(cli, "load", "the buckets that the records name");
+    }
+    source_close(&ahead);
+    return step == SOURCE_RECORD ? err_exit(ERR_INVALID) : 0;
+}
+
 static void writer_prepare(struct load *load)
 {
     struct cli *cli = load->cli;
@@ -444,6 +498,8 @@ int command_load(struct cli *cli)
     code = err_exit(source_open(&load->source, cli));
     if (!code)
         code = marks_check(load);
+    if (!code)
+        code = buckets_check(load);
     if (!code && !load_options.dry_run && !load_options.table)
         order_begin(&load->order, cli, &load->source.input);
     if (!code)

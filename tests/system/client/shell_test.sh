@@ -40,6 +40,9 @@ presses() {
 
 enters() { presses "$1"$'\r' $'\nquorate*> '; }
 
+# completes KEYS TEXT: Tab adds the text. It completes only if no further key follows at once.
+completes() { presses "$1"$'\t' "$2"; }
+
 # The shell gets one endpoint, and a directory without a client certificate.
 shell_open() {
     env -u QUORATE_SECRETS script -qec "stty cols 80 rows 24; exec quorate shell --secrets s/n1 \
@@ -113,13 +116,21 @@ lacks $'\ngone'
 mkfifo keyboard screen
 shell_open first-secret
 presses $'c\t' 'cert  cluster  compact  counter*> c'
-enters $'l\tst\t'
+completes l 'uster '
+completes st 'atus '
+enters ''
 has 'FREE  RELEASE'
 enters 'members -t 30s'
 has "127.0.0.1:${node_gossips[3]}"
-enters $'ge\tk --buc\tmy\t'
+completes ge 't '
+completes 'k --buc' 'ket '
+completes my '? carts '
+enters ''
 has 'value    v'
-enters $'\\se\tr a\tw all'
+presses '\' '?'
+completes se 't '
+completes 'r a' 'll '
+enters 'w all'
 has 'quorate r=all w=all> '
 enters 'put cart book'
 enters 'put cart lamp'
@@ -137,6 +148,7 @@ lacks conflict
 
 presses $'watch cart --from snapshot\r' 'book, lamp'
 presses $'\3' 'interrupted*> '
+lacks 'any write'
 presses 'del cart' 'del cart'
 presses $'\3' '> '
 presses $'user password ann\r' 'for ann: '

@@ -14,6 +14,8 @@
 
 #include <cmocka.h>
 
+#define UNTERMINATED "unterminated quote: close it; for a value of several lines, use put KEY @FILE"
+
 // "kind: word|word|", or the sentence about what is wrong.
 static void split_is(const char *line, const char *wanted)
 {
@@ -47,8 +49,12 @@ static void lines_become_words(void **state)
     split_is("! put k v", "!: put| k| v|");
     split_is("! \\kill n9", "!own: kill| n9|");
     split_is("!put", "!: put|");
-    split_is("put 'k", "unterminated quote");
-    split_is("put \"k'", "unterminated quote");
+    split_is("put k \"C:\\dir\\1\\$\"", ": put| k| C:\\dir\\1$|");
+    split_is("put {\\\"a\\\":1} \"{\\\"a\\\"}\" --o=\"a b\" \"[]\"",
+             ": put| {\"a\":1}| {\"a\"}| --o=a b| []|");
+    split_is("put \"a\"\"b\" 'a'\\''b'", ": put| ab| a'b|");
+    split_is("put 'k", UNTERMINATED);
+    split_is("put \"k'", UNTERMINATED);
 }
 
 static void words_have_a_bound(void **state)
