@@ -148,6 +148,8 @@ int store_set_born(struct store *store, uint32_t shard, uint64_t *out_position);
 // Those leave the dot log: whoever lacks one of them needs a fill. Durable at the position.
 int store_fold(struct store *store, uint32_t shard, struct run fold, uint64_t *out_position);
 
+// A scan can return a record whose bucket and key are empty. It has no versions, and only keeps the
+// causal context of a deleted key whose name anti-entropy could not supply.
 struct store_item {
     struct slice bucket;
     struct slice key;

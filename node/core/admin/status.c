@@ -283,10 +283,10 @@ static void scan_item(struct node *node, uint32_t shard, const struct store_item
                              .token = context_token(node, from->bucket, from->key, &object.rest)};
 }
 
-// Not what belongs to the system itself.
+// Excludes the system's own buckets, and records without a name (struct store_item).
 static bool is_asked_for(struct slice wanted, struct slice bucket)
 {
-    if (wanted.size && !slice_equal(wanted, bucket))
+    if (!bucket.size || (wanted.size && !slice_equal(wanted, bucket)))
         return false;
     return !bucket_class_of(bucket)->is_reserved;
 }

@@ -4,6 +4,7 @@
 #include "sim/faults/check/machines.h"
 #include "sim/faults/check/regions.h"
 #include "sim/faults/dynamo/workload.h"
+#include "sim/faults/native/inspectors.h"
 #include "sim/faults/native/library.h"
 #include "sim/faults/native/pipelines.h"
 #include "sim/faults/native/quotas.h"
@@ -14,9 +15,9 @@ static const struct {
     enum knob clients;
     const struct frontend_workload *workload;
 } workloads[] = {
-    {KNOB_REDIS, &redis_workload},       {KNOB_DYNAMO, &dynamo_workload},
-    {KNOB_RETRIERS, &retriers_workload}, {KNOB_LIBRARY, &library_workload},
-    {KNOB_QUOTAS, &quotas_workload},
+    {KNOB_INSPECTORS, &inspectors_workload}, {KNOB_REDIS, &redis_workload},
+    {KNOB_DYNAMO, &dynamo_workload},         {KNOB_RETRIERS, &retriers_workload},
+    {KNOB_LIBRARY, &library_workload},       {KNOB_QUOTAS, &quotas_workload},
 };
 
 static bool has_faults_besides(const struct knobs *knobs, int ignored)

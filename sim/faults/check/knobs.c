@@ -55,6 +55,7 @@ static const struct {
     [KNOB_DYNAMO] = {8, {0, 0, 0, 0, 0, 2, 3, 4}},
     [KNOB_LIBRARY] = {8, {0, 0, 0, 0, 0, 0, 0, 2}},
     [KNOB_RETRIERS] = {8, {0, 0, 0, 0, 0, 0, 0, 4}},
+    [KNOB_INSPECTORS] = {4, {0, 0, 0, 1}},
     [KNOB_REDIS_TAGS] = {6, {0, 0, 0, 1, 1, 2}},
     [KNOB_REDIS_WATCH] = {2, {0, 1}},
     [KNOB_EVERYWHERE] = {3, {0, 1, 1}},
@@ -458,7 +459,7 @@ static void clients_choose(struct knobs *knobs, uint64_t seed, const struct knob
                                       KNOB_REDIS_TAGS,    KNOB_FAULT_SUSPEND, KNOB_FAULT_PROPOSER,
                                       KNOB_COPYSETS,      KNOB_MAINTENANCE,   KNOB_OUTAGE,
                                       KNOB_DIFF_RECORDS,  KNOB_LIMIT_SHIFT,   KNOB_ASIDE,
-                                      KNOB_SLOW_NODES,    KNOB_LIBRARY};
+                                      KNOB_SLOW_NODES,    KNOB_LIBRARY,       KNOB_INSPECTORS};
     bool mixes = (!set->is[KNOB_MIX] || set->to[KNOB_MIX]) && !set->to[KNOB_BOOTSTRAP];
     struct knobs chosen;
 

@@ -44,6 +44,7 @@
     X(DYNAMO_BLIND, "dynamo-blind", 0, 1, "1: with dynamo, blind puts race transactions")          \
     X(TENANTS, "tenants", 0, 1, "1: checks fair shares and quotas, instead of other clients")      \
     X(QUOTAS, "quotas", 0, 1, "1: the default quotas keep changing during the faults")             \
+    X(INSPECTORS, "inspectors", 0, 1, "1: tools send scans and other read-only requests")          \
     X(BOOTSTRAP, "bootstrap", 0, 5, "founders of an unattended bootstrap, instead of clients")     \
     X(WATCHERS, "watchers", 0, 8, "consumers of the change feed, beside any other clients")        \
     X(FEED_KIB, "feed-kib", 0, 16384, "bound of a node's change log, if there are watchers")       \
