@@ -24,7 +24,7 @@ static void collection_found(struct task *task)
     if (first && first->rest.size) {
         task->keeps_expiry = options->keeps_ttl;
         if (task->keeps_expiry)
-            task->expires_ms = first->view.expires_ms;
+            task->expires_ms = records_deadline(first);
         task->count = 3;
         replace_other(task);
         return;
@@ -41,7 +41,8 @@ static void collection_found(struct task *task)
 // client's node runs this under the key's lock.
 static void collection_replace(struct task *task, struct set_options options)
 {
-    const struct gather read = {.arg = 1, .count = 1, .items_max = 1, .then = collection_found};
+    const struct gather read = {
+        .arg = 1, .count = 1, .items_max = GATHER_DEADLINE_ITEMS, .then = collection_found};
 
     task->state = memcpy(arena_alloc(&task->arena, sizeof options), &options, sizeof options);
     if (task_lock(task, ACCESS_WRITE))

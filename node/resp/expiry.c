@@ -75,7 +75,7 @@ static void answer_found(struct task *task)
 static bool is_allowed(struct task *task, const struct record *first)
 {
     uint32_t only = task->options;
-    uint64_t is = first->view.expires_ms ? first->view.expires_ms : UINT64_MAX;
+    uint64_t is = records_deadline(first) ? records_deadline(first) : UINT64_MAX;
     uint64_t wanted =
         task->expires_ms ? task->expires_ms : sessions_time_ms(task->session->all) + task->ttl_ms;
 
@@ -197,7 +197,7 @@ static void ttl_gathered(struct task *task)
 {
     const struct record *first = task->gather->groups[0].first;
     uint64_t now_ms = task->state ? 0 : sessions_time_ms(task->session->all);
-    uint64_t expires_ms = first ? first->view.expires_ms : 0;
+    uint64_t expires_ms = records_deadline(first);
     int64_t unit_ms = task->number;
 
     if (expires_ms == 0)
@@ -211,7 +211,8 @@ static void ttl_gathered(struct task *task)
 
 static void ttl(struct task *task, int64_t unit_ms, bool is_moment)
 {
-    const struct gather wish = {.arg = 1, .count = 1, .items_max = 1, .then = ttl_gathered};
+    const struct gather wish = {
+        .arg = 1, .count = 1, .items_max = GATHER_DEADLINE_ITEMS, .then = ttl_gathered};
 
     task->number = unit_ms;
     task->state = is_moment ? task : NULL;

@@ -73,12 +73,13 @@ static void add_record(struct task *task, struct gathered *group, const struct s
     group->count++;
 }
 
-// A read of one record can meet a deleted one. The key may be written before the next page, so that
-// page starts over: it would otherwise miss a new value that lies before the cursor. Commands that
-// want causal contexts hold the exclusive lock.
+// A read of a few records can meet only deleted ones. The key may be written before the next page,
+// so that page starts over: it would otherwise miss a new value that lies before the cursor.
+// Commands that want causal contexts hold the exclusive lock.
 static bool starts_over(const struct gather *gather, const struct gathered *group)
 {
-    return gather->items_max == 1 && !gather->wants_tokens && !group->more && !group->first;
+    return gather->items_max && gather->items_max <= GATHER_DEADLINE_ITEMS &&
+           !gather->wants_tokens && !group->more && !group->first;
 }
 
 static void read_take(struct task *task, uint32_t part, const struct reply *reply)
@@ -190,6 +191,17 @@ void gather_start(struct task *task, const struct gather *wish)
 int gathered_kind(const struct gathered *group)
 {
     return group->first ? record_kind(group->first) : -1;
+}
+
+uint64_t records_deadline(const struct record *first)
+{
+    uint64_t latest_ms = first ? first->view.expires_ms : 0;
+
+    for (const struct record *record = first; record && latest_ms; record = record->next) {
+        if (!record->view.expires_ms || record->view.expires_ms > latest_ms)
+            latest_ms = record->view.expires_ms;
+    }
+    return latest_ms;
 }
 
 bool gathered_is_mixed(const struct gathered *group)

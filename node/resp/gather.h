@@ -25,6 +25,8 @@ struct gathered {
     bool is_other; // there are records that were passed over
 };
 
+enum { GATHER_DEADLINE_ITEMS = 4 }; // the first page of a read for a key's deadline
+
 struct gather {
     uint32_t arg; // the first key
     uint32_t count;
@@ -53,6 +55,9 @@ void gather_start(struct task *task, const struct gather *wish);
 
 // What a group is, by its first record: an enum group_kind; -1: nothing.
 int gathered_kind(const struct gathered *group);
+
+// When the last of these records expires; 0: never, or there is none.
+uint64_t records_deadline(const struct record *first);
 
 // Whether its records have several types, which a partition can cause.
 bool gathered_is_mixed(const struct gathered *group);

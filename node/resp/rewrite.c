@@ -148,6 +148,8 @@ void rewrite_start(struct task *task, const struct rewrite *wish)
     task->rewriting = arena_new(&task->arena, sizeof *task->rewriting);
     task->rewriting->wish = *wish;
     task->rewriting->items_max = wish->expires ? 1 : task->session->all->delete_items;
+    if (wish->expires && task->options) // a condition on the key's deadline
+        task->rewriting->items_max = GATHER_DEADLINE_ITEMS;
     task->rewriting->bucket = database_bucket(task->scope.database);
     task->number = 0;
     page_read(task, (struct slice){0});

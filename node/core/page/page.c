@@ -211,7 +211,7 @@ void page_read_all(struct node *node, const struct key *key, const struct range 
 
 // ---- a key's type -------------------------------------------------------------------------------
 
-enum { TYPE_ITEMS_FIRST = 4, TYPE_ITEMS_NEXT = 256, TYPE_PAUSE_US = 10000 };
+enum { TYPE_ITEMS_FIRST = STORE_GLANCE_ITEMS, TYPE_ITEMS_NEXT = 256, TYPE_PAUSE_US = 10000 };
 
 // The local page need not be durable or count towards the quorum. It only names the stale records.
 static void type_complete(struct node *node, struct get *get)

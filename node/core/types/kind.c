@@ -52,10 +52,13 @@ void kin_forget(struct node *node, const struct key *key)
     *kin_of(node, key) = (struct kin){.kind = GROUP_TEXT};
 }
 
+// The first live record shows the type. The deadline is chosen among as many as a glance reads.
 static struct neighbour page_look(struct node *node, const struct key *key,
                                   const struct lifetime *lifetime, const struct store_page *page)
 {
-    for (uint32_t i = 0; i < page->count; i++) {
+    struct neighbour best = {0};
+
+    for (uint32_t i = 0, live = 0; i < page->count && live < STORE_GLANCE_ITEMS; i++) {
         const struct store_item *item = &page->items[i];
         struct object object = item->object;
         struct typed_view view;
@@ -63,13 +66,19 @@ static struct neighbour page_look(struct node *node, const struct key *key,
         if (record_is_member(item->bucket, item->key))
             object = lifetime_apply(&node->arena, lifetime, &object);
         record_view(node, &object, &view);
-        if (view.kind == TYPED_NOTHING || !is_beside(key, item))
+        live += view.kind != TYPED_NOTHING;
+        if (view.kind == TYPED_NOTHING ||
+            (best.found && (!lifetime_prefers(lifetime, view.expires_ms, best.expires_ms) ||
+                            group_kind_of(item->key) != best.kind)) ||
+            !is_beside(key, item))
             continue;
         *kin_of(node, key) = (struct kin){
             key->low, bytes_u64_big(item->tree_key + TREE_KEY_SIZE / 2), group_kind_of(item->key)};
-        return (struct neighbour){true, group_kind_of(item->key), view.expires_ms};
+        best = (struct neighbour){true, group_kind_of(item->key), view.expires_ms};
+        if (best.expires_ms == lifetime_latest(lifetime))
+            break;
     }
-    return (struct neighbour){0};
+    return best;
 }
 
 // Records in their order cost more than a put where a large group is being written to. So one is

@@ -11,7 +11,7 @@
 struct neighbour {
     bool found;
     enum group_kind kind;
-    uint64_t expires_ms; // 0: never
+    uint64_t expires_ms; // for a new member (lifetime_prefers); 0: never
 };
 // A thorough look, which a write needs, continues past any number of expired records.
 struct neighbour neighbour_look(struct node *node, const struct key *key, bool is_thorough);

@@ -537,9 +537,9 @@ static struct object record_live(struct node *node, struct merge *merge,
     return object_unexpired(node, &object);
 }
 
-// Repairs the next record locally. *out_shows_type: it is live, and is not the poll's own record.
+// Repairs the next record locally.
 static int record_repair(struct node *node, struct merge *merge, const struct side *first,
-                         bool *out_shows_type)
+                         bool *out_is_live)
 {
     const struct page_item *item = &first->page.items[first->at];
     struct object merged = record_merge(node, merge, first), live, own;
@@ -557,7 +557,7 @@ static int record_repair(struct node *node, struct merge *merge, const struct si
     live = record_live(node, merge, item, merged);
     own = record_live(node, merge, item, stored.object);
     typed_view(live.versions, live.count, &view);
-    *out_shows_type = view.kind != TYPED_NOTHING && !slice_equal(item->key, merge->poll->key.key);
+    *out_is_live = view.kind != TYPED_NOTHING;
     if (object_same_versions(&own, &live))
         return 0;
     return minted_repair(node, &key,
@@ -565,24 +565,31 @@ static int record_repair(struct node *node, struct merge *merge, const struct si
                                          .dots = clock_in(&node->arena)});
 }
 
-// neighbour_look takes a key's type and deadline from its first live record, so only the records up
-// to that one need to be current, however large the key is.
+// neighbour_look takes a key's type and deadline from its first live records, so only the records
+// up to those need to be current, however large the key is. A second page is long enough for them.
 int range_repair_type(struct node *node, struct poll *poll)
 {
     struct merge merge = {.poll = poll};
+    uint32_t live = 0;
     bool shows_type = false;
     const struct side *first;
     int err = deadlines_confirm_omissions(node, poll) ? own_lifetime_repair(node, poll) : ERR_STALE;
 
     sides_begin(node, &merge);
     kin_forget(node, &poll->key);
-    while (!err && !shows_type && (first = side_first(&merge)))
-        err = record_repair(node, &merge, first, &shows_type);
+    while (!err && live < STORE_GLANCE_ITEMS && (first = side_first(&merge))) {
+        bool is_own = slice_equal(first->page.items[first->at].key, poll->key.key);
+        bool is_live = false;
+
+        err = record_repair(node, &merge, first, &is_live);
+        shows_type |= is_live && !is_own;
+        live += is_live;
+    }
     if (err == ERR_STALE && poll->range.omits) {
         poll->range.omits = false;
         return ERR_AGAIN;
     }
-    if (err || shows_type || !merge.more)
+    if (err || !merge.more || live == STORE_GLANCE_ITEMS || (shows_type && poll->range.has_after))
         return err;
     poll->range.has_after = true;
     memcpy(poll->range.after, merge.upto, TREE_KEY_SIZE);

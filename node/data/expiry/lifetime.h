@@ -55,6 +55,22 @@ static inline bool record_is_member(struct slice bucket, struct slice name)
     return kind == GROUP_HASH || kind == GROUP_SET || kind == GROUP_SORTED;
 }
 
+// The deadline of the key's latest EXPIRE; 0: it has none.
+static inline uint64_t lifetime_latest(const struct lifetime *lifetime)
+{
+    return lifetime->count ? lifetime->periods[lifetime->count - 1].deadline_ms : 0;
+}
+
+// Whether a new member should take the deadline `ms` of one live member rather than `other_ms` of
+// another. The key's EXPIRE comes first, and then the later deadline. It takes a live member to show
+// that an EXPIRE is still running, because the register outlasts a DEL.
+static inline bool lifetime_prefers(const struct lifetime *lifetime, uint64_t ms, uint64_t other_ms)
+{
+    uint64_t key_ms = lifetime_latest(lifetime);
+
+    return other_ms != key_ms && (ms == key_ms || (other_ms && deadline_outlasts(ms, other_ms)));
+}
+
 // The key of the register in the group of any record. All results live in the arena.
 struct key lifetime_key(struct arena *arena, const struct key *record);
 

@@ -3,7 +3,7 @@
 
 #include "base/table.h"
 #include "node/data/hash.h"
-#include "node/resp/task.h"
+#include "node/resp/gather.h"
 
 enum { WORD = sizeof(uint64_t), ENTRY_SIZE = 2 * WORD };
 
@@ -90,11 +90,11 @@ static enum serving reduce(struct backlog *backlog, struct execution *execution,
     return serving;
 }
 
-// Commands read any one record in order to learn a key's type or expiry.
+// Commands read the first records in order to learn a key's type or expiry.
 static bool is_probe(const struct request *request)
 {
-    return request->list.items_max == 1 && !request->list.after.size && !request->list.counts &&
-           !request_is_ordered(request);
+    return (request->list.items_max == 1 || request->list.items_max == GATHER_DEADLINE_ITEMS) &&
+           !request->list.after.size && !request->list.counts && !request_is_ordered(request);
 }
 
 enum serving backlog_observe(struct backlog *backlog, struct execution *execution,
