@@ -152,6 +152,10 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *out)
     size_t size = hub->read_size;
 
     (void)suggested;
+    if (!stream->reading) { // libuv then calls on_read without reading
+        *out = uv_buf_init(NULL, 0);
+        return;
+    }
     if (stream->pressure && ledger_is_exhausted(stream->pressure->ledger) && !stream->uploaded)
         size = LEDGER_TINY;
     if (stream->input.size == 0 || stream->finishing || stream->tls) {
@@ -240,9 +244,8 @@ static void take_read(struct stream *stream, size_t size, const uv_buf_t *buffer
     stream_offer(stream, buffer_slice(&stream->input));
 }
 
-static void on_read(uv_stream_t *handle, ssize_t size, const uv_buf_t *buffer)
+static void take_result(struct stream *stream, ssize_t size, const uv_buf_t *buffer)
 {
-    struct stream *stream = handle->data;
     bool is_stale;
 
     if (size == 0)
@@ -265,6 +268,42 @@ static void on_read(uv_stream_t *handle, ssize_t size, const uv_buf_t *buffer)
         stream->stale_input = stream->input.size + stream->late.size;
 }
 
+// A paused connection must still notice its client's end. The kernel reports a FIN, but a
+// close_notify has to be read. Anything longer stays in the socket until the pause ends.
+static void read_close_notify(struct stream *stream)
+{
+    uv_buf_t buffer = uv_buf_init((char *)stream->hub->memory, TLS_CLOSE_SIZE + 1);
+    const struct stream_wait before = stream->wait;
+    size_t input_size = stream->input.size;
+    ssize_t size = 0;
+    uv_os_fd_t fd;
+
+    if (!uv_fileno((uv_handle_t *)&stream->handle, &fd))
+        size = recv(fd, buffer.base, buffer.len, MSG_DONTWAIT | MSG_PEEK);
+    if (size < 0 && errno == EAGAIN)
+        return;
+    uv_read_stop((uv_stream_t *)&stream->handle);
+    if (size <= 0 || size > TLS_CLOSE_SIZE || !stream->paused)
+        return;
+    size = recv(fd, buffer.base, stream_read_limit(stream, (size_t)size), MSG_DONTWAIT);
+    take_result(stream, size > 0 ? size : 0, &buffer);
+    if (stream->input.size == input_size) { // the waiting input is as old as before
+        stream->wait.arrived_ms = before.arrived_ms;
+        stream->wait.since_ms = before.since_ms;
+    }
+    stream_account(stream);
+}
+
+static void on_read(uv_stream_t *handle, ssize_t size, const uv_buf_t *buffer)
+{
+    struct stream *stream = handle->data;
+
+    if (stream->reading)
+        take_result(stream, size, buffer);
+    else
+        read_close_notify(stream);
+}
+
 void stream_read_now(struct stream *stream)
 {
     enum { READS_MAX = 32 }; // as in one poll of libuv
@@ -279,7 +318,7 @@ void stream_read_now(struct stream *stream)
         size = recv(fd, buffer.base, buffer.len, MSG_DONTWAIT);
         if (size < 0 && errno == EAGAIN)
             return;
-        on_read((uv_stream_t *)handle, size > 0 ? size : size ? -errno : UV_EOF, &buffer);
+        take_result(stream, size > 0 ? size : size ? -errno : UV_EOF, &buffer);
     }
 }
 
@@ -292,7 +331,7 @@ void stream_read_on(struct stream *stream)
         return;
     stream->reading = stream->wait.may_lag = true;
     err = uv_read_start((uv_stream_t *)&stream->handle, on_alloc, on_read);
-    if (err)
+    if (err && err != UV_EALREADY) // see stream_pause
         stream_close(stream, err);
 }
 
@@ -300,7 +339,7 @@ void stream_pause(struct stream *stream)
 {
     stream->paused = true;
     stream->input_since_ms = 0;
-    if (stream->reading)
+    if (stream->reading && !(stream->tls && stream->wait.is_measured)) // see read_close_notify
         uv_read_stop((uv_stream_t *)&stream->handle);
     stream->reading = false;
 }

@@ -5,6 +5,8 @@
 
 #include "net/stream.h"
 
+enum { TLS_CLOSE_SIZE = 31 }; // bytes of the longest close_notify record
+
 // Schedules a flush for the end of the loop iteration, but not of a closed stream, which its owner
 // may free before then.
 static inline void stream_touch(struct stream *stream)

@@ -44,6 +44,16 @@ static void break_off(struct stream *stream)
     stream_close(stream, UV_EPROTO);
 }
 
+// close_notify is a half-close, even if no FIN follows. After this call the kernel reports the
+// connection as ended, and a read returns the end once the owner has taken the waiting input.
+static void input_shut(struct stream *stream)
+{
+    uv_os_fd_t fd;
+
+    if (!uv_fileno((uv_handle_t *)&stream->handle, &fd))
+        (void)shutdown(fd, SHUT_RD);
+}
+
 // At the end of a turn (late) owners take nothing any more: what has come is for the next one, and
 // that it was all shows again when the connection ends. Who has connected may speak at once.
 static void open_sealed(struct stream *stream, struct slice sealed, bool is_late)
@@ -55,6 +65,8 @@ static void open_sealed(struct stream *stream, struct slice sealed, bool is_late
 
     stream->hub->opened.size = 0;
     err = tls_open(tls, sealed, plain);
+    if (tls->is_over)
+        input_shut(stream);
     if (tls->sealed.size || stream->output.size)
         stream_touch(stream);
     if (tls->is_open && !was_open) {
@@ -68,7 +80,7 @@ static void open_sealed(struct stream *stream, struct slice sealed, bool is_late
         stream_offer(stream, buffer_slice(plain));
     if (err && !stream->closing)
         break_off(stream);
-    else if (tls->is_over && !stream->closing && !is_late)
+    else if (tls->is_over && !stream->closing && !stream->paused && !is_late)
         stream_take_end(stream, UV_EOF);
 }
 
@@ -90,7 +102,7 @@ void stream_take_sealed(struct stream *stream, struct slice bytes)
     if (!stream->tls->is_open && close_if_abandoned(stream))
         return;
     if (stream->tls->is_open || !hub->shakes_max || hub->shakes++ < hub->shakes_max) {
-        open_sealed(stream, bytes, false);
+        open_sealed(stream, bytes, stream->paused);
         return;
     }
     buffer_add(&stream->late, bytes.data, bytes.size);

@@ -59,13 +59,7 @@ static bool probes_admit(struct port_conn *conn)
 {
     struct port_probes *probes = &conn->probes;
     uint64_t now_ms = conn->stream.hub->running_ms;
-    uv_os_fd_t fd;
 
-    // A TLS close would discard the waiting input. A half-close ends the stream only after it.
-    if (port_conn_is_last_offer(conn) && !uv_fileno((uv_handle_t *)&conn->stream.handle, &fd)) {
-        (void)shutdown(fd, SHUT_RD);
-        conn->stream.tls->is_over = false;
-    }
     if (!stream_is_acknowledged(&conn->stream))
         return false;
     // If no reply is left to probe with, this write runs, and its reply serves for the next.

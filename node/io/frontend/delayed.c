@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/io/frontend/delayed.h"
 
+#include "base/check.h"
+
 enum {
     TIMEOUT_MS_MIN = DELAYED_MS - BATCH_END_MS, // allows for the ticks of the kernel's clock
     BRIEF_MS = 100                              // a younger connection cannot have timed out
 };
 
-enum delayed_verdict delayed_judge(const struct delayed_write *write)
+static enum delayed_verdict verdict_of(const struct delayed_write *write)
 {
     bool was_held = write->delay != DELAY_INPUT;
     bool has_waited = write->silent_ms >= BATCH_END_MS;
@@ -22,8 +24,7 @@ enum delayed_verdict delayed_judge(const struct delayed_write *write)
         return has_given_up || write->is_tls || may_be_overtaken ? DELAYED_IS_REFUSED
                                                                  : DELAYED_RUNS;
     }
-    if (write->delay == DELAY_HOLD ||
-        (!was_held && !write->has_advanced && write->waited_ms >= DELAYED_MS))
+    if (write->delay != DELAY_LOGIN && !write->has_advanced && write->waited_ms >= DELAYED_MS)
         return has_given_up ? DELAYED_IS_REFUSED : DELAYED_RUNS;
     // Logins and pipelines also delay writes on a healthy node, where a late end proves nothing.
     // In the other APIs, the request's timeout limits that delay.
@@ -32,4 +33,17 @@ enum delayed_verdict delayed_judge(const struct delayed_write *write)
     if (write->delay == DELAY_LOGIN)
         return has_given_up ? DELAYED_IS_SUSPECT : DELAYED_RUNS;
     return has_waited && write->is_stuck ? DELAYED_IS_REFUSED : DELAYED_RUNS;
+}
+
+enum delayed_verdict delayed_judge(const struct delayed_write *write)
+{
+    enum delayed_verdict verdict = verdict_of(write);
+    bool is_batch = write->silent_ms < BATCH_END_MS && write->unanswered_ms < BATCH_END_MS;
+    bool is_brief = write->waited_ms < DELAYED_MS && !write->is_stuck;
+
+    // Only a stall can refuse a batch, or a write that has waited briefly.
+    check(verdict != DELAYED_IS_REFUSED || write->has_stalled || !(is_batch || is_brief));
+    // Only a Redis client can be probed, and only a login leaves a reply to probe with.
+    check(verdict != DELAYED_IS_SUSPECT || (write->is_redis && write->delay == DELAY_LOGIN));
+    return verdict;
 }

@@ -19,6 +19,8 @@ struct hold {
 
 static void hold_remove(struct table *table, const struct hold *hold)
 {
+    check(hold->previous ? hold->previous->next == hold
+                         : table_find(table, hold->key.item) == hold);
     if (hold->next)
         hold->next->previous = hold->previous;
     if (hold->previous)
@@ -33,6 +35,7 @@ static void holds_set(struct port_conn *conn, const struct written_key *keys, si
 {
     struct table *table = &conn->port->holds;
 
+    check(!count || conn->has_departed);
     for (size_t i = 0; i < conn->hold_count; i++)
         hold_remove(table, &conn->holds[i]);
     free(conn->holds);
@@ -81,7 +84,8 @@ static void enqueue(struct port_conn *conn, struct port_conns *queue)
         TAILQ_INSERT_TAIL(queue, conn, queued);
 }
 
-// Rule 1 refuses the followers whose clients have left meanwhile, so they cannot form a convoy.
+// A follower whose client has left meanwhile is refused by rule 1, or runs without holding its
+// keys. Followers therefore cannot form a convoy.
 static void followers_wake(struct port_conn *conn)
 {
     struct port_conn *next;
@@ -148,7 +152,7 @@ bool holds_admit(struct port_conn *conn, struct slice keys)
     uint64_t now_ms = conn->stream.hub->running_ms;
     struct port_conn *other = NULL;
 
-    if (!conn->port->holds.count || port_conn_is_last_offer(conn))
+    if (!conn->port->holds.count)
         return true;
     for (size_t i = 0; !other && i < keys.size / sizeof *key; i++) {
         // That write may have ended while others of its pipeline still run.
@@ -156,6 +160,8 @@ bool holds_admit(struct port_conn *conn, struct slice keys)
                now_ms > other->holds_ms + other->hold_count / LISTED_PER_MS)
             holds_update(other);
     }
+    // A write waits only for another connection that has departed and still holds a key.
+    check(!other || (other != conn && other->has_departed && other->hold_count));
     enqueue(conn, other ? &other->followers : NULL);
     conn->is_following = other;
     return !other;

@@ -29,9 +29,11 @@ static const struct situation {
                   {"held after a stall", STALL | HOLD, 900, 0, 0, REFUSED, REFUSED},
                   {"no probes after a stall", STALL | LOGIN | NEW, 900, 50, 50, REFUSED, REFUSED},
 
-                  {"times out behind an abandoned write", HOLD, 60, 50, 50, REFUSED, REFUSED},
-                  {"the same, in a pipeline", HOLD | MOVES, 60, 50, 50, REFUSED, REFUSED},
-                  {"the same, with TLS", HOLD | TLS, 60, 0, 20, REFUSED, REFUSED},
+                  {"times out behind an abandoned write", HOLD, 250, 50, 50, REFUSED, REFUSED},
+                  {"the same, with TLS", HOLD | TLS, 250, 0, 20, REFUSED, REFUSED},
+                  {"ends late in a brief hold", HOLD, 249, 50, 50, RUNS, RUNS},
+                  {"a moving pipeline meets a hold", HOLD | MOVES, 900, 50, 50, RUNS, RUNS},
+                  {"a stuck one does", HOLD | MOVES | STUCK, 900, 50, 50, REFUSED, RUNS},
                   {"a batch behind an abandoned write", HOLD, 1900, 0, 229, RUNS, RUNS},
 
                   {"a batch behind a login", LOGIN, 1000, 0, 229, RUNS, RUNS},
