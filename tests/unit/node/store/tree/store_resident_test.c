@@ -123,6 +123,18 @@ static void a_fault_discards_the_bitmap(void **state)
     assert_true(resident_was_seen(&resident, hot));
 }
 
+static void a_fault_discards_the_bitmap_within_the_turn(void **state)
+{
+    int stale = 0;
+
+    (void)state;
+    page_evict(page);
+    faults += 1;
+    for (int i = 0; i < 4000; i++)
+        stale += resident_was_seen(&resident, page);
+    assert_in_range(stale, 0, 128);
+}
+
 static void forgotten_bits_do_not_return(void **state)
 {
     (void)state;
@@ -173,6 +185,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_bit_expires_while_the_loop_sleeps, begin, end),
         cmocka_unit_test_setup_teardown(a_page_that_has_arrived_is_not_fetched, begin, end),
         cmocka_unit_test_setup_teardown(a_fault_discards_the_bitmap, begin, end),
+        cmocka_unit_test_setup_teardown(a_fault_discards_the_bitmap_within_the_turn, begin, end),
         cmocka_unit_test_setup_teardown(forgotten_bits_do_not_return, begin, end),
         cmocka_unit_test_setup_teardown(frequent_faults_turn_the_bitmap_off_for_a_while, begin,
                                         end),
