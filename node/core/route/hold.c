@@ -16,6 +16,8 @@
 #include "node/core/shard/first.h"
 #include "node/core/time/api.h"
 
+#include <stdlib.h>
+
 enum { OVERDUE_US = 20000, REVIEW_US = 10000 };
 
 static uint32_t trail_of(uint32_t connection, const struct key *key)
@@ -63,26 +65,54 @@ bool hold_follows_write(const struct node *node, uint32_t connection, const stru
            node->now_us < node->route->hold.trail_until_us[trail_of(connection, key)];
 }
 
-static void stray_mark(struct node *node, struct op *op, struct order_entry *entry,
+struct stray {
+    struct op *op;
+    struct order_entry *entry;
+    const struct request *request;
+};
+
+static void stray_mark(struct buffer *strays, struct op *op, struct order_entry *entry,
                        const struct request *request)
 {
     if (op->origin.kind != ORIGIN_CLIENT || op->origin.is_held || !method_writes(op->method) ||
         request->lock.id || request_is_led(request))
         return;
     op->origin.is_stray = true;
-    order_enter(node, entry, op, request);
+    if (!entry->request)
+        buffer_add(strays, &(struct stray){op, entry, request}, sizeof(struct stray));
+}
+
+static int earliest_first(const void *a, const void *b)
+{
+    const struct op *one = ((const struct stray *)a)->op, *other = ((const struct stray *)b)->op;
+    int32_t order = (int32_t)(one->origin.arrival - other->origin.arrival);
+
+    return order ? order : (one->id > other->id) - (one->id < other->id);
+}
+
+// In any other order, each stray would search the line of its key for its place.
+static void strays_enter(struct node *node, struct stray *strays, size_t count)
+{
+    if (count)
+        qsort(strays, count, sizeof *strays, earliest_first);
+    for (size_t i = 0; i < count; i++)
+        order_enter(node, strays[i].entry, strays[i].op, strays[i].request);
 }
 
 void hold_leaders_changed(struct node *node)
 {
+    struct buffer strays = {0};
     struct op *op;
 
     for (size_t at = 0; (op = table_next(&node->ops, &at));) {
         if (op->form->kind == OP_FORWARD)
-            stray_mark(node, op, &((struct forward *)op)->order, &((struct forward *)op)->request);
+            stray_mark(&strays, op, &((struct forward *)op)->order,
+                       &((struct forward *)op)->request);
         else if (op->form->kind == OP_PARKED)
-            stray_mark(node, op, &((struct parked *)op)->order, &((struct parked *)op)->request);
+            stray_mark(&strays, op, &((struct parked *)op)->order, &((struct parked *)op)->request);
     }
+    strays_enter(node, (void *)strays.data, strays.size / sizeof(struct stray));
+    buffer_done(&strays);
     node->route->hold.has_changed = true;
     node->hold_due_us = node->now_us;
 }

@@ -6,11 +6,13 @@
 // instructions exactly and without hardware counters. With COST_SHOW set it prints every row.
 
 #include "base/check.h"
+#include "node/core/route/hold.h"
 #include "node/data/message.h"
 #include "node/dynamo/dynamo.h"
 #include "node/http/http.h"
 #include "node/resp/command.h"
 #include "tests/lib/fronts.h"
+#include "tests/lib/query.h"
 
 #include <malloc.h>
 #include <setjmp.h>
@@ -80,11 +82,11 @@ void free(void *block)
 }
 
 // callgrind counts only within this function, and writes a dump when it returns.
-void cost_measured(struct fronts *fronts, struct slice request, struct slice *out);
-__attribute__((noinline)) void cost_measured(struct fronts *fronts, struct slice request,
-                                             struct slice *out)
+void cost_measured(void (*run)(void *data), void *data);
+__attribute__((noinline)) void cost_measured(void (*run)(void *data), void *data)
 {
-    *out = fronts_run(fronts, request);
+    run(data);
+    __asm__ volatile(""); // prevents a tail call
 }
 
 static uint64_t dump_read(void)
@@ -105,14 +107,26 @@ static uint64_t dump_read(void)
     return count;
 }
 
-static struct cost measure(struct fronts *fronts, struct slice request, struct slice *out)
+static struct cost measure(void (*run)(void *data), void *data)
 {
     int64_t before = peak_bytes = held_bytes;
     uint64_t bytes;
 
-    cost_measured(fronts, request, out);
+    cost_measured(run, data);
     bytes = (uint64_t)(peak_bytes - before);
     return (struct cost){dump_read(), bytes};
+}
+
+struct exchange {
+    struct fronts *fronts;
+    struct slice request, response;
+};
+
+static void exchange_run(void *data)
+{
+    struct exchange *exchange = data;
+
+    exchange->response = fronts_run(exchange->fronts, exchange->request);
 }
 
 // ---- the table ----------------------------------------------------------------------------------
@@ -173,7 +187,7 @@ static size_t group_run(struct slice lines, uint32_t size, struct slice *rows, s
 {
     struct fronts *fronts = fronts_new();
     struct buffer request = {0};
-    struct slice line, kind, text, response;
+    struct slice line, kind, text;
     size_t count = 0;
 
     while (http_part(&lines, '\n', &line)) {
@@ -181,12 +195,13 @@ static size_t group_run(struct slice lines, uint32_t size, struct slice *rows, s
             continue;
         check(cut(&line, " =>", &text) && count < ROWS_MAX);
         for (uint32_t i = 0; i < (slice_is(kind, "each") ? size : 1); i++) {
-            expand(text, size, i, &request);
+            struct exchange exchange = {fronts, expand(text, size, i, &request), {0}};
+
             if (slice_is(kind, "cost"))
-                costs[count] = measure(fronts, buffer_slice(&request), &response);
+                costs[count] = measure(exchange_run, &exchange);
             else
-                response = fronts_run(fronts, buffer_slice(&request));
-            response_check(text, response, line);
+                exchange_run(&exchange);
+            response_check(text, exchange.response, line);
         }
         if (slice_is(kind, "cost"))
             rows[count++] = text;
@@ -235,6 +250,49 @@ static void cost_follows_size(void **state)
     assert_int_equal(failures, 0);
 }
 
+static void leaders_change(void *node)
+{
+    hold_leaders_changed(node);
+}
+
+// A node has forwarded increments of one key to a leader that does not answer.
+static struct cost burst_cost(uint32_t writes)
+{
+    struct world *world =
+        world_new(&(struct world_settings){.nodes = 3, .seed = 9, .delay_us_max = 300});
+    uint32_t owners[REPLICAS_MAX];
+    struct request request;
+    struct node *node;
+    struct cost cost;
+
+    assert_int_equal(world_init(world, 1, 3), 0);
+    query_owners(world, "k", owners);
+    node = world_node(world, owners[1])->turn.node;
+    world_run(world, 5000000);
+    request_init(&request, METHOD_ADD);
+    request.bucket = slice_of_text("$redis.0");
+    request.key = slice_of_text("\1k");
+    assert_int_equal(world_wait(world, world_request(world, owners[1], &request)).err, 0);
+    for (uint32_t i = 0; i < writes; i++)
+        world_request_of_turn(world, owners[1], &request);
+    assert_int_equal(node->client_ops, writes);
+    cost = measure(leaders_change, node);
+    assert_int_equal(node->order_lines.count, 1);
+    world_free(world);
+    return cost;
+}
+
+static void a_change_of_leader_costs_in_proportion_to_the_burst(void **state)
+{
+    struct cost small;
+
+    (void)state;
+    if (!dump_path)
+        skip();
+    small = burst_cost(200);
+    assert_true(is_bounded(slice_of_text("a change of leader"), small, burst_cost(2000)));
+}
+
 static void row_require(const char *front, const char *command)
 {
     char row[100];
@@ -280,6 +338,7 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_command_has_a_row),
         cmocka_unit_test(cost_follows_size),
+        cmocka_unit_test(a_change_of_leader_costs_in_proportion_to_the_burst),
     };
     char option[4096];
 
