@@ -22,7 +22,7 @@ enum { WRITES = PUTS | DELETES, KEYED = GETS | WRITES | ADDS | PAGES };
 // What the parameters are read into.
 struct reading {
     struct request request;
-    bool collapse, has_tags, has_amount;
+    bool collapse, has_tags, has_amount, has_part;
     uint32_t fields; // in the body of an increment
     int method;
     enum group_kind kind;
@@ -223,12 +223,18 @@ static const char *shown(struct slice bytes, struct arena *arena)
     return copy;
 }
 
+// ERR_CONFLICT: an earlier parameter has named another member or field.
 static int value_read(struct reading *reading, const struct param *param, struct slice value)
 {
     void *place = (char *)reading + param->place;
 
     if (kv_decode(value, true, reading->arena, &value))
         return ERR_INVALID;
+    if (place == &reading->part) {
+        if (reading->has_part && !slice_equal(reading->part, value))
+            return ERR_CONFLICT;
+        reading->has_part = true;
+    }
     if (!param->read) {
         *(struct slice *)place = value;
         return value.size > KEY_SIZE_MAX ? ERR_INVALID : 0;
@@ -245,13 +251,18 @@ static int param_read(struct reading *reading, struct slice name, struct slice v
                                                                   : FIELDS);
     const struct param *param = params;
     struct arena *arena = reading->arena;
+    int err;
 
     while (param->name && !(slice_is(name, param->name) && (param->methods & methods)))
         param++;
+    err = param->name ? value_read(reading, param, value) : 0;
     if (!param->name)
         *reading->why = arena_text(arena, "unknown parameter %s: the parameters are %s",
                                    shown(name, arena), params_known(methods, arena));
-    else if (value_read(reading, param, value))
+    else if (err == ERR_CONFLICT)
+        *reading->why = arena_text(
+            arena, "%s is given twice: nothing was done; send one request for each", param->name);
+    else if (err)
         *reading->why =
             arena_text(arena, "%s=%s: give %s", param->name, shown(value, arena), param->wants);
     else
@@ -345,8 +356,9 @@ static bool looks_numeric(struct slice text)
     return has_digit && points <= 1;
 }
 
-// A number, a form or a JSON object can state the amount. Any other body is ignored. So is a
-// document with several fields if the query has an amount: it may be a webhook's own data.
+// A number, a form or a JSON object can state the amount. A counter ignores any other body, and a
+// document with several fields if the query has an amount: it may be a webhook's own data. For a
+// field, a body without an amount is probably a value that was meant for PUT.
 static int body_read(struct reading *reading, struct slice body)
 {
     enum { JSON_SIZE_MAX = 64 << 10 }; // a tree takes up to 30 times the memory of its text
@@ -377,7 +389,12 @@ static int body_read(struct reading *reading, struct slice body)
     if (err)
         *reading->why = "the amount in the body must be a 64-bit integer, and equal to ?add if "
                         "both are given: nothing was added";
-    return err ? HTTP_STATUS_BAD_REQUEST : 0;
+    else if (reading->kind == GROUP_HASH && !reading->has_amount)
+        *reading->why = "POST adds to a field, but the body states no amount: nothing was written; "
+                        "use PUT to store the body, or give ?add";
+    else
+        return 0;
+    return HTTP_STATUS_BAD_REQUEST;
 }
 
 // ---- requests -----------------------------------------------------------------------------------

@@ -110,6 +110,9 @@ static void test_refused(void **state)
         {HTTP_GET, "/sets/a/b", "after=*", 400},
         {HTTP_GET, "/hashes/a/b", "field=f&limit=1", 400},
         {HTTP_GET, "/kv/a/b", "field=f", 400},
+        {HTTP_PUT, "/sets/a/b", "member=m&member=n", 400},
+        {HTTP_DELETE, "/hashes/a/b", "field=&field=f", 400},
+        {HTTP_DELETE, "/sets/a/b", "member=m&member=%6d", 0},
         {HTTP_DELETE, "/keys/a", "", 405},
         {HTTP_GET, "/keys/", "", 400},
         {HTTP_GET, "/keys/a/b", "", 400},
@@ -125,6 +128,37 @@ static void test_refused(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         if (ask(rows[i].method, rows[i].path, rows[i].query, &arena, &request) != rows[i].status)
             fail_msg("%s?%s", rows[i].path, rows[i].query);
+    }
+    arena_done(&arena);
+}
+
+static void test_a_post_to_a_field_needs_an_amount(void **state)
+{
+    static const struct {
+        const char *path, *query, *body;
+        int status;
+    } rows[] = {
+        {"/hashes/a/b", "field=f", "Ann", 400},
+        {"/hashes/a/b", "field=f", "{\"name\": \"Ann\"}", 400},
+        {"/hashes/a/b", "field=f", "", 0},
+        {"/hashes/a/b", "field=f", "add=5", 0},
+        {"/hashes/a/b", "field=f&add=1", "Ann", 0},
+        {"/hashes/a/b", "field=f&method=put", "Ann", 0},
+        {"/counters/a/b", "", "Ann", 0},
+    };
+    struct arena arena = {0};
+    struct request request;
+    const char *why;
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        const struct http_request http = {.method = HTTP_POST,
+                                          .path = slice_of_text(rows[i].path),
+                                          .query = slice_of_text(rows[i].query),
+                                          .body = slice_of_text(rows[i].body)};
+
+        if (kv_request(&http, &arena, &request, &last_form, &why) != rows[i].status)
+            fail_msg("%s?%s with %s", rows[i].path, rows[i].query, rows[i].body);
     }
     arena_done(&arena);
 }
@@ -336,11 +370,15 @@ static void test_typed_responses(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_requests),        cmocka_unit_test(test_refused),
-        cmocka_unit_test(test_headers),         cmocka_unit_test(test_conditions),
-        cmocka_unit_test(test_responses),       cmocka_unit_test(test_typed_requests),
-        cmocka_unit_test(test_typed_responses), cmocka_unit_test(test_equal_siblings)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_requests),
+                                       cmocka_unit_test(test_refused),
+                                       cmocka_unit_test(test_headers),
+                                       cmocka_unit_test(test_a_post_to_a_field_needs_an_amount),
+                                       cmocka_unit_test(test_conditions),
+                                       cmocka_unit_test(test_responses),
+                                       cmocka_unit_test(test_typed_requests),
+                                       cmocka_unit_test(test_typed_responses),
+                                       cmocka_unit_test(test_equal_siblings)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
