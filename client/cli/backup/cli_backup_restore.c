@@ -8,6 +8,7 @@
 #include "client/cli/backup/cli_backup.h"
 #include "client/cli/cli_rules.h"
 #include "client/cli/cli_session.h"
+#include "client/cli/cli_sizes.h"
 #include "client/cli/transfer/cli_definition.h"
 #include "client/cli/transfer/cli_load.h"
 #include "client/cli/transfer/cli_order.h"
@@ -280,7 +281,7 @@ static int target_open(struct restoration *restoration)
 // If the count is only an estimate, each key is written on the condition that it is absent.
 static int emptiness_check(struct restoration *restoration)
 {
-    struct ask ask = ask_of(METHOD_SIZES, 0);
+    struct sizes_count count = {.ask = ask_of(METHOD_SIZES, 0)};
     struct quorate_result *result = NULL;
     const struct reply *reply = NULL;
     uint64_t keys = 0;
@@ -290,8 +291,7 @@ static int emptiness_check(struct restoration *restoration)
          i++) {
         quorate_result_free(result);
         cli_pause(i ? COUNT_POLL_MS : 0);
-        ask.request.list.recount = i == 0;
-        code = ask_wait(restoration->client, ask, &result) ? complain_result(result) : 0;
+        code = sizes_poll(restoration->client, &count, &result) ? complain_result(result) : 0;
         reply = &((const struct result_box *)result)->keys;
         for (uint32_t at = 0; !code && at < reply->sizes.count; at++)
             keys += slice_is(reply->sizes.items[at].bucket, BUCKET_PROPERTIES)

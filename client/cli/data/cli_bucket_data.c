@@ -7,6 +7,7 @@
 #include "client/cli/cli_json.h"
 #include "client/cli/cli_reports.h"
 #include "client/cli/cli_rules.h"
+#include "client/cli/cli_sizes.h"
 #include "client/lib/api.h"
 #include "client/lib/keys.h"
 #include "node/data/key.h"
@@ -55,21 +56,16 @@ static const struct reply *reply_of(const struct quorate_result *result)
     return &((const struct result_box *)result)->keys;
 }
 
-// The first page starts a new count, and waits for it.
-static int sizes_ask(struct cli *cli, struct quorate_client *client, struct slice behind,
+// Only the first page waits for the count.
+static int sizes_ask(struct sizes_count *count, struct quorate_client *client, struct slice behind,
                      struct quorate_result **out)
 {
-    struct ask ask = ask_of(METHOD_SIZES, cli->timeout_ms);
     uint64_t until_ms = now_ms() + (behind.size ? 0 : options.wait_ms);
 
-    ask.request.list.prefix = slice_of_text(cli->argument_count ? cli->arguments[0] : "");
-    ask.request.list.behind = behind;
-    ask.request.list.recount = !behind.size;
-    ask_measure_most(&ask, "a bucket name", ask.request.list.prefix.size, BUCKET_SIZE_MAX);
-    while (ask_wait(client, ask, out) == 0 && reply_of(*out)->sizes.is_estimate &&
+    count->ask.request.list.behind = behind;
+    while (sizes_poll(client, count, out) == 0 && reply_of(*out)->sizes.is_estimate &&
            now_ms() < until_ms) {
         quorate_result_free(*out);
-        ask.request.list.recount = false;
         cli_pause(POLL_MS);
     }
     return (*out)->err;
@@ -219,12 +215,15 @@ int command_bucket_list(struct cli *cli)
                                            "PR",     "PW",   "STRICT", "TTL",      "QUOTA"};
     struct list list = {.cli = cli, .client = cli_open(cli)};
     struct quorate_result *page = NULL, *last = NULL;
-    struct slice behind = {0};
+    struct sizes_count count = {.ask = ask_of(METHOD_SIZES, cli->timeout_ms)};
+    struct slice behind = {0}, prefix = slice_of_text(cli->argument_count ? cli->arguments[0] : "");
     bool more = true, has_estimates = false;
 
+    count.ask.request.list.prefix = prefix;
+    ask_measure_most(&count.ask, "a bucket name", prefix.size, BUCKET_SIZE_MAX);
     for (size_t i = 0; i < (options.properties ? sizeof headings / sizeof *headings : 3); i++)
         cell_heading(&list.table, headings[i]);
-    while (more && sizes_ask(cli, list.client, behind, &page) == 0) {
+    while (more && sizes_ask(&count, list.client, behind, &page) == 0) {
         const struct reply *reply = reply_of(page);
 
         has_estimates |= list.is_estimate = reply->sizes.is_estimate;

@@ -52,6 +52,17 @@ has '{"bucket":"large","keys":5000,"bytes":50007,"approximate":false}'
 says 0 bucket list --wait 1m ke
 [[ $out =~ ^BUCKET\ +KEYS\ +SIZE.kept\ +7\ +70\ B$ ]] || fail "the table: $out"
 
+# Every node has a recent count now, and is too large to count again at once.
+fill more 5000
+for n in 1 2 3; do says 0 bucket list --wait 1m -e "127.0.0.1:${node_clients[n]}"; done
+for n in 1 2 3 4; do
+    says 0 put -b "new$n" k v --w all
+    says 0 bucket list --wait 1m --format json new
+    has "{\"bucket\":\"new$n\",\"keys\":1,\"bytes\":2,\"approximate\":false}"
+    says 0 del -b "new$n" k --w all
+done
+says 0 bucket drop more --yes
+
 says 2 bucket drop large
 has 'give --yes; nothing was deleted'
 says 2 bucket drop '$table.links' --yes
