@@ -290,3 +290,32 @@ func TestConfig(t *testing.T) {
 	_, err := New(Config{Endpoints: []string{"http://127.0.0.1:1"}, TLS: &tls.Config{}})
 	expect(t, err, ErrInvalid)
 }
+
+func TestDeleteRemovesMembersConcurrently(t *testing.T) {
+	var arrived atomic.Int32
+	all := make(chan struct{})
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !r.URL.Query().Has("member") {
+			w.Header().Set("Content-Type", "application/json")
+			io.WriteString(w, `{"items":[{"name":"a"},{"name":"b"},{"name":"c"}]}`)
+			return
+		}
+		if arrived.Add(1) == 3 {
+			close(all)
+		}
+		select {
+		case <-all:
+		case <-r.Context().Done():
+		}
+		if r.URL.Query().Get("member") == "b" {
+			http.Error(w, "DENIED no", http.StatusForbidden)
+			return
+		}
+		w.WriteHeader(http.StatusNoContent)
+	}))
+	t.Cleanup(server.Close)
+	client := open(t, Config{Endpoints: []string{server.URL}, Timeout: 30 * time.Second})
+	err := client.Sets("s").Delete(ctx, "k", nil)
+	expect(t, err, ErrDenied)
+	expect(t, err, ErrUnknownOutcome)
+}

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
+	"sync"
 )
 
 // Sets is a namespace of replicated sets. An addition wins over a concurrent removal.
@@ -99,12 +100,29 @@ func (c collections) Remove(ctx context.Context, key, name string,
 	return c.write(ctx, http.MethodDelete, key, name, nil, options)
 }
 
-// Delete removes all members or fields, one at a time. If it fails after removing some, the error
-// matches [ErrUnknownOutcome], and the call can be repeated. Strict and a W of All also apply
+// Delete removes all members or fields, several at a time. If it fails after removing some, the
+// error matches [ErrUnknownOutcome], and the call can be repeated. Strict and a W of All also apply
 // to the listing.
 func (c collections) Delete(ctx context.Context, key string, options *WriteOptions) error {
-	var removeErr error
-	hasRemoved := false
+	var (
+		running     sync.WaitGroup
+		mutex       sync.Mutex // guards the next two
+		removeErr   error
+		mayHaveDone bool
+	)
+	// Half of the client's connections stay free for other calls.
+	slots := make(chan struct{}, (c.client.config.MaxConnections+1)/2)
+	remove := func(name string) {
+		defer running.Done()
+		_, err := c.Remove(ctx, key, name, options)
+		mutex.Lock()
+		defer mutex.Unlock()
+		mayHaveDone = mayHaveDone || err == nil || errors.Is(err, ErrUnknownOutcome)
+		if removeErr == nil {
+			removeErr = err
+		}
+		<-slots
+	}
 	listing := RangeOptions{}
 	if options != nil {
 		listing.Strict = options.Strict
@@ -113,15 +131,21 @@ func (c collections) Delete(ctx context.Context, key string, options *WriteOptio
 		}
 	}
 	err := c.list(ctx, key, &listing, func(name string, _ []byte) bool {
-		_, removeErr = c.Remove(ctx, key, name, options)
-		hasRemoved = hasRemoved || removeErr == nil
+		slots <- struct{}{}
+		mutex.Lock()
+		defer mutex.Unlock()
+		if removeErr == nil {
+			running.Add(1)
+			go remove(name)
+		}
 		return removeErr == nil
 	})
+	running.Wait()
 	if err == nil {
 		err = removeErr
 	}
 	var failure *Error
-	if hasRemoved && errors.As(err, &failure) {
+	if mayHaveDone && errors.As(err, &failure) {
 		partial := *failure
 		partial.Unknown = true
 		return &partial
