@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Only a single read is redirected. A client would resend a write after its later ones, and many
-// clients cannot follow a redirect within a pipeline, MULTI or WATCH.
+// clients cannot follow a redirect within a pipeline, MULTI or WATCH. A write that follows an
+// unanswered read can therefore overtake it. Redirecting that write too would lose writes instead:
+// the first MOVED already sends the client's new writes to the target, ahead of the resent ones.
 //
 // Redirects form no circle, however the nodes' gossip differs. The target has at least this node's
 // epoch. Within one epoch, it precedes this node among the slot's owners, because the master is the
