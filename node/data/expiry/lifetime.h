@@ -62,8 +62,8 @@ static inline uint64_t lifetime_latest(const struct lifetime *lifetime)
 }
 
 // Whether a new member should take the deadline `ms` of one live member rather than `other_ms` of
-// another. The key's EXPIRE comes first, and then the later deadline. It takes a live member to show
-// that an EXPIRE is still running, because the register outlasts a DEL.
+// another. The key's EXPIRE comes first, and then the later deadline. It takes a live member to
+// show that an EXPIRE is still running, because the register outlasts a DEL.
 static inline bool lifetime_prefers(const struct lifetime *lifetime, uint64_t ms, uint64_t other_ms)
 {
     uint64_t key_ms = lifetime_latest(lifetime);
