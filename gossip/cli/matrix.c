@@ -13,7 +13,8 @@ static const char *cell_of(const struct diagnosis *diagnosis, uint32_t from, uin
         [REACH_BLOCKED] = "gossip", [REACH_LOST] = "no",    [REACH_STOPPED] = "no"};
     const struct diagnosed_member *a = &diagnosis->members[from], *b = &diagnosis->members[to];
     // A small side of a partition takes long to declare all the others dead.
-    bool is_parted = a->reach[to] != REACH_UNKNOWN && b->is_running && a->part != b->part;
+    bool is_parted = a->reach[to] == REACH_BLOCKED &&
+                     faults_include(a->faults & b->faults, FAULT_PARTITION) && a->part != b->part;
 
     return cells[is_parted ? REACH_LOST : a->reach[to]];
 }

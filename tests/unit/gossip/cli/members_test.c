@@ -521,6 +521,9 @@ static void test_partition_by_gossip(void **state)
     assert_string_equal(report.text.summary, "partitioned: n1 | n2, n3");
     assert_int_equal(report.short_shards, 1);
     assert_int_equal(report.counts[MEMBER_ALIVE], 3);
+    // Gossip on n1 has yet to notice that it has lost n2.
+    report.diagnosis.members[report.diagnosis.sorted[0]].reach[report.diagnosis.sorted[1]] =
+        REACH_BLOCKED;
     matrix_write(&report.diagnosis, &(struct grid_look){.width = 80}, &out);
     buffer_add_u8(&out, 0);
     assert_string_equal((const char *)out.data,
