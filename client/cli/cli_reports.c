@@ -45,7 +45,7 @@ int reports_complain(const struct survey *reports, const char *consequence)
         if (!result || !result->err)
             continue;
         complain("%s: %s (%s)", reports->report.topology->members[member].name, consequence,
-                 result->message[0] ? result->message : err_text(result->err));
+                 failure_text(result));
         code = err_exit(ERR_UNAVAILABLE);
     }
     return code;
