@@ -10,6 +10,7 @@ import ssl
 from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Coroutine, Iterable
 from typing import Any, TypeVar
 
+from quorate._batch import MANY, Batch
 from quorate._cluster import Cluster, Clusters, Settings
 from quorate._errors import Error
 from quorate._keys import look_up
@@ -26,7 +27,6 @@ from quorate._words import (Bytes, Change, Deletes, Duration, Entry, Expired, Fo
 
 T = TypeVar("T")
 
-MANY = 128  # requests at once for one call
 PAGE_MAX = 1024  # records
 PASSES_MAX = 3  # over the records of a key
 READ, WRITE = ("r", "pr", "strict"), ("w", "pw", "strict")
@@ -91,9 +91,9 @@ def addresses_of(endpoints: str | Iterable[str] | None) -> list[str]:
 class AsyncClient:
     """The client for asyncio. It has the same methods as `Client`, which documents them.
 
-    Up to 1024 requests are in flight. Further calls wait in a queue, and their timeout starts when
-    they leave it. Several event loops may share one client; each loop gets its own connections,
-    which `asyncio.run` closes when it returns.
+    Up to 1024 requests are in flight, and 256 more reads of `get_many`. Further calls wait in a
+    queue, and their timeout starts when they leave it. Several event loops may share one client;
+    each loop gets its own connections, which `asyncio.run` closes when it returns.
     """
 
     def __init__(self, endpoints: str | Iterable[str] | None = None, *, merge: Merge | None = None,
@@ -151,17 +151,24 @@ class AsyncClient:
         await self._clusters.close()
         await asyncio.sleep(0)  # the loop closes the sockets
 
+    def _record(self, key: Bytes) -> bytes:
+        return record_of(key) if self._is_typed else bytes_of("key", key, 2048, 1)
+
     def _params(self, key: Bytes, *others: Any) -> list[Any]:
-        if self._is_typed:
-            return [self._bucket, record_of(key), *others]
-        return [self._bucket, bytes_of("key", key, 2048, 1), *others]
+        return [self._bucket, self._record(key), *others]
+
+    def _leveled(self, method: str, options: dict[str, Any]) -> dict[str, Any]:
+        if not self._levels:
+            return options
+        return {name: level for name, level in self._levels.items()
+                if name in LEVELS_OF[method]} | options
 
     def _entry(self, reply: dict[str, Any]) -> Entry:
         return Entry(shown_reply(reply) if self._is_typed else reply, self._merge)
 
     async def _send(self, method: str, params: list[Any], timeout: Duration | None) -> Any:
-        levels = {name: level for name, level in self._levels.items() if name in LEVELS_OF[method]}
-        return await self._cluster.request(method, [*params[:-1], levels | params[-1]], timeout)
+        options = self._leveled(method, dict(params[-1]))
+        return await self._cluster.request(method, [*params[:-1], options], timeout)
 
     async def _write(self, method: str, params: list[Any], timeout: Duration | None) -> Any:
         try:
@@ -183,9 +190,11 @@ class AsyncClient:
     async def get_many(self, keys: Iterable[Bytes], *, r: Level | None = None,
                        pr: Level | None = None, strict: bool | None = None,
                        explain: bool | None = None, timeout: Duration | None = None) -> list[Entry]:
-        bucket = self._at(r=r, pr=pr, strict=strict)
-        return await map_many(lambda key: bucket.get(key, explain=explain, timeout=timeout),
-                              list_of("keys", keys))
+        options = self._leveled("get", options_of(r=r, pr=pr, strict=strict, explain=explain))
+        if not (names := list_of("keys", keys)):
+            return []
+        batch = Batch(self._cluster, self._bucket, options, self._cluster.seconds(timeout))
+        return await batch.read(map(self._record, names), self._entry)
 
     async def put(self, key: Bytes, value: Bytes, *, w: Level | None = None,
                   pw: Level | None = None, ttl: Duration | None = None,

@@ -9,6 +9,7 @@ import asyncio
 import contextlib
 import importlib
 import os
+import socket
 import sys
 import threading
 import weakref
@@ -43,6 +44,16 @@ def for_caller(callback: Callable[[], object]) -> Callable[..., object]:
     return lambda *_: callback()
 
 
+def _signal() -> tuple[Callable[..., bool], Callable[..., object]]:
+    """A function for the caller to wait in, and one with which the loop's thread wakes it once."""
+    if gevent := _gevent():
+        event = gevent.event.Event()
+        return event.wait, for_caller(event.set)
+    lock = threading.Lock()  # much cheaper than an Event
+    lock.acquire()
+    return lock.acquire, lambda _: lock.release()
+
+
 class Thread:
     """A loop in a thread of its own, from the first call until the client or the program ends. A
     forked process has none of its parent's threads, and starts its own."""
@@ -66,11 +77,10 @@ class Thread:
         if self._process != os.getpid():
             self._begin()
         tasks: list[asyncio.Task[T]] = []
-        done = gevent.event.Event() if (gevent := _gevent()) else threading.Event()
-        wake = for_caller(done.set)
+        wait, wake = _signal()
         self._loop.call_soon_threadsafe(start)
         try:
-            while not done.wait(1) and not self._loop.is_closed():
+            while not wait(timeout=1) and not self._loop.is_closed():
                 pass
         except BaseException:  # such as KeyboardInterrupt or gevent.Timeout
             with contextlib.suppress(RuntimeError):  # the loop has ended
@@ -79,6 +89,12 @@ class Thread:
         if not tasks or not tasks[0].done() or tasks[0].cancelled():
             raise Error("CLOSED", "the client was closed", unknown=bool(tasks))
         return tasks.pop().result()  # An exception must not refer to itself through this frame.
+
+    def loop_for_shortcut(self) -> asyncio.AbstractEventLoop | None:
+        """This process's loop, unless gevent or eventlet has replaced threads or sockets."""
+        is_native = socket.socket.__module__ == "socket" and not _gevent()
+        is_running = self._process == os.getpid() and not self._is_closed
+        return self._loop if is_native and is_running else None
 
     def close(self) -> None:
         self._is_closed = True

@@ -50,7 +50,7 @@ class Topology:
         self._seed = int(reply["seed"], 16)
         changes = reply.get("changes") or b"\0"
         table = current_owners(changes) if changes[0] in (2, 3) else reply["owners"]
-        self._owners = [[ids[index] for index in row]
+        self._owners = [tuple(map(ids.__getitem__, row))
                         for row in struct.iter_unpack(f"<{reply['replicas']}H", table)]
         views = [view for view in reply["members"] if view["owner"]]
         self.members = [Member(view["client_address"], view["id"], reply["cluster"])
@@ -63,6 +63,6 @@ class Topology:
     def shard(self, bucket: bytes, key: bytes) -> int:
         return key_hash(self._seed, bucket, key) % len(self._owners)
 
-    def owners(self, bucket: bytes, key: bytes) -> list[str]:
+    def owners(self, bucket: bytes, key: bytes) -> tuple[str, ...]:
         """The ids of the key's owners, in preference order."""
         return self._owners[self.shard(bucket, key)]

@@ -184,9 +184,10 @@ class Entry:
     def value(self) -> bytes | None:
         """The value, or None if the key has none. Siblings with equal bytes count as one value.
         Different siblings are passed to `merge`; without `merge` this raises CONFLICT."""
-        values = self.values
-        if len(values) > 1:
-            values = sorted(set(values))
+        if len(self.versions) == 1:
+            value: bytes = self.versions[0]["value"]
+            return value
+        values = sorted(set(self.values))
         if len(values) < 2:
             return values[0] if values else None
         if not self._merge:

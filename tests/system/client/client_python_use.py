@@ -6,6 +6,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import json
+import logging
 import os
 import pickle
 import unittest
@@ -199,6 +200,17 @@ class Use(unittest.TestCase):
                          (b"cart", "hash", b"tea", "2"))
         self.assertEqual([event.kind for event in events if put.hash in event.hashes],
                          ["reset", "sweep"])
+
+    def test_log_handler_with_the_documented_filter(self) -> None:
+        handler, root = logging.Handler(), logging.getLogger()
+        handler.emit = lambda record: self.client.bucket("log").put(record.name, record.msg)
+        handler.addFilter(lambda record: record.name not in ("quorate", "asyncio"))
+        self.addCleanup(root.setLevel, root.level)
+        self.addCleanup(root.removeHandler, handler)
+        root.setLevel(logging.DEBUG)
+        root.addHandler(handler)
+        logging.getLogger("app").info("the client's first call")
+        self.assertEqual(self.client.bucket("log").get("app").text, "the client's first call")
 
     def test_ids_are_texts(self) -> None:
         status = self.client.status(os.environ["QUORATE_ENDPOINTS"].split(",")[1])

@@ -1,8 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """adapter.py Client|AsyncClient: the Python adapter of clients.py."""
 import asyncio
+import contextlib
 import inspect
+import itertools
+import os
 import sys
+import threading
+import time
 
 import quorate
 
@@ -111,12 +116,36 @@ async def outcome_of(work):
         return "unknown TIMEOUT cancelled"
 
 
+def keep_reading(adapter, client):
+    """A blocking client uses its shortcut only while it is busy, so this reads other keys."""
+    for number in itertools.takewhile(lambda _: adapter.client is client, itertools.count()):
+        with contextlib.suppress(quorate.Error):
+            client.bucket("background").get(str(number % 64))
+        time.sleep(0.05)
+
+
+def trace_shortcut():
+    """Adds a letter to the file `shortcuts` for each plain read of a case: y if it was sent on an
+    extra connection, or else n."""
+    def get(*args):
+        reply = True  # An error also comes from such a read.
+        try:
+            return (reply := original(*args))
+        finally:
+            if threading.current_thread() is threading.main_thread():
+                trace.write(b"y" if reply else b"n")
+
+    trace = open(os.path.join(os.environ["TMPDIR"], "shortcuts"), "ab", buffering=0)
+    original, quorate._direct.get, quorate._pool.MISSES = quorate._direct.get, get, 1
+
+
 class Adapter:
     client = cancel = None
+    calls = 0
 
     async def open(self, endpoints, timeout, cancel, discover, secrets, password):
         await done(self.client and self.client.close())
-        self.cancel = int(cancel) / 1000 or None
+        self.cancel, self.calls = int(cancel) / 1000 or None, 0 if discover == "1" else None
         self.client = getattr(quorate, sys.argv[1])(
             endpoints, timeout=not IS_ASYNC and self.cancel or int(timeout) / 1000,
             discover=discover == "1", login=None if password == "-" else ("app", password),
@@ -126,6 +155,10 @@ class Adapter:
     async def obey(self, command, *words):
         if command == "open":
             return await self.open(*words)
+        if not IS_ASYNC and self.calls is not None:
+            self.calls += 1
+            if self.calls == 10:
+                threading.Thread(target=keep_reading, args=(self, self.client), daemon=True).start()
         async with asyncio.timeout(self.cancel):
             if len(words) == 3:
                 bucket = self.client.bucket(words[0], merge=union)
@@ -137,4 +170,6 @@ class Adapter:
             print(await outcome_of(self.obey(*line.split())), flush=True)
 
 
+if hasattr(quorate, "_direct") and not IS_ASYNC:  # since 1.0
+    trace_shortcut()
 asyncio.run(Adapter().serve())

@@ -1,0 +1,237 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""The Python client's shortcuts for plain reads, on fake nodes. The first one leads every key."""
+import asyncio
+import contextlib
+import os
+import time
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from unittest.mock import patch
+
+import quorate
+from client_python_trouble import DONE, FOUND, Fake, answer, hang_up, refuse, say_nothing
+from quorate import _cluster, _link, _pool
+from quorate._directory import Directory
+from quorate._msgpack import Short, pack, pack_request, unpack, unpack_reply
+
+READS = {"get": lambda db, key: db.get(key), "get_many": lambda db, key: db.get_many([key])[0]}
+
+
+def until(condition):
+    for _ in range(6000):
+        if condition():
+            return
+        time.sleep(0.01)
+    raise AssertionError("the condition never held")
+
+
+class Shortcuts(unittest.TestCase):
+    def start(self, count=2, patience=20, **options):
+        """`self.handlers` treats the key "k" at the first node. A long patience prevents hedges."""
+        def handle(fake, guest, number, method):
+            if method == "topology":
+                ids = [one.address for one in fakes]
+                return answer(guest, number, None, {
+                    "epoch": 1, "cluster": "c1", "seed": "1", "replicas": count, "ids": ids,
+                    "owners": b"".join(bytes([at, 0]) for at in range(count)),
+                    "members": [{"client_address": one, "id": one, "owner": True, "state": "alive"}
+                                for one in ids]})
+            if fake.params[1:2] == [b"k"]:
+                seen.append((fakes.index(fake), method, guest is not fake.guests[0]))
+                if fake is fakes[0] and method in self.handlers:
+                    return self.handlers[method](fake, guest, number, method)
+            answer(guest, number, None, FOUND if method == "get" else DONE)
+
+        for module, name, value in ((_cluster, "PATIENCE", patience), (_link, "PING_INTERVAL", 600),
+                                    (_link, "SILENCE", 600)):
+            self.enterContext(patch.object(module, name, value))
+        self.handlers = {}
+        self.seen = seen = []  # node, method, and whether on an extra connection
+        self.fakes = fakes = [Fake(handle) for _ in range(count)]
+        for fake in fakes:
+            fake.has_topology = True
+            self.addCleanup(fake.close)
+        self.db = self.enterContext(quorate.Client([one.address for one in fakes], timeout=60,
+                                                   **options))
+        until(lambda: self.db.get("other") and self.link() and self.link().pool.idle
+              and all(node.link for node in self.cluster().directory.nodes))
+        self.cluster().budget = 50
+
+    def cluster(self):
+        return self.db._calls._clusters.newest
+
+    def link(self):
+        return self.cluster().directory.endpoints[0].link
+
+    def each_read(self, **options):
+        for name, read in READS.items():
+            with self.subTest(name):
+                self.start(**options)
+                self.is_extra = name == "get"
+                yield lambda: read(self.db, "k")
+                self.doCleanups()
+
+    def test_healthy_read_makes_no_task(self):
+        for read in self.each_read():
+            with patch.object(_cluster.Cluster, "_run", side_effect=AssertionError):
+                self.assertEqual(read().value, b"1")
+            self.assertEqual(self.seen, [(0, "get", self.is_extra)])
+
+    def test_other_calls_keep_the_general_path(self):
+        self.start()
+        self.db.get("k", latest=True), self.db.get("k", explain=True), self.db.put("k", "1")
+        self.assertEqual([is_extra for _, _, is_extra in self.seen], [False] * 3)
+
+    def test_failed_node_counts_as_tried(self):
+        for failure in hang_up, refuse("DAMAGED"), lambda _, guest, *__: guest.sendall(b"\xc1"):
+            for read in self.each_read():
+                self.handlers["get"] = failure
+                self.assertEqual(read().value, b"1")
+                self.assertEqual(self.seen, [(0, "get", self.is_extra), (1, "get", False)])
+
+    def test_final_error_is_not_requested_again(self):
+        for read in self.each_read():
+            self.handlers["get"] = refuse("DENIED")
+            self.assertRaises(quorate.DeniedError, read)
+            self.assertEqual(self.seen, [(0, "get", self.is_extra)])
+
+    def test_silent_node_is_hedged_and_left(self):
+        for read in self.each_read(patience=0.5):
+            self.handlers["get"], link = say_nothing, self.link()
+            self.assertEqual(read().value, b"1")
+            self.assertEqual(self.seen, [(0, "get", self.is_extra), (1, "get", False)])
+            self.assertTrue(link.is_left)
+            until(lambda: not link.pool.all and not self.cluster().shortcuts)
+
+    def test_only_node_has_the_whole_timeout_once(self):
+        self.start(1, patience=0.05)
+        self.handlers["get"] = say_nothing
+        self.assertRaises(quorate.RequestTimeoutError, self.db.get, "k", timeout=0.5)
+        self.assertEqual(self.seen, [(0, "get", True)])
+
+    def test_arriving_value_is_fetched_once(self):
+        def trickle(fake, guest, number, method):
+            out = bytearray(b"\x94\x01\xce" + number.to_bytes(4) + b"\xc0")
+            pack(out, FOUND | {"values": [{"value": bytes(100000)}]})
+            for at in range(0, len(out), 10000):
+                guest.sendall(out[at:at + 10000])
+                time.sleep(0.1)
+
+        for read in self.each_read(patience=0.5):
+            self.handlers["get"] = trickle
+            self.assertEqual(read().value, bytes(100000))
+            self.assertEqual(self.seen, [(0, "get", self.is_extra)])
+
+    def test_read_follows_an_unanswered_write(self):
+        self.start()
+        self.handlers["put"] = say_nothing
+
+        async def cancel():
+            put = asyncio.create_task(self.db._calls.put("k", "1"))
+            await asyncio.to_thread(until, lambda: self.seen)
+            await asyncio.to_thread(self.db.get, "k")
+            put.cancel()
+            await asyncio.wait([put])
+
+        self.db._wait(cancel())
+        self.db.get("k")
+        self.assertEqual(self.seen, [(0, "put", False), (0, "get", False), (0, "get", False)])
+
+    def test_batch_follows_earlier_writes(self):
+        async def calls(db):
+            await asyncio.gather(db.put("k", "1"), db.get_many(["k"]))
+            await asyncio.gather(db.put_many({"k": "1"}), db.get_many(["k"]))
+
+        self.start()
+        self.db._wait(calls(self.db._calls))
+        self.assertEqual([method for _, method, _ in self.seen], ["put", "get"] * 2)
+
+    def test_batch_that_ends_early_leaves_nothing(self):
+        self.start()
+        self.handlers["get"] = say_nothing
+        self.assertRaises(quorate.InvalidError, self.db.get_many, ["k", *["a"] * 500, 5])
+        self.assertRaises(TimeoutError, self.db._wait,
+                          asyncio.wait_for(self.db._calls.get_many(["k"] * 300), 0.1))
+        self.assertEqual(len(self.db.get_many(["a"] * 512)), 512)
+        self.assertEqual(self.cluster().shortcuts, 0)
+
+    def test_close_ends_a_waiting_read(self):
+        for read in self.each_read():
+            self.handlers["get"], pool = say_nothing, self.link().pool
+            with ThreadPoolExecutor() as threads:
+                waiting = threads.submit(read)
+                until(lambda: self.seen)
+                self.db.close()
+                self.assertEqual(waiting.exception(15).code, "CLOSED")
+            until(lambda: not pool.all)
+
+    def test_extra_connections_are_bounded_and_expire(self):
+        self.start()
+        self.handlers["get"] = lambda *args: time.sleep(0.01) or answer(*args[1:3], None, FOUND)
+        with ThreadPoolExecutor(16) as threads, patch.object(_pool, "MISSES", 1):
+            list(threads.map(self.db.get, ["k"] * 200))
+        self.assertIn(len(self.fakes[0].guests), range(3, 2 + _pool.SOCKETS_MAX))
+        with patch.object(_pool, "IDLE_MAX", 0):
+            until(lambda: not self.link().pool.all)
+
+    def test_refused_connection_is_optional(self):
+        for greeting in ("OVERLOADED no room", {}), (None, {"cluster": "c1", "id": "another"}):
+            self.start(login=("u", "p"))
+            fake, pool = self.fakes[0], self.link().pool
+            fake.greet = lambda guest, number: answer(guest, number, *greeting)
+            pool.drop(pool.idle.pop()[1])
+            before = len(fake.guests), fake.asked.count("login")
+            until(lambda: self.db.get("k") and len(fake.guests) > before[0])
+            for _ in range(100):
+                self.db.get("k")
+            self.assertEqual((len(fake.guests) - 1, fake.asked.count("login")), before)
+
+    def test_forked_process_leaves_the_extra_connection_alone(self):
+        self.start()
+        if not (child := os.fork()):
+            with contextlib.suppress(quorate.Error):
+                self.db.get("k")
+                self.db.close()
+            os._exit(0)
+        os.waitpid(child, 0)
+        self.assertEqual(len(self.seen), 1)
+        self.assertEqual(self.link().pool.idle[0][0], heard := self.link().pool.heard)
+        self.db.get("k")
+        self.assertGreater(self.link().pool.heard, heard)
+        self.assertGreater(sum(len(fake.guests) for fake in self.fakes), 3)
+
+
+class Codec(unittest.TestCase):
+    def test_usual_replies_decode_as_any_other(self):
+        def binary(size):
+            head = b"\xc4%c" % size if size < 256 else b"\xc5" + size.to_bytes(2)
+            return head + (b"\xa3dot\n" * size)[:size]
+
+        dot, stamp = b"\xa3dot\xb200000000000000ab:7", b"\xcf" + bytes(range(3, 11))
+        for number, size, expiry in (b"\n", 0, b"\xc0"), (b"\xcd\n\1", 300, stamp):
+            context = b"\xa7context" + binary(size + 10)
+            got = (b"\x86\xa5found\xc3\xa6values\x91\x85\xa5value" + binary(size) + dot
+                   + b"\xa5stamp\xb00123456789abcdef\xa8stamp_ms" + stamp + b"\xaaexpires_ms"
+                   + expiry + context + b"\xa7replies\3\xa1r\2\xa9unanimous\xc2")
+            for result in got, b"\x84" + dot + context + b"\xa4acks\3\xa1w\2":
+                data = b"x\x94\x01" + number + b"\xc0" + result
+                wanted = unpack(data, 1)
+                with patch("quorate._msgpack.unpack", side_effect=AssertionError):
+                    self.assertEqual(unpack_reply(data + b"\x94", 1), wanted)
+                for end in range(1, len(data)):
+                    self.assertRaises((IndexError, Short), unpack_reply, data[:end], 1)
+
+    def test_options_have_the_order_of_the_fast_decoder(self):
+        options = {"ttl_ms": 1, "if": "present", "blind": "siblings", "context": b"c", "w": 2}
+        request = bytes(pack_request("put", [b"b", b"k", b"v", options], 2, "next"))
+        self.assertEqual(list(unpack(request, 4)[0][3].items()),
+                         [*reversed(options.items()), ("timeout_ms", 2000), ("owners", "next")])
+
+    def test_endpoint_without_a_port_is_the_members_node(self):
+        directory = Directory(["127.0.0.1"], _link.Way(), "")
+        self.assertIs(directory.node("127.0.0.1:7400"), directory.endpoints[0])
+
+
+if __name__ == "__main__":
+    unittest.main(warnings="ignore")
