@@ -19,6 +19,7 @@ enum { SECTOR_SIZE = 512, SPARE_SEGMENTS = 2 };
 struct memory_segment {
     uint64_t id; // 0: a spare one
     uint64_t size;
+    uint64_t stored; // bytes in each image; the rest of the segment is zeros and takes no memory
     uint8_t *stable;
     uint8_t *seen;
 };
@@ -69,6 +70,19 @@ static struct memory_segment *segment_find(const struct disk_memory *memory, uin
     return NULL;
 }
 
+// Extends both images to this offset at least.
+static void segment_store(struct memory_segment *segment, uint64_t end)
+{
+    if (end <= segment->stored)
+        return;
+    end = end + end / 4 < segment->size ? end + end / 4 : segment->size;
+    segment->stable = memory_grow(segment->stable, end);
+    segment->seen = memory_grow(segment->seen, end);
+    memset(segment->stable + segment->stored, 0, end - segment->stored);
+    memset(segment->seen + segment->stored, 0, end - segment->stored);
+    segment->stored = end;
+}
+
 static int memory_list(struct disk *disk, struct buffer *out)
 {
     struct disk_memory *memory = memory_of(disk);
@@ -98,7 +112,10 @@ static int memory_read(struct disk *disk, uint64_t id, struct buffer *out)
         err = ERR_NOT_FOUND;
     if (err)
         return err;
-    buffer_add(out, segment->seen, segment->size);
+    buffer_add(out, segment->seen, segment->stored);
+    memset(buffer_reserve(out, segment->size - segment->stored), 0,
+           segment->size - segment->stored);
+    out->size += segment->size - segment->stored;
     return 0;
 }
 
@@ -151,6 +168,7 @@ static void write_see(struct disk_memory *memory, const struct disk_job *job, si
     check(segment && job->offset + size <= segment->size);
     if (size == 0)
         return;
+    segment_store(segment, job->offset + size);
     memcpy(segment->seen + job->offset, job->bytes.data, size);
     buffer_add(&memory->writes, &write, sizeof write);
 }
@@ -204,10 +222,8 @@ static int prepare_do(struct disk_memory *memory, uint64_t id)
     memory->segments =
         memory_grow(memory->segments, (memory->segment_count + 1) * sizeof *memory->segments);
     segment = &memory->segments[memory->segment_count++];
-    segment->id = id;
-    segment->size = memory->disk.segment_size;
-    segment->stable = memory_new(memory->disk.segment_size);
-    segment->seen = memory_new(memory->disk.segment_size);
+    *segment = (struct memory_segment){.id = id, .size = memory->disk.segment_size};
+    segment_store(segment, SECTOR_SIZE);
     return 0;
 }
 
@@ -221,10 +237,6 @@ static int memory_grow_segment(struct disk *disk, uint64_t id, uint64_t size)
     if (*memory->room < more)
         return ERR_DISK_FULL;
     *memory->room -= more;
-    segment->stable = memory_grow(segment->stable, size);
-    segment->seen = memory_grow(segment->seen, size);
-    memset(segment->stable + segment->size, 0, more);
-    memset(segment->seen + segment->size, 0, more);
     segment->size = size;
     return 0;
 }
@@ -262,6 +274,7 @@ static int drop_do(struct disk_memory *memory, uint64_t id)
     segment->id = 0;
     *memory->room += segment->size - memory->disk.segment_size;
     segment->size = memory->disk.segment_size;
+    segment->stored = segment->stored < segment->size ? segment->stored : segment->size;
     spares_free(memory, SPARE_SEGMENTS);
     return 0;
 }
@@ -536,6 +549,7 @@ void disk_memory_flip(struct disk *disk, uint64_t segment, uint64_t offset, uint
     struct memory_segment *found = segment_find(memory_of(disk), segment);
 
     check(found && offset < disk->segment_size);
+    segment_store(found, offset + 1);
     found->seen[offset] ^= mask;
     found->stable[offset] ^= mask;
 }
@@ -557,8 +571,8 @@ struct disk *disk_memory_clone(const struct disk *disk, uint64_t seed)
     to->segments = memory_new((from->segment_count + 1) * sizeof *to->segments);
     for (size_t i = 0; i < from->segment_count; i++) {
         to->segments[i] = from->segments[i];
-        to->segments[i].stable = image_copy(from->segments[i].stable, from->segments[i].size);
-        to->segments[i].seen = image_copy(from->segments[i].stable, from->segments[i].size);
+        to->segments[i].stable = image_copy(from->segments[i].stable, from->segments[i].stored);
+        to->segments[i].seen = image_copy(from->segments[i].stable, from->segments[i].stored);
     }
     return copy;
 }
