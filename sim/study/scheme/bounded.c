@@ -82,7 +82,9 @@ static void bounded_build(struct scheme *scheme)
 
 static bool node_is_full(const struct bounded *bounded, uint16_t node)
 {
-    return bounded->held[node] >= bounded->room[node];
+    const double rounding = 1e-10; // of both sums; it must not admit a key beyond the bound
+
+    return bounded->held[node] >= bounded->room[node] * (1 - rounding);
 }
 
 // Offers nodes with room clockwise, until the list is full or all of them were met.
