@@ -33,12 +33,13 @@ enum {
 
 // The signal handler can only write bytes that are ready.
 static int client = -1;
-static struct buffer too_slow;
+static struct buffer too_slow, too_late;
 
 static void give_up(int signal_number)
 {
-    (void)signal_number;
-    _exit(write(client, too_slow.data, too_slow.size) < 0);
+    const struct buffer *refusal = signal_number == SIGALRM ? &too_late : &too_slow;
+
+    _exit(write(client, refusal->data, refusal->size) < 0);
 }
 
 static void limits_set(void)
@@ -47,6 +48,10 @@ static void limits_set(void)
         HTTP_STATUS_PAYLOAD_TOO_LARGE,
         "the run needs more than 10 seconds of CPU time; make it smaller, or use a terminal",
         &too_slow);
+    routes_refuse(HTTP_STATUS_SERVICE_UNAVAILABLE,
+                  "the run took more than 30 seconds on this busy machine; try again, or use a "
+                  "terminal",
+                  &too_late);
     (void)signal(SIGXCPU, give_up);
     (void)setrlimit(RLIMIT_CPU, &(struct rlimit){CPU_SECONDS, CPU_SECONDS + 1});
     (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -73,12 +78,14 @@ static _Noreturn void work(void)
     http_scan_init(&scan, BODY_MAX);
     while (err == ERR_AGAIN && read_more(&in))
         err = http_scan_more(&scan, buffer_slice(&in), &request, &size);
+    (void)signal(SIGALRM, give_up); // only between the request and its response
     if (!err)
         routes_answer(&request, &out);
     else if (scan.status == HTTP_STATUS_PAYLOAD_TOO_LARGE)
         routes_refuse(scan.status, "the explorer runs scenarios of at most 64 KiB", &out);
     else if (err != ERR_AGAIN)
         routes_refuse(scan.status, scan.why, &out);
+    (void)signal(SIGALRM, SIG_DFL);
     (void)file_write_all(client, buffer_slice(&out));
     // Closing a socket with unread input resets it, and the client could lose the refusal.
     (void)shutdown(client, SHUT_WR);
