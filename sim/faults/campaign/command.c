@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sim/faults/campaign/command.h"
+#include "base/check.h"
 #include "base/err.h"
 #include "base/option.h"
 #include "base/text.h"
@@ -71,10 +72,40 @@ static int read_hours(const struct option_row *row, void *at, const char *text, 
 {
     char *end;
     double hours = strtod(text, &end);
+    uint64_t ms;
 
-    if (*end || !(hours > 0 && hours < 1e9))
-        return option_refuse(why, "give a number above 0");
+    if (*end && !text_read_ms(text, &ms))
+        hours = (double)ms / 3600e3;
+    else if (*end)
+        hours = 0;
+    if (!(hours > 0 && hours < 1e9))
+        return option_refuse(why, "give a number above 0, or a duration such as 30m");
     return option_put(row, at, (uint64_t)(hours * 3600e6));
+}
+
+// Also accepts whole seconds with a unit.
+static int read_limit(const struct option_row *row, void *at, const char *text, struct buffer *why)
+{
+    uint64_t ms;
+
+    if (text[strspn(text, "0123456789")] && !text_read_ms(text, &ms) && ms % 1000 == 0 &&
+        (double)ms >= 1000 * row->min && (double)ms <= 1000 * row->max)
+        return option_put(row, at, ms / 1000);
+    return option_number(row, at, text, why);
+}
+
+// Also accepts a percent sign.
+static int read_percent(const struct option_row *row, void *at, const char *text,
+                        struct buffer *why)
+{
+    char *number = memory_text(text), *sign = strchr(number, '%');
+    int err;
+
+    if (sign && !sign[1])
+        *sign = 0;
+    err = option_number(row, at, number, why);
+    free(number);
+    return err;
 }
 
 static int read_faults(const struct option_row *row, void *at, const char *text, struct buffer *why)
@@ -147,11 +178,11 @@ static const struct option_row rows[] = {
     {"no-exempt", "NAME", "Disable the exemptions of this name or kind; repeatable", read_disabled,
      AT(setup.trial.disabled), .repeat = OPTION_EACH},
     {"min-sensitivity", "PERCENT",
-     "Fail unless each of the five checkers notices this share of its planted errors",
-     option_number, AT(sensitivity_min), NULL, 1, 100, .repeat = OPTION_LAST},
+     "Fail unless each of the five checkers notices this share of its planted errors", read_percent,
+     AT(sensitivity_min), NULL, 1, 100, .repeat = OPTION_LAST},
     {"jobs", "COUNT", "Number of processes (all cores)", option_number, AT(setup.jobs), NULL, 1,
      JOBS_MAX, .letter = 'j', .repeat = OPTION_LAST},
-    {"limit", "SECONDS", "Fail a run that takes more CPU time than this", option_number,
+    {"limit", "SECONDS", "Fail a run that takes more CPU time than this", read_limit,
      AT(setup.seconds_max), "120", 1, 1e6, .repeat = OPTION_LAST},
     {"shrink", "COUNT", "Maximum number of runs spent shrinking a failure", option_number,
      AT(shrink_tries), "400", 1, 1e6, .repeat = OPTION_LAST},
