@@ -3,6 +3,7 @@
 #include "base/err.h"
 #include "base/signals.h"
 #include "base/version.h"
+#include "node/io/config/machine_memory.h"
 #include "sim/cluster/conflicts/command.h"
 #include "sim/cluster/experiment/cluster.h"
 #include "sim/cluster/experiment/detection.h"
@@ -11,6 +12,7 @@
 #include "sim/scenario/story/command.h"
 #include "sim/study/forecast/command.h"
 #include "sim/study/placement/placement.h"
+#include "sim/study/placement/run.h"
 #include "sim/study/reproduce/reproduce.h"
 
 #include <stdio.h>
@@ -37,6 +39,7 @@ static const char help[] =
 int main(int argc, char **argv)
 {
     signals_init();
+    run_memory_set(machine_memory());
     if (argc > 1 && strcmp(argv[1], "placement") == 0)
         return placement_main(argc - 1, argv + 1);
     if (argc > 1 && strcmp(argv[1], "cluster") == 0)

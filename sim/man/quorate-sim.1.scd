@@ -44,6 +44,10 @@ errors, and a sentence. A ~ marks a percentile with fewer than ten samples above
 *--details* adds the other metrics, with the 5th and 95th percentiles over the
 repetitions. *--format* csv or json gives all results.
 
+In every command, a duration may have a unit (us, ms, s, m, h or d), and a share may be a
+percentage, as in *--timeout 2s* or *--loss 5%*. A bare number has the unit that its option
+names. Tables are 100 columns wide, or fit a narrower terminal.
+
 *quorate-sim cluster* runs the code of *quorate-node*(1) as a cluster in virtual
 time, with a given workload, placement, latency model and faults. It reports
 latency, throughput, staleness, load per node and traffic. See *CLUSTER* below.
@@ -459,7 +463,8 @@ same labels, followed by unit, repetition, value, options.
 Labels that do not apply are omitted, and missing values are null.
 
 The same seed gives identical output with any number of threads and any compiler,
-except for the times measured by *cost*.
+except for the times measured by *cost*. A run uses fewer threads than *--threads* if their
+repetitions could take more than half of the machine's or container's memory.
 
 # CLUSTER
 
@@ -611,7 +616,8 @@ rate 20k                    changes the request rate
 ```
 
 After *replace*, the table says when the node has all its shards again, and what clients
-saw until then. JSON lists these times as recoveries. The transfer obeys the node's repair
+saw until then, or that data is lost because no replica of a shard remains. JSON lists these
+times and lost_shards as recoveries. The transfer obeys the node's repair
 limits, but disks and links have unlimited bandwidth.
 
 With *loss*, each message is one TCP packet, and later messages wait behind a lost one. It
@@ -629,7 +635,8 @@ for each variant, interval and node, and one for all nodes. Later releases may a
 columns.
 
 variant, at, node, zone
-	Identify the row. at is the start of the interval, in seconds.
+	Identify the row. at is the start of the interval, in seconds. Without *compare*, the
+	variant is "default".
 
 up, reads, writes, failed
 	The nodes that run at the end of the interval, and the finished requests. A request
@@ -665,7 +672,8 @@ use the clients of *--route* client. The other options mean the same as in *CLUS
 
 *--partition* _LIST_
 	For so many seconds in the middle of the run, the largest minority of the nodes and
-	their clients are cut off from the others.
+	their clients are cut off from the others. The shares cover the whole run. Without
+	*--seconds*, each row runs for 30 seconds, or for 10 more than its own partition.
 
 *--clock-skew* _LIST_
 	The wall clocks of that minority are so many ms ahead, from the warm-up on.
@@ -691,23 +699,49 @@ reads: one-version, two-versions, more-versions, siblings, context
 
 # GOSSIP
 
-For each pool size in *--nodes* and each fraction in *--loss*, a pool forms on a perfect
-network with delays of 1 to 5 ms. The network then starts to lose datagrams. After
-*--seconds* (60), one member crashes. *--profile* selects the timings.
+For each combination of the given values, a pool forms on a perfect network with delays of
+1 to 5 ms. The network then starts to lose datagrams (*--loss*), and members start to pause.
+After *--seconds* (60), one member crashes.
 
-The rows are those of *OUTPUT*, where _at_ is the loss. With the subject udp+tcp, streams
-lose nothing, which is the best case. With udp, they are blocked, which is the worst.
+*--profile* _NAME_, *--gossip-timing* _NAME=LIST_
+	The timings, as in *quorate-node*(1). Repeat *--gossip-timing* for several timings. A list
+	of values sweeps a timing, and *--report* then draws detection time, traffic and false
+	deaths over it.
 
-detection
-	Seconds until no member sees the crashed one as alive or suspect. Empty if, in any
-	repetition, that was so before the crash or took over 20 minutes.
+*--pause* _LIST_, *--paused* _LIST_, *--pause-gap* _SECONDS_
+	So many members (1) pause together for so many seconds, run for the gap (10), and pause
+	again. As in the Lifeguard paper, their messages wait in both directions while their
+	timers run. *--seconds* is rounded up to whole cycles. Only the other members crash,
+	and only their detections count.
 
-false-suspicions, false-deaths
+*--loss-checks*
+	Send the extra pings with which real nodes measure loss after a failed probe. They
+	change only the traffic, but under loss they are most of it.
+
+The rows are those of *OUTPUT*, where _at_ is the loss, rounded to 0.001. Pauses and given timings
+have columns at the end, such as pause_s and probe_interval_ms. With the subject udp+tcp,
+streams lose nothing, which is the best case. With udp, they are blocked, which is the worst.
+
+first-detection, detection
+	Seconds until one member declares the crashed one dead, and until none sees it as alive or
+	suspect. Empty if, in any repetition, that was so before the crash or took over 20 minutes.
+
+false-suspicions, false-deaths, healthy-deaths
 	Accusations of running members, per node and hour. Each counts once, however many
-	members hear it.
+	members hear it. With *--pause*, healthy-deaths counts only the deaths of members that
+	never pause.
 
 datagrams
 	Sent per node and second.
+
+node-hours
+	The time that one repetition observes. If none saw a death, the table shows a bound with 95%
+	confidence, which is 3 divided by the node-hours of all repetitions.
+
+fell-apart
+	The share of the repetitions in which the pool did not form, or a member had forgotten
+	another at the end. A forgotten member cannot be accused, so the rates would depend on
+	*--seconds*. They are then empty.
 
 # EXAMPLES
 

@@ -182,7 +182,7 @@ static void fine_shards_hold_what_the_ring_does(void **state)
     stage.trial.kind = scheme_find("ring");
     owners_init(&owners, &stage.trial, 5);
     scheme = trial_scheme(&stage.trial, 5);
-    assert_int_equal(owners.shards, 32768);
+    assert_int_equal(owners.shards, 8192);
     for (uint32_t i = 0; i < scheme->ranges->count; i++) {
         for (unsigned rank = 0; rank < 3; rank++)
             exact[scheme->ranges->owners[i * 3 + rank]] += ranges_length(scheme->ranges, i);
@@ -190,7 +190,7 @@ static void fine_shards_hold_what_the_ring_does(void **state)
     for (uint32_t i = 0; i < owners.shards * 3; i++)
         fine[owners.rows[i]] += 1.0 / owners.shards;
     for (unsigned i = 0; i < 10; i++) {
-        assert_true(fabs(fine[i] / exact[i] - 1) < 0.004);
+        assert_true(fabs(fine[i] / exact[i] - 1) < 0.01);
         assert_true(fabs(fine[i] - 0.3) < 0.1);
     }
     scheme_free(scheme);

@@ -59,37 +59,38 @@ static const struct option_row rows[] = {
      "compare-and-set",
      strategies_read, AT(strategies), "lww,union,set,cas", .repeat = OPTION_WARN},
     {"think", "LIST", "Milliseconds from a shopper's read to the write", take_decimals,
-     AT(think_ms), "100", 0, 600000, .repeat = OPTION_LAST},
+     AT(think_ms), "100", 0, 600000, .words = in_ms, .repeat = OPTION_LAST},
     {"partition", "LIST", "Seconds for which a minority of the nodes and shoppers is cut off",
-     take_decimals, AT(partition_s), "0,20", 0, 86400, .repeat = OPTION_LAST},
+     take_decimals, AT(partition_s), "0,20", 0, 86400, .words = in_seconds, .repeat = OPTION_LAST},
     {"clock-skew", "LIST", "Milliseconds by which the minority's clocks are ahead; may be negative",
-     take_decimals, AT(skew_ms), "0", -864e5, 864e5, .repeat = OPTION_LAST},
+     take_decimals, AT(skew_ms), "0", -864e5, 864e5, .words = in_ms, .repeat = OPTION_LAST},
     {"remove-share", "SHARE", "Fraction of the shoppers who want to remove an item", take_decimal,
-     AT(remove_share), "0.5", 0, 1, .repeat = OPTION_LAST},
+     AT(remove_share), "0.5", 0, 1, .words = in_shares, .repeat = OPTION_LAST},
     {0},
 };
 
 // The options of `cluster` that apply here. NULL keeps its default or its help.
 static const struct {
     const char *name, *fallback, *text;
-} shared[] = {{"rate", "50", "Updates per second, over all carts"},
-              {"keys", "50", "Number of carts; fewer carts mean more contention"},
-              {"seconds", "30", "Measured duration; the default grows to cover --partition"},
-              {"theta", "0", NULL},
-              {"nodes", "5", NULL},
-              {"replicas", NULL, NULL},
-              {"shards", "64", "Number of shards, a power of two"},
-              {"r", NULL, NULL},
-              {"w", NULL, NULL},
-              {"strict", NULL, NULL},
-              {"timeout", NULL, NULL},
-              {"warm-up", "2", NULL},
-              {"latency", "0.1+exp:20", NULL},
-              {"leg", NULL, NULL},
-              {"client-leg", "0.1ms", NULL},
-              {"disk-us", "200", NULL},
-              {"service-us", NULL, NULL},
-              {"repetitions", "3", NULL}};
+} shared[] = {
+    {"rate", "50", "Updates per second, over all carts"},
+    {"keys", "50", "Number of carts; fewer carts mean more contention"},
+    {"seconds", "30", "Measured duration; the default is at least 10 more than the partition"},
+    {"theta", "0", NULL},
+    {"nodes", "5", NULL},
+    {"replicas", NULL, NULL},
+    {"shards", "64", "Number of shards, a power of two"},
+    {"r", NULL, NULL},
+    {"w", NULL, NULL},
+    {"strict", NULL, NULL},
+    {"timeout", NULL, NULL},
+    {"warm-up", "2", NULL},
+    {"latency", "0.1+exp:20", NULL},
+    {"leg", NULL, NULL},
+    {"client-leg", "0.1ms", NULL},
+    {"disk-us", "200", NULL},
+    {"service-us", NULL, NULL},
+    {"repetitions", "3", NULL}};
 
 enum { SHARED = sizeof shared / sizeof *shared };
 
@@ -126,10 +127,6 @@ static void options_read(struct conflicts_options *options, int argc, char **arg
     setup->route = ROUTE_CLIENT;
     setup->ordered = setup->steps_aside = true;
     (void)option_read_line(&line, argc, argv);
-    for (size_t i = 0; i < options->partition_s.count && !options_given(common, "seconds"); i++) {
-        if (setup->seconds < options->partition_s.values[i] + HEALTHY_S)
-            setup->seconds = options->partition_s.values[i] + HEALTHY_S;
-    }
     if (cluster_options_end(&options->cluster, &why))
         option_fail(PROGRAM, &why);
 }
@@ -180,6 +177,9 @@ static int experiment_make(struct grid *grid, const struct conflicts_options *op
     setup->remove_share = options->remove_share;
     *out = grid->list[number];
     setup->cluster = *out->trial.cluster;
+    if (!options_given(&options->cluster.shared, "seconds") &&
+        setup->cluster.seconds < setup->partition_s + HEALTHY_S)
+        setup->cluster.seconds = setup->partition_s + HEALTHY_S;
     out->trial.cluster = &setup->cluster;
     out->labels[LABEL_SCHEME] = strategies[setup->strategy];
     out->labels[LABEL_READ_SHARE] = "";
@@ -187,11 +187,25 @@ static int experiment_make(struct grid *grid, const struct conflicts_options *op
     out->labels[LABEL_CUT] = number_text(&grid->texts, setup->partition_s, LABEL_DIGITS);
     out->labels[LABEL_SKEW] = number_text(&grid->texts, setup->skew_ms, LABEL_DIGITS);
     if (setup->partition_s > 0)
-        out->caveat = arena_text(&grid->texts,
-                                 "%s\nThe shares cover all %g s. Shoppers use the C library, and "
-                                 "each reaches one side of the partition.",
-                                 out->caveat, setup->cluster.seconds);
+        out->caveat =
+            arena_text(&grid->texts,
+                       "%s\nShoppers use the C library, and each reaches one side of the "
+                       "partition.\nWith a partition of %g s, the shares cover a run of %g s.",
+                       out->caveat, setup->partition_s, setup->cluster.seconds);
     return setup_check(&out->trial, setup, why);
+}
+
+static void idle_options_warn(const struct conflicts_options *options, struct buffer *notes)
+{
+    static const char *const quorums[] = {"r", "w"};
+
+    for (size_t i = 0; i < 2 * options->strategies.count; i++) {
+        if (options->strategies.values[i / 2] == STRATEGY_CAS &&
+            options_given(&options->cluster.shared, quorums[i % 2]))
+            buffer_add_format(notes,
+                              "--%s has no effect on compare-and-set: it always uses a majority\n",
+                              quorums[i % 2]);
+    }
 }
 
 static int conflicts_grid_make(struct grid *grid, const struct options *common, struct buffer *why)
@@ -206,6 +220,7 @@ static int conflicts_grid_make(struct grid *grid, const struct options *common, 
         return err;
     if (count > EXPERIMENTS_MAX)
         return option_refuse(why, "more than %d experiments: give fewer values", EXPERIMENTS_MAX);
+    idle_options_warn(options, &grid->notes);
     list = memory_new(count * sizeof *list);
     for (size_t i = 0; i < count && !err; i++)
         err = experiment_make(grid, options, i, &list[i], why);

@@ -103,14 +103,35 @@ const char *cluster_caveats(const struct cluster_setup *setup, struct arena *are
     for (unsigned i = 0; i < setup->event_count; i++)
         is_cut |= setup->events[i].kind == CLUSTER_PARTITION;
     return arena_text(
-        arena, "%s\n%s\n%s\n%s", omissions_of(setup, arena), is_cut ? models[setup->route] : "",
+        arena, "%s\n%s\n%s\n%s\n%s", omissions_of(setup, arena), is_cut ? models[setup->route] : "",
         is_cut && setup->route != ROUTE_CLIENT
             ? "Real clients prefer the side with most owners; --route client simulates them."
             : "",
         script_has(setup->script, ACT_LOSS)
             ? "A lost packet delays its connection, as in TCP. False suspicions are not modelled; "
               "quorate-sim gossip measures those."
+            : "",
+        script_has(setup->script, ACT_REPLACE) || script_has(setup->script, ACT_PLAN)
+            ? "Transfers obey the node's default repair limits, but disks and links have "
+              "unlimited bandwidth."
             : "");
+}
+
+// The costs are peak resident memory, rounded up. A value is in a node's data file, its memtable
+// and both images of its log. The service time bounds the rate of a closed loop.
+static uint64_t cluster_bytes(const struct trial *trial)
+{
+    enum { NODE = 4 << 20, SHARD = 1500, RECORD = 600, COPIES = 4, OPERATION = 100 };
+    const struct cluster_setup *setup = trial->cluster;
+    const struct workload_setup *workload = workload_setup(trial->workload);
+    double rate = setup->clients ? 1e6 * trial->nodes / (1 + 4 * setup->service_us) : setup->rate;
+    double operations = rate * (setup->seconds + setup->warm);
+    double records = (double)workload->keys + operations * (1 - workload->read_share);
+
+    return (uint64_t)(trial->nodes * (NODE + (double)owners_shards(trial) * SHARD) +
+                      records * trial->setup.replicas *
+                          (RECORD + 1.0 * COPIES * workload->bytes_max) +
+                      operations * OPERATION);
 }
 
 // The experiment of one load and service time.
@@ -168,6 +189,8 @@ static int experiments_multiply(struct grid *grid, const struct cluster_options 
                         cluster_regions_check(&options->setup, like->trial.nodes, why)))))
             err = ERR_INVALID;
     }
+    for (uint32_t i = 0; i < count && !err; i++)
+        list[i].bytes = cluster_bytes(&list[i].trial);
     free(grid->list);
     grid->list = list;
     grid->count = count;

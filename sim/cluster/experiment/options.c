@@ -27,9 +27,10 @@ static bool times_read(const char *text, struct cluster_event *out)
     const char *dots = strstr(text, "..");
 
     out->to = NUMBER_INFINITY;
-    return number_read(slice_of(text, dots ? (size_t)(dots - text) : strlen(text)), &out->from) &&
-           (!dots || number_read(slice_of_text(dots + 2), &out->to)) && out->from >= 0 &&
-           out->to > out->from;
+    return quantity_read(slice_of(text, dots ? (size_t)(dots - text) : strlen(text)), in_seconds,
+                         &out->from) &&
+           (!dots || quantity_read(slice_of_text(dots + 2), in_seconds, &out->to)) &&
+           out->from >= 0 && out->to > out->from;
 }
 
 static bool nodes_read(struct slice text, struct cluster_event *out)
@@ -54,7 +55,7 @@ int cluster_event_read(const char *text, struct cluster_event *out, struct buffe
         return 0;
     return option_refuse(why, "expected NODES@FROM or NODES@FROM..TO, such as 1,2@0.5..2: NODES is "
                               "a comma-separated list "
-                              "of node numbers from 1, and the times are in seconds");
+                              "of node numbers from 1, and times without a unit are in seconds");
 }
 
 static int add_event(const struct option_row *row, void *at, const char *text, struct buffer *why)
@@ -112,15 +113,16 @@ static const struct option_row rows[] = {
     {"keys", "LIST", "Number of keys", take_wholes, AT(shared.keys), "10k", 1, CLUSTER_KEYS_MAX,
      .repeat = OPTION_LAST},
     {"read-share", "LIST", "Fraction of operations that are reads", take_decimals,
-     AT(shared.read_share), "0.95", 0, 1, .repeat = OPTION_LAST},
+     AT(shared.read_share), "0.95", 0, 1, .words = in_shares, .repeat = OPTION_LAST},
     {"value-bytes", "SIZE", "Value size in bytes: a number or MIN-MAX", .read = choose_bytes,
      .fallback = "100", .alias = "value-size", .repeat = OPTION_LAST},
     {"hot-operations", "SHARE", "hotspot: fraction of operations that go to hot keys", take_decimal,
-     AT(shared.hot_operations), "0.9", 0, 1, .repeat = OPTION_LAST},
+     AT(shared.hot_operations), "0.9", 0, 1, .words = in_shares, .repeat = OPTION_LAST},
     {"hot-keys", "SHARE", "hotspot: fraction of keys that are hot", take_decimal,
-     AT(shared.hot_keys), "0.1", 1e-9, 1, .repeat = OPTION_LAST},
+     AT(shared.hot_keys), "0.1", 1e-9, 1, .words = in_shares, .repeat = OPTION_LAST},
     {"drift", "MS", "Interval at which another key becomes the most popular; 0: never",
-     take_decimal, AT(setup.drift_ms), "0", 0, 1e9, .later = true, .repeat = OPTION_LAST},
+     take_decimal, AT(setup.drift_ms), "0", 0, 1e9, .later = true, .words = in_ms,
+     .repeat = OPTION_LAST},
     {"empty", NULL, "Start with no data instead of preloading every key", option_on,
      AT(setup.empty)},
     {.text = "Requests:"},
@@ -130,9 +132,9 @@ static const struct option_row rows[] = {
      take_wholes, AT(clients), NULL, 1, 100000, .repeat = OPTION_LAST},
     {"seconds", "SECONDS", "Measured duration; the default grows to cover --kill and --partition",
      take_decimal, AT(setup.seconds), "1", 0.001, SECONDS_MAX, .mark = GIVEN_SECONDS,
-     .repeat = OPTION_LAST},
+     .words = in_seconds, .repeat = OPTION_LAST},
     {"warm-up", "SECONDS", "Warm-up time before measuring", take_decimal, AT(setup.warm), "0.2", 0,
-     1e5, .repeat = OPTION_LAST},
+     1e5, .words = in_seconds, .repeat = OPTION_LAST},
     {"r", "LIST", "Read quorum: numbers, one, quorum or all", choose_levels, AT(shared.r), "quorum",
      .letter = 'r', .repeat = OPTION_LAST},
     {"w", "LIST", "Write quorum", choose_levels, AT(shared.w), "quorum", .letter = 'w',
@@ -140,7 +142,7 @@ static const struct option_row rows[] = {
     {"level", "LEVEL", "local; each (with local reads); or quorum, which uses --r and --w",
      option_word, AT(setup.level), "quorum", .words = levels, .later = true, .repeat = OPTION_LAST},
     {"timeout", "MS", "Request timeout", take_whole, AT(setup.timeout_ms), "2000", 1, 60000,
-     .repeat = OPTION_LAST},
+     .words = in_ms, .repeat = OPTION_LAST},
     {"route", "WHERE",
      "Send requests to a random owner (owner), the first owner (first), any node (any), or as the "
      "C library does (client)",
@@ -157,15 +159,15 @@ static const struct option_row rows[] = {
     {"client-leg", "DELAY", "One-way delay between client and node", option_text,
      AT(client_leg_text), "const:0", .repeat = OPTION_LAST},
     {"wan", "MS", "Additional one-way delay between two regions", take_decimal, AT(setup.wan_ms),
-     "40", 0, 10000, .later = true, .repeat = OPTION_LAST},
+     "40", 0, 10000, .later = true, .words = in_ms, .repeat = OPTION_LAST},
     {"ordered", NULL, "Messages between two nodes arrive in order, as in TCP", option_on,
      AT(setup.ordered)},
     {"service-us", "LIST", "Time a node needs per message; it handles one at a time", take_wholes,
-     AT(service_us), "20", 0, 1e6, .repeat = OPTION_LAST},
+     AT(service_us), "20", 0, 1e6, .words = in_us, .repeat = OPTION_LAST},
     {"disk-us", "US", "Cost of a disk sync in microseconds; each takes from this to twice this",
-     take_whole, AT(setup.disk_us), "0", 0, 1e7, .repeat = OPTION_LAST},
+     take_whole, AT(setup.disk_us), "0", 0, 1e7, .words = in_us, .repeat = OPTION_LAST},
     {"hedge", "MS", "Minimum delay before a hedged read; none: never hedge; 0: the node's default",
-     take_or_none, AT(setup.hedge_ms), "0", 0, 1e6, .repeat = OPTION_LAST},
+     take_or_none, AT(setup.hedge_ms), "0", 0, 1e6, .words = in_ms, .repeat = OPTION_LAST},
     {"step-aside", NULL, "Let a slow node step aside, as real nodes do by default", option_on,
      AT(setup.steps_aside), .later = 8},
     {"kill", "NODES@FROM[..TO]",
@@ -176,7 +178,7 @@ static const struct option_row rows[] = {
      .repeat = OPTION_EACH},
     {.text = "Staleness:"},
     {"t", "LIST", "Delays between a probe's write and its read, in milliseconds", take_ascending,
-     AT(setup.times), "0,1,2,5,10,20", 0, 1e5, .repeat = OPTION_LAST},
+     AT(setup.times), "0,1,2,5,10,20", 0, 1e5, .words = in_ms, .repeat = OPTION_LAST},
     {"probes", "COUNT", "Staleness probes per value of --t; each writes and reads its own key once",
      take_whole, AT(setup.probes), "100", 0, 1e6, .repeat = OPTION_LAST},
     {.text = "Time series:"},

@@ -12,10 +12,17 @@ bool owners_possible(const struct scheme_kind *kind)
     return !(kind->uses & (SCHEME_LEARNS | SCHEME_ORDERED));
 }
 
+static uint64_t shards_for(uint64_t ranges)
+{
+    if (ranges * OWNERS_FINER <= OWNERS_FINER_SHARDS_MAX)
+        return ranges * OWNERS_FINER;
+    return ranges * OWNERS_FINE > OWNERS_FINER_SHARDS_MAX ? ranges * OWNERS_FINE
+                                                          : OWNERS_FINER_SHARDS_MAX;
+}
+
 static uint32_t shards_of(const struct scheme *scheme)
 {
-    uint64_t wanted =
-        scheme->ranges ? (uint64_t)scheme->ranges->count * OWNERS_FINE : OWNERS_SHARDS;
+    uint64_t wanted = scheme->ranges ? shards_for(scheme->ranges->count) : OWNERS_SHARDS;
     uint32_t room = OWNERS_REPLICAS_MAX / scheme->setup.node_count;
     uint32_t shards = 1;
 
@@ -23,6 +30,15 @@ static uint32_t shards_of(const struct scheme *scheme)
         return scheme->setup.shards;
     while (shards < wanted && shards < SHARDS_MAX && 2 * shards <= room)
         shards *= 2;
+    return shards;
+}
+
+uint32_t owners_shards(const struct trial *trial)
+{
+    struct scheme *scheme = trial_scheme(trial, 0);
+    uint32_t shards = shards_of(scheme);
+
+    scheme_free(scheme);
     return shards;
 }
 

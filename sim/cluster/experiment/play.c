@@ -2,21 +2,21 @@
 #include "sim/cluster/experiment/play.h"
 
 #include "base/check.h"
+#include "node/store/engine.h"
 #include "sim/cluster/experiment/acts.h"
 #include "sim/cluster/experiment/cluster.h"
 
 #include <stdlib.h>
 
 enum {
-    SEGMENT_BYTES_MIN = 256 << 10,
-    MEMTABLE_BYTES = 4 << 20,
-    MEMTABLE_KEYS = 20000,
-    OPERATIONS_MAX = 65536, // in flight at a node
-    REJOIN_US = 10000,      // a restarted process has links to the members after 10 to 20 ms
+    REJOIN_US = 10000, // a restarted process has links to the members after 10 to 20 ms
     ROW_BYTES = 2,
     MEMBER_BYTES = 256,
     DRAIN_TIMES = 2 // of the timeout
 };
+
+// As in node/io/config.
+enum { OPERATIONS_MAX = 16384, REPAIR_KEYS_IDLE = 500000, FILL_PAGE_ITEMS_SHARED = 64 };
 
 enum {
     SALT_DRAW = 0x64726177,
@@ -31,7 +31,7 @@ static uint64_t segment_bytes(const struct play *play)
     uint64_t record = (uint64_t)play->owners.shards * play->owners.replicas * ROW_BYTES +
                       (uint64_t)play->trial->nodes * MEMBER_BYTES +
                       workload_setup(play->trial->workload)->bytes_max + 4096;
-    uint64_t size = SEGMENT_BYTES_MIN;
+    uint64_t size = store_settings_default().segment_bytes;
 
     while (size < 3 * record)
         size *= 2;
@@ -43,6 +43,8 @@ static void configure_node(void *data, struct node_settings *settings)
     const struct play *play = data;
 
     settings->steps_aside = settings->holds_writes = play->setup->steps_aside;
+    settings->repair_keys_idle_per_s = REPAIR_KEYS_IDLE;
+    settings->fill_page_items_shared = FILL_PAGE_ITEMS_SHARED;
 }
 
 static void client_replied(void *data, uint64_t ticket, const struct reply *reply)
@@ -52,8 +54,11 @@ static void client_replied(void *data, uint64_t ticket, const struct reply *repl
     clients_replied(play->clients, ticket, reply);
 }
 
+// Nodes get a real node's limits, because the figures depend on them. docs/internals/simulation.md
+// lists the settings that still differ.
 static void settings_make(struct play *play, struct sim_settings *out)
 {
+    const struct store_settings store = store_settings_default();
     const struct cluster_setup *setup = play->setup;
 
     sim_settings_init(out);
@@ -67,8 +72,9 @@ static void settings_make(struct play *play, struct sim_settings *out)
                                     .message = gain_message,
                                     .configure_node = configure_node};
     out->segment_bytes = segment_bytes(play);
-    out->memtable_bytes = MEMTABLE_BYTES;
-    out->memtable_keys = MEMTABLE_KEYS;
+    out->memtable_bytes = store.memtable_bytes;
+    out->memtable_keys = store.memtable_keys;
+    out->dot_log_bytes = store.dot_log_bytes;
     out->operations_max = OPERATIONS_MAX;
     out->rejoin_us = REJOIN_US;
     out->service_us = setup->service_us;

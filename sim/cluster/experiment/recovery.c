@@ -43,6 +43,40 @@ static void recovery_poll(void *data, uint64_t number)
         sim_call(play->sim, now_us + POLL_US, recovery_poll, play, number);
 }
 
+// Whether the node has lost its disk, and is known not to have fetched the shard again.
+static bool lacks_shard(const struct play *play, uint32_t node, uint32_t shard)
+{
+    const struct series *series = play->setup->series;
+    const struct store *store = host_store(play->sim, node);
+    struct store_shard state = {0};
+    uint32_t at = series->recovery_count;
+
+    while (at > 0 && series->recoveries[at - 1].node != node)
+        at -= 1;
+    if (at == 0 || series->recoveries[at - 1].complete_us)
+        return false;
+    if (store && shard < store_shards(store))
+        store_shard(store, shard, &state);
+    return store ? !state.born : !series->recoveries[at - 1].started_us;
+}
+
+static uint32_t lost_shards_count(const struct play *play, uint32_t node)
+{
+    uint32_t count = 0;
+
+    for (uint32_t shard = 0; shard < play->owners.shards; shard++) {
+        const uint16_t *owners = owners_of(&play->owners, shard);
+        bool is_owner = false, is_lost = true;
+
+        for (uint32_t i = 0; i < play->owners.replicas; i++) {
+            is_owner |= owners[i] == node;
+            is_lost &= lacks_shard(play, owners[i], shard);
+        }
+        count += is_owner && is_lost;
+    }
+    return count;
+}
+
 void recovery_begin(struct play *play, uint32_t node)
 {
     struct series *series = play->setup->series;
@@ -53,6 +87,10 @@ void recovery_begin(struct play *play, uint32_t node)
     series->recoveries = memory_grow(series->recoveries, (number + 1) * sizeof *series->recoveries);
     series->recoveries[number] =
         (struct recovery){.node = node, .lost_us = sim_now_us(play->sim) - play->from_us};
+    for (struct recovery *one = series->recoveries; one <= series->recoveries + number; one++) {
+        if (!one->complete_us)
+            one->lost_shards = lost_shards_count(play, one->node);
+    }
     recovery_poll(play, number);
 }
 
@@ -78,7 +116,10 @@ void recoveries_note(const struct variant *variant, struct answer *answer)
         const struct recovery *one = &series->recoveries[i];
         const char *result = "has not recovered when the run ends";
 
-        if (one->complete_us)
+        if (one->lost_shards)
+            result = arena_text(arena, "data is lost: no replica remains of %u of its shards",
+                                one->lost_shards);
+        else if (one->complete_us)
             result =
                 arena_text(arena, "has all its shards again %.2f s after its replacement starts",
                            (double)(one->complete_us - one->started_us) / 1e6);
@@ -107,12 +148,13 @@ void recoveries_json(const struct variant *variant, struct buffer *out)
         const struct recovery *one = &variant->series.recoveries[i];
 
         json_open_line(out);
-        show_json_text(out, "variant", variant->name);
+        show_json_text(out, "variant", variant_label(variant));
         json_name(out, "node");
         buffer_add_format(out, "\"n%u\"", one->node + 1);
         show_json_number(out, "lost", (double)one->lost_us / 1e6);
         show_json_number(out, "started", seconds_or_none(one->started_us));
         show_json_number(out, "complete", seconds_or_none(one->complete_us));
+        show_json_number(out, "lost_shards", one->lost_shards);
         json_close(out, '}');
     }
 }

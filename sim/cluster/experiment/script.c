@@ -37,15 +37,13 @@ bool script_has(const struct script *script, enum act_kind kind)
 
 int script_read_time(const char *word, uint64_t *out_us, struct buffer *why)
 {
-    size_t size = word ? strlen(word) : 0;
-    bool ms = size > 2 && strcmp(word + size - 2, "ms") == 0;
-    double number;
+    double us;
 
-    if (size < 2 || word[size - 1] != 's' || !number_read(slice_of(word, size - 1 - ms), &number) ||
-        number < 0 || number > (ms ? 1e3 : 1) * TIME_S_MAX)
+    if (!word || number_read(slice_of_text(word), &us) || // a script always names the unit
+        !quantity_read(slice_of_text(word), in_us, &us) || us < 0 || us > 1e6 * TIME_S_MAX)
         return option_refuse(why, "%s: expected a duration, such as 40ms or 1.5s",
                              word ? word : "missing duration");
-    *out_us = (uint64_t)(number * (ms ? 1e3 : 1e6) + 0.5);
+    *out_us = (uint64_t)(us + 0.5);
     return 0;
 }
 

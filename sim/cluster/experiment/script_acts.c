@@ -118,7 +118,8 @@ static int read_share(const struct act_word *like, struct phrase *words, struct 
 {
     const char *word = like->takes & TAKES_SHARE ? phrase_value(words, "share", "") : "0";
 
-    if (!number_read(slice_of_text(word), &out->share) || out->share < 0 || out->share > 0.5)
+    if (!quantity_read(slice_of_text(word), in_shares, &out->share) || out->share < 0 ||
+        out->share > 0.5)
         return option_refuse(why, "share=%s: give a fraction from 0 to 0.5; example: %s", word,
                              like->like);
     return 0;

@@ -55,6 +55,7 @@ struct recovery {
     uint64_t lost_us;
     uint64_t started_us;  // when its replacement started; 0: not yet
     uint64_t complete_us; // when that had all its shards; 0: not yet
+    uint32_t lost_shards; // whose other replicas were lost too
 };
 
 struct cell;

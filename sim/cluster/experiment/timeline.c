@@ -147,7 +147,7 @@ static int timeline_deliver(const struct timeline *timeline, const struct option
     if (options->format == OUTPUT_JSON)
         timeline_json(timeline, &text);
     else if (options->format == OUTPUT_TABLE)
-        timeline_table(timeline, &text);
+        timeline_table(timeline, deliver_columns(), &text);
     codes[0] =
         deliver_file(PROGRAM, "cannot write the rows", options->csv_path, buffer_slice(&csv));
     codes[1] =

@@ -34,12 +34,18 @@ struct timeline {
     unsigned count;
 };
 
+// The name in CSV and JSON, which is never empty.
+static inline const char *variant_label(const struct variant *variant)
+{
+    return *variant->name ? variant->name : "default";
+}
+
 // A line for each variant, over the whole run. In the arena.
 struct answer timeline_answer(const struct timeline *timeline, struct arena *arena);
 
 void timeline_csv(const struct timeline *timeline, struct buffer *out);
 void timeline_json(const struct timeline *timeline, struct buffer *out);
-void timeline_table(const struct timeline *timeline, struct buffer *out);
+void timeline_table(const struct timeline *timeline, unsigned columns, struct buffer *out);
 void timeline_page(const struct timeline *timeline, struct buffer *out);
 
 // Each chart as a file. 0, or the exit code after a complaint.

@@ -127,7 +127,7 @@ static void csv_row(const struct timeline *timeline, const struct variant *varia
 {
     struct arena arena = {0};
 
-    buffer_add_format(out, "%s,", variant->name);
+    buffer_add_format(out, "%s,", variant_label(variant));
     number_write(out, (double)(interval * variant->series.every_us) / 1e6, DIGITS);
     buffer_add_format(out, ",%s,%s", node_name(&arena, row->node), zone_name(timeline, row->node));
     for (unsigned i = 0; i < SERIES_COLUMNS; i++) {
@@ -156,7 +156,7 @@ static void json_row(const struct timeline *timeline, const struct variant *vari
     struct arena arena = {0};
 
     json_open_line(out);
-    show_json_text(out, "variant", variant->name);
+    show_json_text(out, "variant", variant_label(variant));
     show_json_number(out, "at", (double)(interval * variant->series.every_us) / 1e6);
     show_json_text(out, "node", node_name(&arena, row->node));
     show_json_text(out, "zone", zone_name(timeline, row->node));
@@ -411,18 +411,17 @@ static uint32_t step_of(const struct series *series)
 }
 
 // How many variants fit side by side. A balance adds a column for the load.
-static unsigned beside(const struct timeline *timeline)
+static unsigned beside(const struct timeline *timeline, unsigned columns)
 {
-    return has_balance(timeline) ? 1 : 2;
+    return has_balance(timeline) || columns < TABLE_COLUMNS ? 1 : 2;
 }
 
-static void columns_add(const struct timeline *timeline, unsigned from, struct arena *arena,
-                        struct buffer *out)
+static void columns_add(const struct timeline *timeline, unsigned from, unsigned count,
+                        struct arena *arena, struct buffer *out)
 {
     const struct series *series = &timeline->variants[0].series;
     uint32_t step = step_of(series);
-    unsigned to =
-        from + beside(timeline) < timeline->count ? from + beside(timeline) : timeline->count;
+    unsigned to = from + count < timeline->count ? from + count : timeline->count;
 
     heads_add(timeline, from, to, out);
     for (uint32_t at = 0; at < series->intervals; at += step) {
@@ -443,21 +442,24 @@ static void columns_add(const struct timeline *timeline, unsigned from, struct a
     }
 }
 
-void timeline_table(const struct timeline *timeline, struct buffer *out)
+void timeline_table(const struct timeline *timeline, unsigned columns, struct buffer *out)
 {
     const struct variant *first = &timeline->variants[0];
     struct arena arena = {0};
     struct answer answer = timeline_answer(timeline, &arena);
 
     answer_write(&answer,
-                 &(struct table_setup){.columns = 100, .color = first->options.shared.color}, out);
-    buffer_add_format(out,
-                      "\nOver time (read and write: worst p99 in ms; stale and siblings: share "
-                      "of reads; repair: keys/s):\n");
-    for (unsigned from = 0; from < timeline->count; from += beside(timeline)) {
+                 &(struct table_setup){.columns = columns, .color = first->options.shared.color},
+                 out);
+    buffer_add_u8(out, '\n');
+    sheet_paragraph(out,
+                    "Over time (read and write: worst p99 in ms; stale and siblings: share of "
+                    "reads; repair: keys/s):",
+                    columns, 0);
+    for (unsigned from = 0; from < timeline->count; from += beside(timeline, columns)) {
         if (from > 0)
             buffer_add_u8(out, '\n');
-        columns_add(timeline, from, &arena, out);
+        columns_add(timeline, from, beside(timeline, columns), &arena, out);
     }
     arena_done(&arena);
 }

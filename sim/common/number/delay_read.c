@@ -90,9 +90,12 @@ static bool take(struct slice *text, const char *word)
 // Takes a unit if there is one, and converts the value to milliseconds.
 static bool unit_take(struct slice *text, double *value)
 {
-    if (!take(text, "s"))
+    if (take(text, "us"))
+        *value /= 1000;
+    else if (take(text, "s"))
+        *value *= 1000;
+    else
         return take(text, "ms");
-    *value *= 1000;
     return true;
 }
 

@@ -213,6 +213,52 @@ static void table_write(struct sheet *sheet, const struct sheet_look *look, stru
     out->size = kept;
 }
 
+// The leading columns that name the lines, and the figures from `from` up to `to`.
+static struct sheet part_of(const struct sheet *sheet, unsigned names, unsigned from, unsigned to)
+{
+    struct sheet part = {.arena = sheet->arena};
+
+    for (unsigned i = 0; i < names + to - from; i++)
+        sheet_column(&part, &sheet->columns[i < names ? i : from + i - names]);
+    for (const struct sheet_line *line = sheet->lines; line < sheet->lines + sheet->line_count;
+         line++) {
+        struct sheet_cell *cells = line->cells ? sheet_line(&part) : NULL;
+
+        if (!cells)
+            sheet_heading(&part, line->heading);
+        for (unsigned i = 0; cells && i < part.column_count; i++)
+            cells[i] = line->cells[i < names ? i : from + i - names];
+    }
+    return part;
+}
+
+// On a narrow terminal, the columns that do not fit follow in a table of their own. A group of
+// columns stays together.
+static void parts_write(const struct sheet *sheet, const struct sheet_look *look,
+                        struct buffer *out)
+{
+    const struct sheet_column *columns = sheet->columns;
+    unsigned names = 0;
+
+    while (names < sheet->column_count && // N, R and W are numbers that name a line
+           (columns[names].kind != SHEET_NUMBERS || strlen(columns[names].title) == 1))
+        names += 1;
+    for (unsigned from = names, to = names; from < sheet->column_count; from = to) {
+        struct sheet part;
+
+        for (unsigned end = from + 1; end <= sheet->column_count; end++) {
+            if (end < sheet->column_count && *columns[end].group &&
+                strcmp(columns[end].group, columns[end - 1].group) == 0)
+                continue;
+            part = part_of(sheet, names, from, end);
+            to = to == from || answer_fits(&part, look->columns) ? end : to;
+        }
+        buffer_add_format(out, "%s", from > names ? "\n" : "");
+        part = part_of(sheet, names, from, to);
+        table_write(&part, look, out);
+    }
+}
+
 void answer_write(struct answer *answer, const struct table_setup *setup, struct buffer *out)
 {
     const struct sheet_look look = {.columns = setup->columns,
@@ -223,7 +269,10 @@ void answer_write(struct answer *answer, const struct table_setup *setup, struct
 
     sheet_paragraph(out, arena_text(answer->sheet.arena, "%s:", answer->heading), setup->columns,
                     0);
-    table_write(&answer->sheet, &look, out);
+    if (setup->columns < TABLE_COLUMNS)
+        parts_write(&answer->sheet, &look, out);
+    else
+        table_write(&answer->sheet, &look, out);
     for (size_t i = 0; i < sizeof paragraphs / sizeof *paragraphs; i++) {
         if (!*paragraphs[i])
             continue;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The answer to each question. Load always counts all replicas, because a node serves them all.
 #include "sim/common/output/comparison.h"
+#include "sim/common/output/failures.h"
 #include "sim/common/output/idle.h"
 #include "sim/common/output/quorums.h"
 #include "sim/common/output/show.h"
@@ -279,43 +280,6 @@ static void cluster(const struct view *view, struct answer *answer)
                     "it returns. The next column counts those that miss the last write.");
 }
 
-static const char *loss_name(struct arena *arena, const char *at)
-{
-    double loss = 0;
-
-    (void)view_read(at, &loss);
-    return arena_text(arena, "%s%% loss", number_text(arena, 100 * loss, 6));
-}
-
-static void gossip(const struct view *view, struct answer *answer)
-{
-    static const struct measure measures[] = {
-        {"UDP and TCP",
-         "detection, s",
-         {.subject = "udp+tcp", .metric = "detection"},
-         ANSWER_NUMBER,
-         0},
-        {"UDP and TCP",
-         "false deaths",
-         {.subject = "udp+tcp", .metric = "false-deaths"},
-         ANSWER_NUMBER,
-         0},
-        {"UDP only", "detection, s", {.subject = "udp", .metric = "detection"}, ANSWER_NUMBER, 1},
-        {"UDP only",
-         "false deaths",
-         {.subject = "udp", .metric = "false-deaths"},
-         ANSWER_NUMBER,
-         1}};
-    struct comparison comparison = comparison_by(view, &measures[0].spot, LABEL_AT, loss_name);
-
-    answer->heading =
-        "Time until every member has detected a crash, and false deaths per node and hour";
-    comparison_list(&comparison, measures, COUNT(measures), &answer->sheet);
-    answer->notes = "A node also probes over TCP. The simulated TCP either loses nothing or is "
-                    "blocked (UDP only), which are the best and the worst case. A dash means that "
-                    "a pool had declared the member dead before its crash, or never did.";
-}
-
 static const char *sentence_finish(struct arena *arena, const char *text)
 {
     if (!*text)
@@ -338,7 +302,7 @@ struct answer answer_of(const struct view *view)
                      {"staleness", quorums_answer},
                      {"drift", drift},
                      {"ranges", ranges},
-                     {"gossip", gossip},
+                     {"gossip", failures_answer},
                      {"conflicts", strategies_answer},
                      {"loss", data_loss}};
     struct answer answer = {"", {.arena = view->arena}, "", "", ""};
@@ -368,6 +332,8 @@ struct answer answer_for_csv(const struct view *view)
     static const char *const loss_titles[] = {"", "", "chance", "lost", "no majority", "takeover"};
     struct answer answer = answer_of(view);
 
+    if (strcmp(view->question, "gossip") == 0)
+        failures_for_csv(view, &answer);
     for (size_t i = 0; i < COUNT(loss_titles) && strcmp(view->question, "loss") == 0; i++) {
         answer.sheet.columns[i].group = "";
         answer.sheet.columns[i].title = loss_titles[i];
@@ -391,6 +357,8 @@ struct answer answer_sequel(const struct view *view)
 
     if (strcmp(view->question, "conflicts") == 0) {
         strategies_costs(view, &answer);
+    } else if (strcmp(view->question, "gossip") == 0) {
+        failures_without_tcp(view, &answer);
     } else if (view_has(view, &measures[0].spot)) {
         struct comparison comparison =
             comparison_by(view, &measures[0].spot, LABEL_AT, second_name);

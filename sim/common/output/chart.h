@@ -76,7 +76,7 @@ struct chart {
     enum chart_kind kind;
     bool log_x; // of bars and dots: of the values
     bool log_y;
-    bool scale_each; // of bars: each panel has its own scale
+    bool scale_each; // of bars and lines: each panel has its own scale
     bool up_to_one;  // values are probabilities: the scale ends at 1
     bool ticks_at_points;
     bool bare; // of lines: too many points to mark each, or to print all their numbers

@@ -59,7 +59,7 @@ void lines_measure(struct drawing *drawing)
         drawing->y.high = 1;
     drawing->left = left_of_ticks(drawing);
     drawing->right = has_end_labels(drawing) ? labels_width(drawing) + 42 : 24;
-    drawing->gap = 34;
+    drawing->gap = chart->scale_each ? 54 : 34; // with room for each panel's ticks
     divide_width(drawing);
     drawing->x = (struct scale){.low = 1e300, .high = -1e300, .log = chart->log_x};
     scale_see_x(&drawing->x, chart);
@@ -360,7 +360,7 @@ static void draw_spans(const struct drawing *drawing)
     }
 }
 
-void lines_draw(const struct drawing *drawing, const struct chart_panel *panel)
+static void lines_draw_scaled(const struct drawing *drawing, const struct chart_panel *panel)
 {
     draw_spans(drawing);
     draw_y_axis(drawing);
@@ -370,4 +370,18 @@ void lines_draw(const struct drawing *drawing, const struct chart_panel *panel)
     draw_moments(drawing);
     if (has_end_labels(drawing))
         draw_ends(drawing, panel);
+}
+
+void lines_draw(const struct drawing *drawing, const struct chart_panel *panel)
+{
+    struct drawing own = *drawing;
+
+    if (drawing->chart->scale_each) {
+        own.first = true;
+        own.y.low = own.y.high = 0;
+        scale_see_panel(&own.y, panel);
+        own.y.high = own.y.high > 0 ? own.y.high : 1;
+        scale_nice(&own.y, 4);
+    }
+    lines_draw_scaled(&own, panel);
 }

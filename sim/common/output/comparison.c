@@ -2,7 +2,6 @@
 #include "sim/common/output/comparison.h"
 
 enum {
-    TABLE_COLUMNS = 100,
     SURE_ERRORS = 3,
     NAMED_CONDITIONS_MAX = 3, // a sentence counts more of them instead of naming them
     NAME_COLUMNS_MIN = 30
@@ -187,7 +186,8 @@ static size_t names_find(const struct names *names, const struct entrant *entran
                       names->are_schemes ? entrant->scheme : entrant->conditions);
 }
 
-static bool cross_fits(const struct names *down, const struct names *across, unsigned measures)
+static bool cross_fits(const struct names *down, const struct names *across, unsigned measures,
+                       unsigned columns)
 {
     enum { CELL_COLUMNS = 15 };
     size_t width = 0;
@@ -199,7 +199,7 @@ static bool cross_fits(const struct names *down, const struct names *across, uns
 
         width += title > measures * CELL_COLUMNS ? title : measures * CELL_COLUMNS;
     }
-    return down->count > 1 && across->count > 1 && width <= TABLE_COLUMNS;
+    return down->count > 1 && across->count > 1 && width <= columns;
 }
 
 static void cross_add(const struct comparison *comparison, const struct names sides[2],
@@ -263,7 +263,7 @@ void comparison_list(const struct comparison *comparison, const struct measure *
             cells[2 + k] = cell_of(sheet->arena, entrant, &measures[k]);
     }
     if (comparison->scheme_count > 1 && comparison->condition_count > 1 &&
-        !answer_fits(sheet, TABLE_COLUMNS))
+        !answer_fits(sheet, comparison->view->columns))
         conditions_lift(sheet);
 }
 
@@ -273,9 +273,9 @@ void comparison_table(const struct comparison *comparison, const struct measure 
     const struct names schemes = {comparison->schemes, comparison->scheme_count, true};
     const struct names conditions = {comparison->conditions, comparison->condition_count, false};
 
-    if (cross_fits(&conditions, &schemes, count))
+    if (cross_fits(&conditions, &schemes, count, comparison->view->columns))
         cross_add(comparison, (struct names[]){conditions, schemes}, measures, count, sheet);
-    else if (count == 1 && cross_fits(&schemes, &conditions, count))
+    else if (count == 1 && cross_fits(&schemes, &conditions, count, comparison->view->columns))
         cross_add(comparison, (struct names[]){schemes, conditions}, measures, count, sheet);
     else
         comparison_list(comparison, measures, count, sheet);

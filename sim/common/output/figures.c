@@ -54,6 +54,8 @@ static const char *const x_titles[LABELS] = {
     [LABEL_THINK] = "think time, ms",
     [LABEL_CUT] = "length of the partition, s",
     [LABEL_SKEW] = "clock skew, ms",
+    [LABEL_PAUSE] = "length of a pause, s",
+    [LABEL_PAUSED] = "members that pause",
 };
 
 static const char *joined(const struct figures *figures, const char *a, const char *b)
@@ -370,6 +372,63 @@ static void figures_timeline(struct figures *figures, const struct figure *figur
 
 // ---- how some are drawn -------------------------------------------------------------------------
 
+static bool gossip_is_swept(const struct view *view)
+{
+    bool varies = false;
+
+    for (enum label label = LABEL_PAUSE; label <= LABEL_TIMING_LAST; label++)
+        varies |= view->varies[label];
+    return varies;
+}
+
+// A sweep of timings or pauses at one loss has only the charts of its trade-off.
+static void gossip_curve(struct figures *figures, const struct figure *figure)
+{
+    const char **losses;
+
+    if (!gossip_is_swept(figures->view) ||
+        view_values(figures->view, figure->spots, LABEL_AT, &losses) > 1)
+        figures_curve(figures, figure);
+}
+
+// Over one timing, or over the pauses. A line joins the rows that agree in everything else.
+static void gossip_trade_off_over(struct figures *figures, const struct figure *figure,
+                                  enum label x)
+{
+    const struct view *view = figures->view;
+    const struct label_about *about = &label_about[x];
+    const char **losses;
+    size_t count = view_values(view, figure->spots, LABEL_AT, &losses);
+    struct chart chart = figure->like;
+
+    for (size_t i = 0; i < figure->count * view->count * count; i++) {
+        const struct view_case *one = &view->cases[i / count % view->count];
+        const char *others = view_series(view, one, x);
+        struct spot spot = figure->spots[i / count / view->count];
+        struct plot_item item = {.panel = figure->titles[i / count / view->count]};
+
+        spot.at = losses[i % count];
+        item.row = view_find(one, &spot);
+        item.series = joined(figures, others == view->question ? "" : others,
+                             arena_text(view->arena, "loss %s", spot.at));
+        if (view_number(one, x, &item.x))
+            plot_add(&figures->plot, &item);
+    }
+    chart.name = arena_text(view->arena, "%s-%s", chart.name, about->key);
+    chart.x_title = x_titles[x]
+                        ? x_titles[x]
+                        : joined(figures, about->title, strstr(about->key, "_ms") ? "ms" : "");
+    plot_make(&figures->plot, &chart);
+}
+
+static void gossip_trade_off(struct figures *figures, const struct figure *figure)
+{
+    for (enum label label = LABEL_PAUSE; label <= LABEL_TIMING_LAST; label++) {
+        if (figures->view->varies[label])
+            gossip_trade_off_over(figures, figure, label);
+    }
+}
+
 // Without the second panel where all copies are one.
 static void copies_measure(struct figures *figures, const struct figure *figure)
 {
@@ -530,6 +589,8 @@ static const char *const ways[] = {"reads", "reads", "reads", "writes", "writes"
 static const char *const copies[] = {"first replica", "all replicas", "first replica"};
 static const char *const works[] = {"coordinating", "storing", "all messages"};
 static const char *const transports[] = {"UDP and TCP", "UDP only"};
+static const char *const gossip_costs[] = {"detection by all, s", "datagrams per second",
+                                           "false deaths per hour"};
 static const char *const outcomes[] = {"lost", "reappeared", "refused"};
 static const char *const messages[] = {"messages"};
 
@@ -664,15 +725,22 @@ static const struct {
     {"conflicts", bars_or_measure,
      FIGURE(SPOTS(TAILS("updates")), tails, NULL, 2, "conflicts-latency", "Latency of an update",
             .y_title = "ms", .unit = "ms")},
-    {"gossip", figures_curve,
+    {"gossip", gossip_trade_off,
+     FIGURE(SPOTS(ONE("udp+tcp", "detection"), ONE("udp+tcp", "datagrams"),
+                  ONE("udp+tcp", "false-deaths")),
+            gossip_costs, NULL, 3, "gossip-trade-off",
+            "Detection time, and each node's traffic and false deaths",
+            .y_title = "with UDP and TCP", .kind = CHART_LINES, .scale_each = true,
+            .ticks_at_points = true)},
+    {"gossip", gossip_curve,
      FIGURE(TRANSPORTS("detection"), transports, NULL, 2, "gossip-detection",
             "Time until every member has detected a crash", "loss", LOSS, "seconds", .log_y = true,
             .ticks_at_points = true)},
-    {"gossip", figures_curve,
+    {"gossip", gossip_curve,
      FIGURE(TRANSPORTS("false-deaths"), transports, NULL, 2, "gossip-false-deaths",
             "Running members that were declared dead", "loss", LOSS, "per node and hour",
             .ticks_at_points = true)},
-    {"gossip", figures_curve,
+    {"gossip", gossip_curve,
      FIGURE(TRANSPORTS("false-suspicions"), transports, NULL, 2, "gossip-false-suspicions",
             "Running members that were suspected", "loss", LOSS, "per node and hour",
             .ticks_at_points = true)},

@@ -9,6 +9,7 @@
 // For people, at most `columns` wide (100 is what is aimed at): the answer to each question. With
 // `details`, tables of all main metrics follow, as "mean [p5-p95]" after several repetitions.
 // Curves and per-node shares are left to CSV, JSON and the report.
+enum { TABLE_COLUMNS = 100 };
 struct table_setup {
     unsigned columns;
     bool color;

@@ -41,6 +41,21 @@
     X(LABEL_THINK, "think_ms", "think ms", true)                                                   \
     X(LABEL_CUT, "partition_s", "partition s", true)                                               \
     X(LABEL_SKEW, "clock_skew_ms", "skew ms", true)                                                \
+    X(LABEL_PAUSE, "pause_s", "pause s", true)                                                     \
+    X(LABEL_PAUSED, "paused", "paused", true)                                                      \
+    X(LABEL_STREAM_TIMEOUT, "stream_timeout_ms", "stream-timeout", true)                           \
+    X(LABEL_PROBE_INTERVAL, "probe_interval_ms", "probe-interval", true)                           \
+    X(LABEL_PROBE_TIMEOUT, "probe_timeout_ms", "probe-timeout", true)                              \
+    X(LABEL_INDIRECT_CHECKS, "indirect_checks", "indirect-checks", true)                           \
+    X(LABEL_RETRANSMIT_MULT, "retransmit_mult", "retransmit-mult", true)                           \
+    X(LABEL_SUSPICION_MULT, "suspicion_mult", "suspicion-mult", true)                              \
+    X(LABEL_SUSPICION_MAX_MULT, "suspicion_max_mult", "suspicion-max-mult", true)                  \
+    X(LABEL_AWARENESS_MAX, "awareness_max", "awareness-max", true)                                 \
+    X(LABEL_GOSSIP_INTERVAL, "gossip_interval_ms", "gossip-interval", true)                        \
+    X(LABEL_GOSSIP_NODES, "gossip_nodes", "gossip-nodes", true)                                    \
+    X(LABEL_GOSSIP_DEAD, "gossip_dead_ms", "gossip-dead", true)                                    \
+    X(LABEL_PUSH_PULL, "push_pull_ms", "push-pull", true)                                          \
+    X(LABEL_RECLAIM, "reclaim_ms", "reclaim", true)                                                \
     X(LABEL_EVENT, "event", "event", false)                                                        \
     X(LABEL_SUBJECT, "subject", "of", false)                                                       \
     X(LABEL_COPIES, "copies", "copies", false)                                                     \
@@ -80,7 +95,11 @@ struct run_result {
 
 // These are the very last columns, and only results that use them have them.
 #define LABEL_EXTRA_FIRST LABEL_THINK
-#define LABEL_EXTRA_LAST  LABEL_SKEW
+#define LABEL_EXTRA_LAST  LABEL_RECLAIM
+
+// The timings of gossip. Each has the name that --gossip-timing gives it as its title.
+#define LABEL_TIMING_FIRST LABEL_STREAM_TIMEOUT
+#define LABEL_TIMING_LAST  LABEL_RECLAIM
 
 // Of each column.
 extern const struct label_about {

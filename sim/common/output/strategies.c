@@ -10,15 +10,15 @@ static const struct measure outcomes[] = {
     {"", "unknown", {.subject = "updates", .metric = "unknown"}, ANSWER_PERCENT, 0},
     {"", "p99, ms", {.metric = "p99"}, ANSWER_NUMBER, 0}};
 
-// Describes the gravest outcome that a strategy has under any of the conditions. A milder outcome
-// follows if it is more frequent.
+// Describes the outcomes that a strategy has under any of the conditions. Wrong data is always
+// named, and failed updates are named from 1% on.
 static const char *worst_of(const struct comparison *comparison, const char *strategy)
 {
     static const char *const harms[] = {"acknowledged updates are lost", "removed items reappear",
                                         "updates are refused", "updates have an unknown outcome"};
+    static const double thresholds[] = {0, 0, 0.01, 0.01};
     struct arena *arena = comparison->view->arena;
-    const char *text = "";
-    double named = 0;
+    const char *text = "", *last = "", *otherwise = "no update is lost or fails";
 
     for (size_t harm = 0; harm < sizeof harms / sizeof *harms; harm++) {
         double worst = -1;
@@ -31,13 +31,15 @@ static const char *worst_of(const struct comparison *comparison, const char *str
         }
         if (worst < 0 && harm == 0)
             return "the losses could not be measured";
-        if (worst <= named)
+        if (worst > 0)
+            otherwise = "no update is lost and few fail";
+        if (worst <= 0 || worst < thresholds[harm])
             continue;
-        text = arena_text(arena, "%s%s%s of the %s", text, *text ? " and " : "",
-                          answer_number(arena, worst, ANSWER_PERCENT), harms[harm]);
-        named = worst;
+        text = arena_text(arena, "%s%s%s", text, *text ? ", " : "", last);
+        last = arena_text(arena, "%s of the %s", answer_number(arena, worst, ANSWER_PERCENT),
+                          harms[harm]);
     }
-    return *text ? text : "no update is lost or fails";
+    return *last ? arena_text(arena, "%s%s%s", text, *text ? " and " : "", last) : otherwise;
 }
 
 void strategies_answer(const struct view *view, struct answer *answer)
@@ -46,14 +48,11 @@ void strategies_answer(const struct view *view, struct answer *answer)
 
     answer->heading = "What happens to concurrent updates of shopping carts";
     comparison_list(&comparison, outcomes, sizeof outcomes / sizeof *outcomes, &answer->sheet);
-    answer->sentence = comparison.condition_count > 1 ? "at worst, " : "";
-    for (size_t i = 0; i < comparison.scheme_count; i++) {
-        const char *gap = i + 1 < comparison.scheme_count ? ", " : ", and ";
-
+    for (size_t i = 0; i < comparison.scheme_count; i++)
         answer->sentence =
-            arena_text(view->arena, "%s%s%s with %s", answer->sentence, i ? gap : "",
-                       worst_of(&comparison, comparison.schemes[i]), comparison.schemes[i]);
-    }
+            arena_text(view->arena, "%s%sWith %s, %s%s", answer->sentence, i ? ". " : "",
+                       comparison.schemes[i], comparison.condition_count > 1 ? "at worst " : "",
+                       worst_of(&comparison, comparison.schemes[i]));
     answer->notes = "Lost: acknowledged updates that the final cart does not descend from. "
                     "Reappeared: acknowledged removals whose item is in the final cart. The p99 is "
                     "that of acknowledged updates, without the think time.";

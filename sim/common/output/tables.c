@@ -559,6 +559,7 @@ void output_tables(const struct run_result *result, const struct table_setup *se
     for (size_t i = 0; i < count; i++) {
         if (i > 0)
             buffer_add_format(out, "\n\n");
+        views[i].columns = setup->columns;
         write_view(&views[i], setup, out);
     }
     if (count > 0 && !setup->details)

@@ -32,6 +32,8 @@ static const char *const pairs[LABELS] = {
     [LABEL_THINK] = "think time % ms",
     [LABEL_CUT] = "partition of % s",
     [LABEL_SKEW] = "clock skew % ms",
+    [LABEL_PAUSE] = "pauses of % s",
+    [LABEL_PAUSED] = "% paused",
 };
 
 // ---- grouping -------------------------------------------------------------------------------
@@ -160,8 +162,10 @@ size_t view_list(const struct run_result *result, struct arena *arena, struct vi
         for (size_t j = 0; j < count; j++)
             (*out)[j] = views[j];
         views = *out;
-        views[count++] =
-            (struct view){.arena = arena, .question = question, .options = result->options};
+        views[count++] = (struct view){.arena = arena,
+                                       .question = question,
+                                       .columns = TABLE_COLUMNS,
+                                       .options = result->options};
     }
     for (size_t i = 0; i < count; i++) {
         group_rows(&views[i], result);
@@ -284,6 +288,9 @@ const char *view_pair(const struct view *view, const struct view_case *one, enum
         return text;
     if (label == LABEL_BOOST)
         return boost_pair(view->arena, text);
+    if (label >= LABEL_TIMING_FIRST && label <= LABEL_TIMING_LAST)
+        return arena_text(view->arena, "%s %s%s", label_about[label].title, text,
+                          strstr(label_about[label].key, "_ms") ? " ms" : "");
     if (label == LABEL_CUT && same(text, "0"))
         return "healthy";
     if (same(text, "1") && hole == pair && pair[strlen(pair) - 1] == 's' && label != LABEL_RATE)

@@ -17,7 +17,7 @@
 
 // Labels that options set; the later ones say what was found.
 #define VIEW_FIRST LABEL_SCHEME
-#define VIEW_LAST  LABEL_SKEW
+#define VIEW_LAST  LABEL_EXTRA_LAST
 
 struct view_case {
     const struct row **rows; // in their order
@@ -33,6 +33,7 @@ struct view {
     const char **aliases; // pairs: a long text that varies, and its short name
     size_t alias_count;
     uint32_t repetitions; // most of any row
+    unsigned columns;     // the width for which answers are laid out
     const char *options;  // as in struct run_result
 };
 

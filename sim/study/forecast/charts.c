@@ -99,7 +99,7 @@ void prediction_page(const struct prediction *prediction, const char *command, u
     for (uint32_t i = 0; i < all->count; i++)
         charts[count++] = members_chart(all, i);
     charts[count++] = staleness_chart(&prediction->staleness, all->arena);
-    prediction_tables(prediction, &tables);
+    prediction_tables(prediction, TABLE_COLUMNS, &tables);
     buffer_add_u8(&tables, 0);
     output_page(&(struct chart_page){.title = "Forecast for a live cluster",
                                      .command = command,

@@ -33,8 +33,8 @@ static const struct option_row rows[] = {
      option_number, AT(question.add), "1", 0, MEMBERS_MAX - 1, .repeat = OPTION_LAST},
     {"reads", "LEVEL", "The level at which the clients read: one, local, quorum or all",
      option_word, AT(question.reads), "quorum", .words = level_words, .repeat = OPTION_LAST},
-    {"sync-ms", "MS", "The time that a node takes to sync its log", option_decimal, AT(sync_ms),
-     "0.5", 0, 10000, .repeat = OPTION_LAST},
+    {"sync-ms", "MS", "The time that a node takes to sync its log", take_decimal, AT(sync_ms),
+     "0.5", 0, 10000, .words = in_ms, .repeat = OPTION_LAST},
     {"seed", "NUMBER", "Random seed; the same seed gives identical output", option_number,
      AT(question.seed), "1", 0, 0x1p64, .repeat = OPTION_LAST},
     {0},
@@ -97,7 +97,10 @@ static int deliver(const struct wanted *wanted, const struct prediction *predict
                             buffer_slice(&out));
         out.size = 0;
     }
-    (wanted->is_json ? prediction_json : prediction_text)(prediction, &out);
+    if (wanted->is_json)
+        prediction_json(prediction, &out);
+    else
+        prediction_text(prediction, deliver_columns(), &out);
     code = code ? code : deliver_text(PROGRAM, buffer_slice(&out));
     buffer_done(&out);
     return code;

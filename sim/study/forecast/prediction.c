@@ -8,7 +8,7 @@
 
 #include <inttypes.h>
 
-enum { COLUMNS = 100, REQUESTS_ENOUGH = 2000 };
+enum { REQUESTS_ENOUGH = 2000 };
 
 static const char *busiest_name(const struct scenario *scenario)
 {
@@ -197,7 +197,7 @@ static struct sheet sheet_of(struct arena *arena, const char *const *titles)
     return sheet;
 }
 
-static void scenarios_table(const struct scenarios *all, struct buffer *out)
+static void scenarios_table(const struct scenarios *all, unsigned columns, struct buffer *out)
 {
     static const char *const titles[] = {
         "scenario", "busiest", "operations/s", "change", "peak/avg", "no majority", NULL};
@@ -214,17 +214,17 @@ static void scenarios_table(const struct scenarios *all, struct buffer *out)
         cells[4].text = arena_text(all->arena, "%.2f", peak_ratio(one));
         cells[5].text = arena_text(all->arena, "%.1f%%", percent_without_majority(one));
     }
-    sheet_write(&sheet, &(struct sheet_look){.columns = COLUMNS}, out);
+    sheet_write(&sheet, &(struct sheet_look){.columns = columns}, out);
 }
 
-void prediction_tables(const struct prediction *prediction, struct buffer *out)
+void prediction_tables(const struct prediction *prediction, unsigned columns, struct buffer *out)
 {
     static const char *const titles[] = {
         "write", "read", "stale at once", "99.9% fresh after", "write ms", "read ms", NULL};
     struct arena *arena = prediction->scenarios.arena;
     struct sheet sheet = sheet_of(arena, titles);
 
-    scenarios_table(&prediction->scenarios, out);
+    scenarios_table(&prediction->scenarios, columns, out);
     buffer_add_u8(out, '\n');
     for (uint32_t i = 0; i < prediction->staleness.count; i++) {
         const struct stale_pair *pair = &prediction->staleness.pairs[i];
@@ -237,20 +237,20 @@ void prediction_tables(const struct prediction *prediction, struct buffer *out)
         cells[4].text = arena_text(arena, "%.1f", pair->write_ms);
         cells[5].text = arena_text(arena, "%.1f", pair->read_ms);
     }
-    sheet_write(&sheet, &(struct sheet_look){.columns = COLUMNS}, out);
+    sheet_write(&sheet, &(struct sheet_look){.columns = columns}, out);
 }
 
-void prediction_text(const struct prediction *prediction, struct buffer *out)
+void prediction_text(const struct prediction *prediction, unsigned columns, struct buffer *out)
 {
     for (const char *at = prediction_summary(prediction); *at;) {
         size_t size = strcspn(at, "\n");
 
         sheet_paragraph(out, arena_text(prediction->scenarios.arena, "%.*s", (int)size, at),
-                        COLUMNS, 0);
+                        columns, 0);
         at += size + (at[size] == '\n');
     }
     buffer_add_u8(out, '\n');
-    prediction_tables(prediction, out);
+    prediction_tables(prediction, columns, out);
 }
 
 // ---- JSON ---------------------------------------------------------------------------------------

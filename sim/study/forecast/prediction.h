@@ -14,8 +14,10 @@ struct prediction {
 // The answers as sentences, one paragraph on each line. In the arena of the scenarios.
 const char *prediction_summary(const struct prediction *prediction);
 
-void prediction_tables(const struct prediction *prediction, struct buffer *out);
-void prediction_text(const struct prediction *prediction, struct buffer *out); // both of the above
+void prediction_tables(const struct prediction *prediction, unsigned columns, struct buffer *out);
+
+// Both of the above.
+void prediction_text(const struct prediction *prediction, unsigned columns, struct buffer *out);
 void prediction_json(const struct prediction *prediction, struct buffer *out);
 
 // A page without external resources (charts.c).

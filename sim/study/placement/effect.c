@@ -218,11 +218,12 @@ void effects_find(const struct options *options, struct buffer *out)
 static bool needs_recording(struct slice name, unsigned met)
 {
     static const char *const labelled[] = {
-        "scheme",     "nodes",      "replicas", "r",         "w",           "shards",
-        "vnodes",     "partitions", "bound",    "workload",  "theta",       "keys",
-        "operations", "read-share", "zones",    "weights",   "rate",        "clients",
-        "service-us", "event",      "to",       "loss",      "repetitions", "seed",
-        "partners",   "strategy",   "think",    "clock-skew"};
+        "scheme",       "nodes",      "replicas", "r",          "w",           "shards",
+        "vnodes",       "partitions", "bound",    "workload",   "theta",       "keys",
+        "operations",   "read-share", "zones",    "weights",    "rate",        "clients",
+        "service-us",   "event",      "to",       "loss",       "repetitions", "seed",
+        "partners",     "strategy",   "think",    "clock-skew", "pause",       "paused",
+        "gossip-timing"};
 
     for (size_t i = 0; i < sizeof labelled / sizeof *labelled; i++) {
         if (slice_is(name, labelled[i]))

@@ -16,6 +16,7 @@ struct experiment {
     const char *labels[LABELS]; // "" where one does not apply
     const char *caveat;         // as in struct row
     const char *means;          // likewise
+    uint64_t bytes;             // a generous estimate of one repetition's memory; 0: it is small
 };
 
 struct grid {

@@ -3,6 +3,13 @@
 
 #include "sim/common/number/number.h"
 #include "sim/common/number/summary.h"
+#include "sim/common/output/row.h"
+
+// The symbol, and an example for error messages.
+const char *const in_us[] = {"us", "microseconds, or with a unit as in 2ms"};
+const char *const in_ms[] = {"ms", "milliseconds, or with a unit as in 2s"};
+const char *const in_seconds[] = {"s", "seconds, or with a unit as in 2m"};
+const char *const in_shares[] = {"%", "a fraction, or a percentage as in 5%"};
 
 bool number_read(struct slice text, double *out)
 {
@@ -23,6 +30,42 @@ bool number_read(struct slice text, double *out)
     return true;
 }
 
+// 0 if the text is no unit of time.
+static double unit_us(struct slice text)
+{
+    static const struct {
+        const char *symbol;
+        double us;
+    } units[] = {{"us", 1}, {"ms", 1e3}, {"s", 1e6}, {"m", 60e6}, {"h", 3600e6}, {"d", 86400e6}};
+
+    for (size_t i = 0; i < sizeof units / sizeof *units; i++) {
+        if (slice_is(text, units[i].symbol))
+            return units[i].us;
+    }
+    return 0;
+}
+
+bool quantity_read(struct slice text, const char *const *unit, double *out)
+{
+    enum { DIGITS = 15 }; // rounds off the error of the conversion, so that 1.1s is 1100 ms
+    struct buffer digits = {0};
+    double value;
+    bool is_valid;
+
+    if (number_read(text, out))
+        return true;
+    if (!unit || !decimal_read(&text, &value) ||
+        !(unit == in_shares ? slice_is(text, "%") : unit_us(text) > 0))
+        return false;
+    number_write(&digits,
+                 unit == in_shares ? value / 100
+                                   : value * unit_us(text) / unit_us(slice_of_text(*unit)),
+                 DIGITS);
+    is_valid = number_read(buffer_slice(&digits), out);
+    buffer_done(&digits);
+    return is_valid;
+}
+
 bool list_part(struct slice *rest, struct slice *part)
 {
     const uint8_t *comma = rest->size ? memchr(rest->data, ',', rest->size) : NULL;
@@ -36,17 +79,22 @@ bool list_part(struct slice *rest, struct slice *part)
     return part->data != NULL;
 }
 
-bool list_read(struct slice text, struct list *out)
+static bool quantities_read(struct slice text, const char *const *unit, struct list *out)
 {
     struct list list = {0};
     struct slice part;
 
     while (list_part(&text, &part)) {
-        if (list.count == LIST_MAX || !number_read(part, &list.values[list.count++]))
+        if (list.count == LIST_MAX || !quantity_read(part, unit, &list.values[list.count++]))
             return false;
     }
     *out = list;
     return true;
+}
+
+bool list_read(struct slice text, struct list *out)
+{
+    return quantities_read(text, NULL, out);
 }
 
 bool list_within(const struct list *list, double min, double max, bool whole)
@@ -77,12 +125,20 @@ void list_unique(struct list *list)
 
 // ---- options ------------------------------------------------------------------------------------
 
+static int unit_explain(const struct option_row *row, struct buffer *why)
+{
+    return row->words ? option_refuse(why, " (%s)", row->words[1]) : ERR_INVALID;
+}
+
 static int read_list(const struct option_row *row, const char *text, bool whole, struct list *out,
                      struct buffer *why)
 {
-    if (!list_read(slice_of_text(text), out) || !list_within(out, row->min, row->max, whole))
-        return option_refuse(why, "give %snumbers from %.12g to %.12g, separated by commas",
-                             whole ? "whole " : "", row->min, row->max);
+    if (!quantities_read(slice_of_text(text), row->words, out) ||
+        !list_within(out, row->min, row->max, whole)) {
+        buffer_add_format(why, "give %snumbers from %.12g to %.12g, separated by commas",
+                          whole ? "whole " : "", row->min, row->max);
+        return unit_explain(row, why);
+    }
     list_unique(out);
     return 0;
 }
@@ -92,10 +148,12 @@ static int read_one(const struct option_row *row, const char *text, bool whole, 
 {
     struct list list = {.count = 1};
 
-    if (!number_read(slice_of_text(text), &list.values[0]) ||
-        !list_within(&list, row->min, row->max, whole))
-        return option_refuse(why, "give a %snumber from %.12g to %.12g", whole ? "whole " : "",
-                             row->min, row->max);
+    if (!quantity_read(slice_of_text(text), row->words, &list.values[0]) ||
+        !list_within(&list, row->min, row->max, whole)) {
+        buffer_add_format(why, "give a %snumber from %.12g to %.12g", whole ? "whole " : "",
+                          row->min, row->max);
+        return unit_explain(row, why);
+    }
     *out = list.values[0];
     return 0;
 }

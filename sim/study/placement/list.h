@@ -16,6 +16,13 @@ struct list {
 // One number; false for anything else. Exact for whole numbers up to 2^53.
 bool number_read(struct slice text, double *out);
 
+// The unit of a bare number. An option's row declares it in `words`, and then accepts other units:
+// "250us", "20ms", "1.5s", "2m", "1h" and "1d" for durations, and "5%" for shares.
+extern const char *const in_us[], *const in_ms[], *const in_seconds[], *const in_shares[];
+
+// A number with or without a unit, converted to `unit`. That is NULL for plain numbers.
+bool quantity_read(struct slice text, const char *const *unit, double *out);
+
 // Takes the part up to the next comma; false when the last has been taken.
 bool list_part(struct slice *rest, struct slice *part);
 

@@ -12,14 +12,13 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 // ---------------------------------------------------------------- deliver
 
 // A result to where the options want it: a page, charts, CSV beside it, and standard output.
-
-enum { COLUMNS = 100 };
 
 // ---- files --------------------------------------------------------------------------------------
 //
@@ -185,6 +184,17 @@ int deliver_check(const struct options *options, const char *program)
 
 // ---- output -------------------------------------------------------------------------------------
 
+unsigned deliver_columns(void)
+{
+    enum { COLUMNS_MIN = 40 };
+    struct winsize window;
+
+    if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &window) || !window.ws_col ||
+        window.ws_col > TABLE_COLUMNS)
+        return TABLE_COLUMNS;
+    return window.ws_col > COLUMNS_MIN ? window.ws_col : COLUMNS_MIN;
+}
+
 int deliver_text(const char *program, struct slice text)
 {
     bool whole = fwrite(text.data, 1, text.size, stdout) == text.size;
@@ -197,7 +207,7 @@ static int print_result(const struct options *options, const char *program,
                         const struct run_result *result)
 {
     const struct table_setup table = {
-        .columns = COLUMNS, .color = options->color, .details = options->details};
+        .columns = deliver_columns(), .color = options->color, .details = options->details};
     struct buffer out = {0};
     int code;
 

@@ -29,6 +29,9 @@ int deliver_check_delay(const struct options *options, const char *program, cons
 // write the report". The same codes.
 int deliver_file(const char *program, const char *what, const char *path, struct slice bytes);
 
+// The width of tables on standard output: TABLE_COLUMNS, or that of a narrower terminal.
+unsigned deliver_columns(void);
+
 // To standard output.
 int deliver_text(const char *program, struct slice text);
 

@@ -145,12 +145,29 @@ static void *work(void *context)
     return NULL;
 }
 
+static uint64_t machine_bytes = UINT64_MAX;
+
+void run_memory_set(uint64_t bytes)
+{
+    machine_bytes = bytes;
+}
+
+static uint64_t threads_that_fit(const struct grid *grid)
+{
+    uint64_t most = 32 << 20;
+
+    for (uint32_t i = 0; i < grid->count; i++)
+        most = grid->list[i].bytes > most ? grid->list[i].bytes : most;
+    return machine_bytes / 2 / most;
+}
+
 static void work_on_threads(struct run *run)
 {
     pthread_t threads[THREADS_MAX];
+    uint64_t fit = threads_that_fit(run->grid);
     unsigned started = 0;
 
-    while (started + 1 < run->setup.threads && started + 1 < run->total) {
+    while (started + 1 < run->setup.threads && started + 1 < run->total && started + 1 < fit) {
         if (pthread_create(&threads[started], NULL, work, run))
             break; // fewer will do
         started += 1;

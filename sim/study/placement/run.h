@@ -20,6 +20,10 @@ struct run_setup {
 
 struct run;
 
+// The memory of the machine or container. A run uses fewer threads if their repetitions could take
+// more than half of it. Without this call, there is no limit.
+void run_memory_set(uint64_t bytes);
+
 // Blocks until all is done. The rows are in the order of the grid, and point into it.
 struct run *run_new(const struct grid *grid, const struct run_setup *setup);
 void run_free(struct run *run);

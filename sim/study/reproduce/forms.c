@@ -9,7 +9,7 @@
 #include "sim/common/output/page.h"
 #include "sim/common/output/show.h"
 
-enum { COLUMNS = 100, DIGITS = 9, ERROR_DIGITS = 2 };
+enum { DIGITS = 9, ERROR_DIGITS = 2 };
 
 size_t comparisons_count(const struct comparisons *comparisons, enum verdict verdict)
 {
@@ -102,7 +102,7 @@ static size_t table_size(const struct comparisons *comparisons, size_t first)
 // ---- text ---------------------------------------------------------------------------------------
 
 static void text_table(struct arena *arena, const struct comparison *list, size_t count,
-                       struct buffer *out)
+                       unsigned columns, struct buffer *out)
 {
     struct sheet sheet = {.arena = arena};
 
@@ -121,11 +121,12 @@ static void text_table(struct arena *arena, const struct comparison *list, size_
         line[3].text = error_text(arena, &list[i]);
         line[4].text = verdict_word(list[i].verdict);
     }
-    sheet_write(&sheet, &(struct sheet_look){.columns = COLUMNS}, out);
+    sheet_write(&sheet, &(struct sheet_look){.columns = columns}, out);
 }
 
 // Why some are known to differ: each reason once.
-static void text_known(const struct comparison *list, size_t count, struct buffer *out)
+static void text_known(const struct comparison *list, size_t count, unsigned columns,
+                       struct buffer *out)
 {
     const char *last = "";
 
@@ -133,11 +134,11 @@ static void text_known(const struct comparison *list, size_t count, struct buffe
         if (list[i].verdict != VERDICT_KNOWN || strcmp(last, list[i].value->known) == 0)
             continue;
         last = list[i].value->known;
-        sheet_paragraph(out, last, COLUMNS, 2);
+        sheet_paragraph(out, last, columns, 2);
     }
 }
 
-void forms_text(const struct comparisons *comparisons, struct buffer *out)
+void forms_text(const struct comparisons *comparisons, unsigned columns, struct buffer *out)
 {
     struct arena arena = {0};
     size_t size;
@@ -146,10 +147,10 @@ void forms_text(const struct comparisons *comparisons, struct buffer *out)
         const struct comparison *first = &comparisons->list[i];
 
         size = table_size(comparisons, i);
-        sheet_paragraph(out, first->table->title, COLUMNS, 0);
-        sheet_paragraph(out, first->table->source, COLUMNS, 2);
-        text_table(&arena, first, size, out);
-        text_known(first, size, out);
+        sheet_paragraph(out, first->table->title, columns, 0);
+        sheet_paragraph(out, first->table->source, columns, 2);
+        text_table(&arena, first, size, columns, out);
+        text_known(first, size, columns, out);
         buffer_add_format(out, "\n");
     }
     buffer_add_format(out, "%s\n", sum_text(&arena, comparisons));

@@ -16,7 +16,7 @@ struct comparisons {
 
 size_t comparisons_count(const struct comparisons *comparisons, enum verdict verdict);
 
-void forms_text(const struct comparisons *comparisons, struct buffer *out);
+void forms_text(const struct comparisons *comparisons, unsigned columns, struct buffer *out);
 
 // Columns are only ever added, at the end.
 void forms_csv(const struct comparisons *comparisons, struct buffer *out);

@@ -208,7 +208,7 @@ static int deliver(const struct wanted *wanted, const struct comparisons *compar
     else if (wanted->format == OUTPUT_JSON)
         forms_json(comparisons, &out);
     else
-        forms_text(comparisons, &out);
+        forms_text(comparisons, deliver_columns(), &out);
     whole = fwrite(out.data, 1, out.size, stdout) == out.size;
     whole = fflush(stdout) == 0 && whole;
     buffer_done(&out);

@@ -40,7 +40,7 @@ expect all replicated-set removals refused '!cut || x > 0.1'
 expect all compare-and-set removals reappeared 'x == 0'
 expect all compare-and-set updates retries 'x > 0'
 expect all compare-and-set minority refused '!cut || x > 0.2'
-grep -q '^At worst, .* lost with last-write-wins' out || fail "no answer: $(cat out)"
+grep -q '^With last-write-wins, at worst .* are lost' out || fail "no answer: $(cat out)"
 grep -q 'context, bytes' all.html || fail 'the report lacks the costs'
 
 "$sim" conflicts "${small[@]}" --partition 8 --strategy set --strict --format csv >strict.csv
@@ -49,6 +49,17 @@ expect strict replicated-set removals reappeared 'x == 0'
 # Hot carts lose more, and neither a wrong clock nor large quorums change that.
 "$sim" conflicts "${small[@]}" --partition 0 --strategy lww --theta 1.5 --clock-skew 0,60k -r 3 -w 3 --format csv >hot.csv
 expect hot last-write-wins updates lost 'x > 0.25 && x < 0.5'
+
+# A row does not depend on the other rows. Only the recorded options differ.
+quiet=(--strategy lww --shards 4 --keys 2 --rate 2 --repetitions 1 --format csv)
+"$sim" conflicts "${quiet[@]}" --partition 20 | grep ',20,0$' | cut -d, -f1-37 >alone.csv
+"$sim" conflicts "${quiet[@]}" --partition 20s,2m --think 0.1s | grep ',20,0$' | cut -d, -f1-37 >beside.csv
+if [ ! -s alone.csv ] || ! cmp alone.csv beside.csv; then fail 'a longer partition changes the shorter one'; fi
+
+# On four nodes, the small side refuses the updates of both strategies.
+"$sim" conflicts "${small[@]}" --nodes 4 --strategy union,cas --partition 8 --think 200 -r 2 2>err | tr '\n' ' ' >out
+grep -q 'With vector-clocks, [^W]* are refused' out || fail "refusals are not named: $(cat out)"
+grep -q -- '--r has no effect on compare-and-set' err || fail "no warning: $(cat err)"
 
 refused 2 'lww, union, set or cas' -- --strategy newest
 refused 2 'raise --seconds' -- --seconds 5

@@ -22,7 +22,7 @@ play() {
 
 # sum FILE COLUMN NODE FROM TO [VARIANT]: over the rows whose time lies there.
 sum() {
-    awk -F, -v column="$2" -v node="$3" -v from="$4" -v to="$5" -v variant="${6-}" '
+    awk -F, -v column="$2" -v node="$3" -v from="$4" -v to="$5" -v variant="${6-default}" '
         NR == 1 { for (i = 1; i <= NF; i++) at[$i] = i; next }
         $at["variant"] == variant && $at["node"] == node && $at["at"] >= from && $at["at"] < to {
             sum += $at[column]
@@ -232,6 +232,15 @@ holds "$(sum disk stale all 0 3) == 0" 'and causes no stale read'
 grep -q 'n3 loses its disk at 0.5 s, and has all its shards again' disk.out || fail "$(cat disk.out)"
 play alone --shards 16 --format json <<<$'at 0s cut n3\nat 0.5s replace n3'
 grep -q '"started":1.5,"complete":null' alone.out || fail 'a node recovers without its peers'
+play gone --nodes 3 --shards 16 <<<'at 0.5s replace n1..n3'
+[ "$(tr '\n' ' ' <gone.out | grep -o 'data is lost: no replica remains of 16 ' | wc -l)" = 3 ] || fail "$(cat gone.out)"
+play spared --nodes 3 --shards 16 <<<'at 0s replace n1 n2 for=1m'
+grep -q 'data is lost' spared.out && fail 'one replica remains, but data is reported lost'
+
+# Only the repair rate limits a transfer: 10 MB need 0.15 s, and gossip needs a little longer.
+play large --nodes 3 --shards 16 --rate 20 --value-bytes 50k --format json <<<'at 0s replace n3 for=500ms'
+holds "$(sed -n 's/.*"complete":\([0-9.]*\),.*/\1/p' large.out) + 0 < 1.5" 'large values slow a recovery'
+grep -q '"complete":null' large.out && fail 'large values are not recovered'
 
 play lossy --shards 16 --every 1s <<<'at 1s loss n2 share=0.1 for=500ms'
 holds "$(sum lossy read_p99 n2 0 1) < 2 && $(sum lossy read_p99 n2 1 2) > 100" 'packet loss delays'

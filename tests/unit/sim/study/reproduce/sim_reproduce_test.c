@@ -107,7 +107,7 @@ static void test_forms(void **state)
     (void)state;
     forms_csv(&all, &out);
     forms_json(&all, &out);
-    forms_text(&all, &out);
+    forms_text(&all, 100, &out);
     buffer_add_u8(&out, 0);
     assert_string_equal(
         (const char *)out.data,
