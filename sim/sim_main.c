@@ -29,7 +29,7 @@ static const char help[] =
     "  cluster     run the node's code as a cluster in virtual time, and measure\n"
     "              latency, throughput, staleness, load per node and traffic\n"
     "  conflicts   compare last-write-wins, vector clocks, sets and compare-and-set\n"
-    "  gossip      measure failure detection by pool size and packet loss\n"
+    "  gossip      measure failure detection by pool size, loss and timings\n"
     "  forecast    forecast the load of a live cluster after changes\n"
     "  story       run a scenario: a script of commands to a small simulated cluster\n"
     "  check       run clusters under random faults and check the guarantees\n"

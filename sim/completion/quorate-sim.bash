@@ -63,6 +63,11 @@ _quorate_sim() {
     --strategy) words='lww union set cas' ;;
     --level) words='quorum local each' ;;
     --profile) words='lan wan local' ;;
+    --gossip-timing)
+        words='stream-timeout= probe-interval= probe-timeout= indirect-checks= retransmit-mult= suspicion-mult=
+            suspicion-max-mult= awareness-max= gossip-interval= gossip-nodes= gossip-dead= push-pull= reclaim='
+        compopt -o nospace
+        ;;
     --hedge) words='none' ;;
     --coordinator) words='apart replica' ;;
     --legs | --latency) words='lnkd-ssd lnkd-disk ymmr' ;;
