@@ -546,9 +546,10 @@ $(B)/lib/libquorate.so: $(LIBRARY_OBJECTS) $(B)/sources
 # ---------------------------------------------------------------- install
 LIBDIR      ?= $(PREFIX)/lib
 MAN_SOURCES := $(wildcard */man/*.scd)
-# A path as one word of the shell. Not every shell expands the tilde of PREFIX=~/.local.
-quoted       = '$(subst ','\'',$(if $(filter ~/%,$(firstword $1)),$(subst ~/,$(HOME)/,$1),$1))'
-escaped      = $(subst $() ,\ ,$1)
+# A path as one word for the shell, and for pkg-config. Not every shell expands PREFIX=~/.local.
+expanded     = $(if $(filter ~/%,$(firstword $1)),$(subst ~/,$(HOME)/,$1),$1)
+quoted       = '$(subst ','\'',$(call expanded,$1))'
+escaped      = $(subst $() ,\ ,$(call expanded,$1))
 TO_PREFIX   := $(call quoted,$(DESTDIR)$(PREFIX))
 TO_LIBDIR   := $(call quoted,$(DESTDIR)$(LIBDIR))
 COMPLETIONS := $(TO_PREFIX)/share/bash-completion/completions
