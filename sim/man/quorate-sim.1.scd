@@ -729,7 +729,7 @@ first-detection, detection
 false-suspicions, false-deaths, healthy-deaths
 	Accusations of running members, per node and hour. Each counts once, however many
 	members hear it. With *--pause*, healthy-deaths counts only the deaths of members that
-	never pause.
+	never pause. Suspicions become rarer at a high loss, because members then probe less often.
 
 datagrams
 	Sent per node and second.

@@ -384,11 +384,19 @@ static bool gossip_is_swept(const struct view *view)
 // A sweep of timings or pauses at one loss has only the charts of its trade-off.
 static void gossip_curve(struct figures *figures, const struct figure *figure)
 {
+    const struct view *view = figures->view;
+    struct figure own = *figure;
     const char **losses;
 
-    if (!gossip_is_swept(figures->view) ||
-        view_values(figures->view, figure->spots, LABEL_AT, &losses) > 1)
-        figures_curve(figures, figure);
+    for (const struct view_case *one = view->cases; one < view->cases + view->count; one++) {
+        for (size_t i = 0; i < one->count && strcmp(figure->spots->metric, "detection") != 0; i++) {
+            if (view_matches(one->rows[i], &(struct spot){.metric = "fell-apart"}) &&
+                one->rows[i]->value.mean > 0)
+                own.like.x_title = "share of datagrams lost; a pool that fell apart has no point";
+        }
+    }
+    if (!gossip_is_swept(view) || view_values(view, figure->spots, LABEL_AT, &losses) > 1)
+        figures_curve(figures, &own);
 }
 
 // Over one timing, or over the pauses. A line joins the rows that agree in everything else.

@@ -35,12 +35,13 @@ done
 grep -q '^8 nodes, 0% loss .* <11 ' out || fail "no bound for 0 deaths in 16 node-minutes: $(cat out)"
 
 # Without streams, a pool falls apart in the long run, and then has no rates.
-"$sim" gossip -n 8 --loss 50% --seconds 1h --repetitions 1 --csv long.csv >out
+"$sim" gossip -n 8 --loss 50% --seconds 1h --repetitions 1 --csv long.csv --charts long >out
 "$sim" gossip -n 8 --loss 0.7 --seconds 40 --repetitions 2 --format csv >short.csv
 expect short udp false-deaths 0.7 'x > 0'
 expect long udp fell-apart 0.5 'x == 1'
 grep -q ',udp,,false-deaths,0.5,,,' long.csv || fail 'a pool that fell apart has a rate'
 grep -q '^50% loss .* fell apart' out || fail "the cell does not say why: $(cat out)"
+grep -q 'fell apart' long/gossip-false-deaths.svg || fail 'the chart does not say why'
 "$sim" gossip -n 8 --loss 0 --repetitions 1 --gossip-timing stream-timeout=1 --gossip-timing gossip-interval=1h \
     --gossip-timing probe-interval=10m --gossip-timing push-pull=0 --format csv >unformed.csv
 expect unformed udp+tcp fell-apart 0 'x == 1'
