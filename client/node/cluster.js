@@ -243,7 +243,9 @@ class Operation {
             const node = this.isRelayed ? this.member : undefined;
             this.bytes = pack(this.method, params, { ...options, node }, this.isTimed);
         }
-        return stamp(this.bytesFor(this.link), this.id, this.deadline - now, this.isTimed);
+        const bytes = this.bytesFor(this.link);
+        return stamp(bytes, this.id, this.deadline - now, this.isTimed,
+            (this.isCheck ? bytes : this.bytes).length);
     }
 
     // A node that reaches too few owners declines, and reports how many it reaches. A read allows

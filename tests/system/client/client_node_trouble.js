@@ -8,6 +8,8 @@ const assert = require('assert');
 const { execFile } = require('child_process');
 const test = require('node:test');
 const { Client } = require('quorate');
+const { Directory } = require('quorate/client/node/directory');
+const wire = require('quorate/client/node/wire');
 const { CLUSTER, FakeNode, encode, found, written } = require('./client_node_fake');
 
 // Runs with a node for each way of answering and a client of them all.
@@ -659,4 +661,17 @@ withNodes('bad arguments are refused with a sentence', [
 withNodes('an error tells who asked', [answering(() => 'INVALID nonsense')], async (client) => {
     const whoAsks = async () => { await client.get('a'); };
     await assert.rejects(whoAsks(), (error) => error.stack.includes('whoAsks'));
+});
+
+test('a put has the layout of the fast decoder', () => {
+    const packed = wire.pack('put', ['b', Buffer.from('k'), 'v'], { ttl: 5, w: 2 }, true);
+    const request = wire.withOwnersFirst(packed, wire.lastOptionsAt(), true);
+    assert.strictEqual(wire.stamp(request, 1, 9, true, packed.length).toString('latin1', 7),
+        '\xa3put\x94\xa1b\xc5\0\x01k\xc5\0\x01v\x84\xa1w\xce\0\0\0\x02\xa6ttl_ms\xce\0\0\0\x05' +
+        '\xaatimeout_ms\xce\0\0\0\x09\xa6owners\xa4next');
+});
+
+test('an endpoint without a port is the same site as its member', () => {
+    const directory = new Directory(['127.0.0.1'], {});
+    assert.strictEqual(directory.site('127.0.0.1:7400'), directory.endpoints[0]);
 });
