@@ -451,11 +451,12 @@ normal_after() {
 
 overload_round() {
     local work=$1 peak modest normal dead suspected slow most=0 now
-    local light=(--connections 64 --depth 16) heavy=(--connections 1024 --depth 128)
+    # More connections alone cost CPU time, so the peak has as many as the overload.
+    local light=(--connections 64 --depth 16) busy=(--connections 1024 --depth 8) heavy=(--connections 1024 --depth 128)
     shift
-    # HTTP clients do not pipeline, and a node accepts 1,024 of them.
-    [ "$1" != put-item ] || light=(--connections 512) heavy=(--connections 3000)
-    bench peak --workload "$@" --keys "$keys" "${light[@]}" --duration "$((duration * 2))"
+    # HTTP clients do not pipeline, so only more connections can overload a node. It accepts 1,024 of them.
+    [ "$1" != put-item ] || light=(--connections 512) busy=(--connections 512) heavy=(--connections 3000)
+    bench peak --workload "$@" --keys "$keys" "${busy[@]}" --duration "$((duration * 2))"
     peak=$(got peak rate)
     modest=$(calc "$peak / 5" %.0f)
     bench_await tree_is_calm
@@ -515,7 +516,8 @@ part_overload() {
     fill "$keys" 100 "${bulk[@]}"
     reserve_generator_core
     say "**Overload** (3 nodes, $keys keys of 100 B): $overload_factor times the rate of the closed loop for"
-    say "$overload_seconds s, over 1,024 connections with up to 128 requests each (HTTP: 3,000 with one). p99 is measured"
+    say "$overload_seconds s, over 1,024 connections with up to 128 requests each. The closed loop has the same"
+    say 'connections with 8 each (HTTP: 3,000 and 512 connections with one). p99 is measured'
     say 'per second at a fifth of the peak rate, before and after the overload. It is normal again when'
     say 'it is below three times the earlier median and no request fails.'
     say 'A dropped request found every connection full, and never reached a node.'
