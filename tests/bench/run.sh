@@ -26,7 +26,7 @@ mkdir -p build/bench
 for part in "${queue[@]:-nodes}"; do
     IFS=: read -r name steps <<<"$part"
     options=()
-    [[ ! $write || ! $name =~ ^(peers|ycsb|failures|applications|operations)$ ]] || options=(--write)
+    [[ ! $write || ! $name =~ ^(peers|ycsb|failures|applications|operations|clients)$ ]] || options=(--write)
     if ! PARTS=${steps//,/ } "tests/bench/$name.sh" "${options[@]}" | tee "build/bench/$name.md"; then
         failed+=("$name")
     elif [ "${#options[@]}" != 0 ]; then
