@@ -7,6 +7,7 @@
 #
 #     ycsb.sh [--write]            measures, and keeps the results in build/bench/ycsb
 #     ycsb.sh [--write] FILE...    only reports, on all rounds of those results
+#     PARTS=space ycsb.sh          only loads the records, and prints the disk space before and after compaction
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/bench/ycsb/lib.sh
@@ -89,6 +90,27 @@ prepare() {
     [ "$system" = quorate ] || jit_priority 0
 }
 
+space() {
+    local system loaded node durability=periodic
+    head_row System 'MiB per node after loading' 'After compaction'
+    for system in $systems; do
+        "${system}_start" periodic {read,write}'_request_timeout: 60s'
+        works=() && load "$system"
+        loaded=$(disk "$system")
+        if [ "$system" = cassandra ]; then
+            nodetool compact ycsb
+        else
+            for node in ${cluster_endpoints//,/ }; do
+                "$bench_bin/quorate" -e "$node" compact >&2 || bench_fail "cannot compact $node"
+            done
+        fi
+        settle "$system"
+        row "$system" "$(calc "$loaded" %.1f)" "$(calc "$(disk "$system")" %.1f)"
+        signal KILL "$system"
+    done
+    exit $((failures > 0))
+}
+
 # memory SYSTEM FIELD: MiB per node.
 memory() {
     local pid
@@ -121,6 +143,7 @@ done
 begin ycsb "$@"
 results_begin ycsb records="$records" small="$small" duration="$duration" warm_up="$warm_up" \
     threads="$threads" rate="$rate"
+[ "${PARTS:-}" != space ] || space
 for durability in periodic sync; do
     [ -n "${works[$durability]}" ] || continue
     for system in $systems; do
