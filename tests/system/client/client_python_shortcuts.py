@@ -166,6 +166,17 @@ class Shortcuts(unittest.TestCase):
                 self.assertEqual(waiting.exception(15).code, "CLOSED")
             until(lambda: not pool.all)
 
+    def test_batch_opens_nothing_after_close(self):
+        async def calls(db):
+            cluster, batch = db._cluster, asyncio.create_task(db.get_many(["k"]))
+            await asyncio.sleep(0)
+            cluster.close()
+            with patch.object(_link.Node, "open", side_effect=AssertionError):
+                await batch
+
+        self.start()
+        self.assertRaises(quorate.NetworkError, self.db._wait, calls(self.db._calls))
+
     def test_extra_connections_are_bounded_and_expire(self):
         self.start()
         self.handlers["get"] = lambda *args: time.sleep(0.01) or answer(*args[1:3], None, FOUND)
