@@ -233,8 +233,8 @@ const struct option_row sim_trace_options[] = {
 const struct option_row sim_run_options[] = {
     {"seed", "NUMBER", "Random seed; the same seed gives identical output", option_number, AT(seed),
      "1", 0, 0x1p64, .repeat = OPTION_LAST},
-    {"threads", "COUNT", "Number of threads (all cores, as far as memory allows)", take_whole, AT(threads), NULL, 1,
-     THREADS_MAX, .repeat = OPTION_LAST},
+    {"threads", "COUNT", "Number of threads (all cores, as far as memory allows)", take_whole,
+     AT(threads), NULL, 1, THREADS_MAX, .repeat = OPTION_LAST},
     {"format", "FORMAT", "table, csv or json", option_word, AT(format), "table", .words = formats,
      .letter = 'f', .repeat = OPTION_LAST},
     {"csv", "FILE", "Also write all rows to a CSV file", option_text, AT(csv_path),
