@@ -101,7 +101,7 @@ def record(options, tree, folder, plan):
     env = {name: text for name, text in os.environ.items() if not re.match("QUORATE_|AWS_", name)}
     env |= {"TMPDIR": folder, "QUORATE_TREE": tree, "QUORATE_BIN": tree / "build/release/bin",
             "PYTHONPATH": f"{tree}/client/python:{CONTRACT}", "AWS_EC2_METADATA_DISABLED": "true",
-            "NO_PROXY": "*", "no_proxy": "*",
+            "NO_PROXY": "*", "no_proxy": "*", "ADAPTER_BUSY": "yes",
             "SSL_CERT_FILE": os.devnull}  # redis-py would parse it for every connection
     with open(folder / "record.log", "w") as log:
         return subprocess.Popen(

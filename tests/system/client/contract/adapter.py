@@ -12,6 +12,7 @@ import time
 import quorate
 
 IS_ASYNC = sys.argv[1] == "AsyncClient"
+IS_BUSY = bool(os.environ.get("ADAPTER_BUSY"))  # from its start, rather than its tenth call
 
 
 async def done(result):
@@ -121,7 +122,7 @@ def keep_reading(adapter, client):
     for number in itertools.takewhile(lambda _: adapter.client is client, itertools.count()):
         with contextlib.suppress(quorate.Error):
             client.bucket("background").get(str(number % 64))
-        time.sleep(0.05)
+        time.sleep(0.02)
 
 
 def trace_shortcut():
@@ -145,20 +146,25 @@ class Adapter:
 
     async def open(self, endpoints, timeout, cancel, discover, secrets, password):
         await done(self.client and self.client.close())
-        self.cancel, self.calls = int(cancel) / 1000 or None, 0 if discover == "1" else None
+        self.cancel, self.calls, self.discovers = int(cancel) / 1000 or None, 0, discover == "1"
         self.client = getattr(quorate, sys.argv[1])(
             endpoints, timeout=not IS_ASYNC and self.cancel or int(timeout) / 1000,
             discover=discover == "1", login=None if password == "-" else ("app", password),
             **{} if secrets == "-" else {"secrets": secrets})
+        if IS_BUSY:
+            self.get_busy()
         return "ok"
+
+    def get_busy(self):
+        if self.discovers and not IS_ASYNC:
+            threading.Thread(target=keep_reading, args=(self, self.client), daemon=True).start()
 
     async def obey(self, command, *words):
         if command == "open":
             return await self.open(*words)
-        if not IS_ASYNC and self.calls is not None:
-            self.calls += 1
-            if self.calls == 10:
-                threading.Thread(target=keep_reading, args=(self, self.client), daemon=True).start()
+        self.calls += 1
+        if self.calls == 10 and not IS_BUSY:
+            self.get_busy()
         async with asyncio.timeout(self.cancel):
             if len(words) == 3:
                 bucket = self.client.bucket(words[0], merge=union)
