@@ -39,6 +39,8 @@ ycsb() {
             dynamodb.endpoint="http://$(sed -n 's/^http=//p' "$cluster_dir/n1.ports")")
         ;;
     esac
+    [ "${client:-}" != native ] ||
+        binding=clients own=(clients.system=native clients.nodes="$cluster_endpoints" clients.speculate=1h clients.bulk=true)
     [ "$1" = run ] || count=$((count + 1)) # go-ycsb's Zipfian range includes its upper bound
     generate "$system" "$binding" "$workload" command="$1" recordcount="$count" threadcount="$threads" \
         requestdistribution=zipfian label.work="$work" label.durability="$durability" \
@@ -90,10 +92,12 @@ prepare() {
     [ "$system" = quorate ] || jit_priority 0
 }
 
+# The Redis binding wraps each value in JSON. Through the native API, quorate stores the same bytes as Cassandra.
 space() {
-    local system loaded node durability=periodic
-    head_row System 'MiB per node after loading' 'After compaction'
-    for system in $systems; do
+    local client system loaded node durability=periodic
+    head_row Client 'MiB per node after loading' 'After compaction'
+    for client in ${systems/quorate/native quorate}; do
+        system=${client/native/quorate}
         "${system}_start" periodic {read,write}'_request_timeout: 60s'
         works=() && load "$system"
         loaded=$(disk "$system")
@@ -105,8 +109,11 @@ space() {
             done
         fi
         settle "$system"
-        row "$system" "$(calc "$loaded" %.1f)" "$(calc "$(disk "$system")" %.1f)"
-        signal KILL "$system"
+        row "${client/quorate/redis}" "$(calc "$loaded" %.1f)" "$(calc "$(disk "$system")" %.1f)"
+        # shellcheck disable=SC2086
+        bench_kill ${pids[$system]//,/ }
+        rm -rf "${bench_dir:?}/$system"
+        pids[$system]=''
     done
     exit $((failures > 0))
 }
