@@ -78,8 +78,8 @@ def ratio(ours: list[Run], others: list[Run]) -> str:
 
 
 def pair(ours: list[Run], others: list[Run], field: str, unit: float = 1) -> str:
-    return " / ".join(figure(median(getattr(run, field) for run in runs) / unit)
-                      for runs in (ours, others))
+    return "/".join(figure(median(getattr(run, field) for run in runs) / unit)
+                    for runs in (ours, others))
 
 
 def table(titles: list[str], rows: list[list[str]]) -> None:
