@@ -150,7 +150,7 @@ class Shortcuts(unittest.TestCase):
     def test_batch_that_ends_early_leaves_nothing(self):
         self.start()
         self.handlers["get"] = say_nothing
-        self.assertRaises(quorate.InvalidError, self.db.get_many, ["k", *["a"] * 500, 5])
+        self.assertRaises(quorate.InvalidError, self.db.get_many, [*["a"] * 500, 5])
         self.assertRaises(TimeoutError, self.db._wait,
                           asyncio.wait_for(self.db._calls.get_many(["k"] * 300), 0.1))
         self.assertEqual(len(self.db.get_many(["a"] * 512)), 512)
