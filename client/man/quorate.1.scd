@@ -915,7 +915,7 @@ Nothing is expanded, and there are no pipes or redirections. A line has up to 64
 or tabs separate.
 
 - Single quotes keep everything between them. Use them for JSON and Windows paths. To include a single quote, write '\\''.
-- In double quotes, a backslash before a letter, a digit or a non-ASCII character stays, so "\\n" is two characters.
+- In double quotes, a backslash before a letter or digit of any alphabet stays, so "\\n" is two characters.
   Outside quotes, it is refused. Before any other character, it stands for that character. It cannot end a line.
 - A word that begins with {, [, "{ or "[ is refused if it would lose a double quote inside it.
 - _#_ at the start of a word begins a comment. After a command, one without a space, such as #general, gets a warning.

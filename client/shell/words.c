@@ -7,7 +7,11 @@
 #include "base/err.h"
 #include "base/text.h"
 
+#include <limits.h>
+#include <locale.h>
 #include <stdlib.h>
+#include <wchar.h>
+#include <wctype.h>
 
 enum { WORD_SIZE_MAX = 128 << 10 }; // the limit of Linux for an argument, with its NUL
 enum { EXAMPLE_MAX = 200 };
@@ -36,10 +40,17 @@ static void flaw_note(struct word *word, enum flaw flaw)
     word->flaw = word->flaw ? word->flaw : flaw;
 }
 
-static bool is_letter(char byte)
+// Or a digit. The user's locale must not matter. Bytes that are not UTF-8 may be Latin-1 letters.
+static bool is_letter(const char *at)
 {
-    return byte & 0x80 || (byte >= '0' && byte <= '9') ||
-           ((byte | 32) >= 'a' && (byte | 32) <= 'z');
+    static locale_t utf8;
+    locale_t before = uselocale(utf8 = utf8 ? utf8 : newlocale(LC_CTYPE_MASK, "C.UTF-8", NULL));
+    wchar_t character;
+    bool is_so = mbrtowc(&character, at, strnlen(at, MB_LEN_MAX), &(mbstate_t){0}) > MB_LEN_MAX ||
+                 iswalnum((wint_t)character);
+
+    (void)uselocale(before);
+    return is_so;
 }
 
 // Returns the byte that a backslash outside single quotes stands for.
@@ -47,7 +58,7 @@ static const char *escape_read(struct word *word, const char *at)
 {
     if (!at[1] || at[1] == '\n')
         flaw_note(word, FLAW_CONTINUED);
-    else if (!is_letter(at[1]))
+    else if (!is_letter(at + 1))
         return at + 1;
     else if (!word->quote)
         flaw_note(word, FLAW_ESCAPE);
