@@ -7,9 +7,7 @@
 
 #include <stdio.h>
 
-// An idle connection may be dead without a sign, after a reboot or behind a firewall. A write on it
-// would have an unknown outcome.
-enum { IDLE_MS_MAX = 10000 };
+enum { IDLE_MS = 10, PING_MS = 1000 };
 
 static void shared_close(struct shared_client *shared)
 {
@@ -38,15 +36,24 @@ void shared_clients_adopt(struct shared_clients *shared, const struct cli *cli,
     *place = (struct shared_client){client, .cluster = cli->pinned, .used_ms = turn_now_ms()};
     buffer_add_slice(&place->endpoints, buffer_slice(&cli->endpoints));
     client_pin(client, &place->cluster);
+    client_prefer_endpoints(client); // a stall of any other node must not fail a write
+}
+
+// While the script waited for a line, its node may have stalled, rebooted or joined a new cluster.
+// A write on the old connection would have an unknown outcome.
+static bool shared_answers(const struct shared_client *shared)
+{
+    return turn_now_ms() - shared->used_ms < IDLE_MS ||
+           ask_wait(shared->client, ask_of(METHOD_PING, PING_MS), NULL) == 0;
 }
 
 struct quorate_client *cli_client(struct cli *cli)
 {
     struct shared_client *shared = cli->shared ? shared_for(cli->shared, cli) : NULL;
 
-    if (shared && shared->client && turn_now_ms() - shared->used_ms < IDLE_MS_MAX &&
+    if (shared && shared->client &&
         slice_equal(buffer_slice(&shared->endpoints), buffer_slice(&cli->endpoints)) &&
-        (!cli->pinned || cli->pinned == shared->cluster)) {
+        (!cli->pinned || cli->pinned == shared->cluster) && shared_answers(shared)) {
         cli->pinned = shared->cluster;
         return cli->client = shared->client;
     }

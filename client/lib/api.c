@@ -145,6 +145,11 @@ void client_pin(struct quorate_client *client, uint64_t *cluster)
     client->pinned = cluster;
 }
 
+void client_prefer_endpoints(struct quorate_client *client)
+{
+    client->prefers_endpoints = true;
+}
+
 const struct topology *client_topology(const struct quorate_client *client)
 {
     return client->topology;

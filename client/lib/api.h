@@ -25,6 +25,9 @@ struct ask ask_changes(const struct quorate_changes_options *options);
 // Lets the client serve only the cluster `*cluster`, which the first endpoint sets if it is 0.
 void client_pin(struct quorate_client *client, uint64_t *cluster);
 
+// Sends each request to a healthy endpoint first, as a client does that has no topology yet.
+void client_prefer_endpoints(struct quorate_client *client);
+
 // The topology as the client last learned it; NULL: none yet.
 const struct topology *client_topology(const struct quorate_client *client);
 

@@ -950,7 +950,7 @@ sets the exit code, and standard error names its line. *!* before a command mean
 *--format*, and no command can read standard input. As for *load*, lines end with LF or CR LF, and a UTF-8 byte order mark is ignored.
 A quote must end on its line.
 
-A script's commands on keys share their connections, and go directly to the owners of each key. *watch*, other commands, and lines with *!* or
+A script's commands on keys share their connections. *watch*, other commands, and lines with *!* or
 with a connection option such as *-e* or *--timeout* start a process that connects again, which is much slower.
 
 The history omits unknown commands, usage errors, *user add*, *user password*, and lines that seem to hold a password or

@@ -116,6 +116,11 @@ static struct site *choose_owner(struct quorate_client *client, const struct wis
     return count > 0 ? choose_fast(client, sites, choices, count) : NULL;
 }
 
+static bool prefers_endpoints(const struct quorate_client *client, const struct wish *wish)
+{
+    return client->prefers_endpoints && !wish->tried->count && !region_is_set(client);
+}
+
 // Any site, in rotation when there are more than could be weighed at once.
 static struct site *choose_any(struct quorate_client *client, const struct wish *wish)
 {
@@ -137,6 +142,10 @@ static struct site *choose_any(struct quorate_client *client, const struct wish 
         // A feed that moved between the sides of a partition could continue on neither.
         choices[count].owner =
             wish->is_feed && (client->feed_site ? site->id == client->feed_site : site->endpoint);
+        if (prefers_endpoints(client, wish)) {
+            choices[count].owner = site->endpoint;
+            choices[count].linked = site_is_connected(site);
+        }
         // An update writes on the side of a partition that it has read.
         if (wish->has_key && client->update_source &&
             strcmp(site->address, client->update_source) == 0) {
@@ -191,7 +200,7 @@ struct site *client_choose(struct quorate_client *client, const struct wish *wis
     if (wish->member)
         return choose_way(client, wish);
     owners = owners_of(client, wish);
-    if (owners)
+    if (owners && !prefers_endpoints(client, wish))
         site = choose_owner(client, wish, owners);
     return site ? site : choose_any(client, wish);
 }

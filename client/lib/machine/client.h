@@ -34,6 +34,7 @@ struct quorate_client {
     bool compare_clusters;        // a link has come up, or links led to several clusters
     bool wants_pings;             // some site does
     bool blocking;                // the loop is its own
+    bool prefers_endpoints;       // for a request's first attempt, unless a region is set
     bool closing;
     struct quorate_client_options options;       // defaults filled in, but for connect_ms
     char zone[sizeof((struct member *)0)->zone]; // whose owners are preferred; "": none

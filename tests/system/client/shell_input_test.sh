@@ -17,6 +17,19 @@ export PATH=$QUORATE_BIN:$PATH QUORATE_HISTORY=/dev/null QUORATE_NODE_STEP_ASIDE
 
 start() { node_start "$1" quorate-node --secrets "s/n$1" --bootstrap n1,n2,n3 8>&- 9<&-; }
 
+script_start() {
+    quorate shell "$@" <lines >replies 2>errors &
+    node_pids[9]=$!
+    exec 8>lines 9<replies
+}
+
+script_end() {
+    exec 8>&-
+    wait "${node_pids[9]}" || fail "the script exits with $?: $(cat errors)"
+    node_pids[9]=
+    exec 9<&-
+}
+
 # feeds LINE...: waits until the script has run them.
 feeds() {
     local line
@@ -43,9 +56,7 @@ python3 "$root/tests/system/client/shell_input.py" || fail shell_input.py
 # ---- a script with one endpoint outlives every node
 
 mkfifo lines replies
-quorate shell -e "127.0.0.1:${node_clients[1]}" <lines >replies 2>errors &
-node_pids[9]=$!
-exec 8>lines 9<replies
+script_start -e "127.0.0.1:${node_clients[1]}"
 feeds '# nothing'
 for n in 1 2 3; do
     kill -KILL "${node_pids[n]}"
@@ -62,16 +73,25 @@ feeds 'put after'{1..20}' v -w all'
 kill -STOP "${node_pids[1]}"
 feeds 'get after'{1..20}
 kill -CONT "${node_pids[1]}"
-exec 8>&-
-wait "${node_pids[9]}" || fail "the script exits with $?: $(cat errors)"
-exec 9<&-
+script_end
+
+# ---- writes outlive the stall of another node, and one of the endpoint while the script waits
+
+for n in 3 1; do
+    soon 0 cluster status
+    script_start -e "127.0.0.1:${node_clients[1]}"
+    feeds "put calm$n-"{1..20}' v'
+    kill -STOP "${node_pids[n]}"
+    sleep 0.1
+    feeds "put stall$n-"{1..20}' v'
+    kill -CONT "${node_pids[n]}"
+    script_end
+done
 
 # ---- Ctrl-C ends a command that waits
 
 soon 0 cluster status
-quorate shell <lines >replies 2>errors &
-node_pids[9]=$!
-exec 8>lines 9<replies
+script_start
 feeds 'get ready'
 mkfifo value
 echo 'put waiting @value' >&8
@@ -82,4 +102,19 @@ wait "${node_pids[9]}"
 out=$(cat errors)
 has 'line 3: interrupted; any write'
 node_pids[9]=
+exec 7>&- 8>&- 9<&-
+
+# ---- the endpoint returns with a new cluster, as a development node does
+
+node_stop 1 2 3
+unset QUORATE_SECRETS QUORATE_USER
+export QUORATE_ENDPOINTS=127.0.0.1:${node_clients[1]}
+for round in 1 2; do
+    node_start 1 quorate-node --data "dev$round" --bootstrap n1 --bootstrap-replicas 1 8>&- 9<&-
+    soon 0 put ready 1
+    [ "$round" = 2 ] || script_start
+    feeds 'put a 1' 'get a'
+    node_stop 1
+done
+script_end
 [ "$failures" = 0 ]
