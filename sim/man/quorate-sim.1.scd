@@ -706,13 +706,13 @@ After *--seconds* (60), one member crashes.
 *--profile* _NAME_, *--gossip-timing* _NAME=LIST_
 	The timings, as in *quorate-node*(1). Repeat *--gossip-timing* for several timings. A list
 	of values sweeps a timing, and *--report* then draws detection time, traffic and false
-	deaths over it.
+	deaths over it. A bare time is in milliseconds, and must be 0 or at least 100.
 
 *--pause* _LIST_, *--paused* _LIST_, *--pause-gap* _SECONDS_
 	So many members (1) pause together for so many seconds, run for the gap (10), and pause
 	again. As in the Lifeguard paper, their messages wait in both directions while their
-	timers run. *--seconds* is rounded up to whole cycles. Only the other members crash,
-	and only their detections count.
+	timers run. *--seconds* is rounded up to whole cycles, so the crash comes as a pause begins.
+	Only the other members crash, and only their detections count.
 
 *--loss-checks*
 	Send the extra pings with which real nodes measure loss after a failed probe. They

@@ -135,6 +135,19 @@ static int losses_read(const struct option_row *row, void *at, const char *text,
     return err;
 }
 
+// Such a number most likely means seconds, and in milliseconds it takes minutes to simulate.
+static bool has_small_bare_number(struct slice list)
+{
+    struct slice part;
+    double value;
+
+    while (list_part(&list, &part)) {
+        if (number_read(part, &value) && value > 0 && value < 100)
+            return true;
+    }
+    return false;
+}
+
 // As on a node, a timing's last value wins.
 static int timing_read(const struct option_row *row, void *at, const char *text, struct buffer *why)
 {
@@ -143,6 +156,9 @@ static int timing_read(const struct option_row *row, void *at, const char *text,
     const struct swim_knob *knob = swim_knob_find(slice_of(text, size));
 
     (void)row;
+    if (knob && text[size] && knob->is_time &&
+        has_small_bare_number(slice_of_text(text + size + 1)))
+        return option_refuse(why, "a time below 100 needs a unit, as in 2s or 50ms");
     if (knob && text[size])
         return take_wholes(&(struct option_row){.min = knob->min,
                                                 .max = knob->max,

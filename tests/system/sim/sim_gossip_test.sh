@@ -42,7 +42,7 @@ expect long udp fell-apart 0.5 'x == 1'
 grep -q ',udp,,false-deaths,0.5,,,' long.csv || fail 'a pool that fell apart has a rate'
 grep -q '^50% loss .* fell apart' out || fail "the cell does not say why: $(cat out)"
 grep -q 'fell apart' long/gossip-false-deaths.svg || fail 'the chart does not say why'
-"$sim" gossip -n 8 --loss 0 --repetitions 1 --gossip-timing stream-timeout=1 --gossip-timing gossip-interval=1h \
+"$sim" gossip -n 8 --loss 0 --repetitions 1 --gossip-timing stream-timeout=1ms --gossip-timing gossip-interval=1h \
     --gossip-timing probe-interval=10m --gossip-timing push-pull=0 --format csv >unformed.csv
 expect unformed udp+tcp fell-apart 0 'x == 1'
 
@@ -73,6 +73,7 @@ expect checks udp+tcp datagrams 0.1 'x > 20'
 
 refused 2 'no datagram would be lost' -- --loss 0.0004
 refused 2 'probe-timeout (500 ms)' -- --gossip-timing probe-interval=1s,100ms
+refused 2 'needs a unit' -- -n 2 --loss 0 --gossip-timing push-pull=1s,30
 refused 2 suspicion-mult -- --gossip-timing moon=1
 refused 2 'from 1 to 20' -- --gossip-timing gossip-nodes=2s
 refused 2 'add --pause' -- --paused 2
