@@ -158,8 +158,21 @@ struct swim_path swim_path_to(const struct swim *swim, uint64_t node_id)
     return path;
 }
 
+static bool is_quiet_since(const struct swim *swim, uint64_t ms)
+{
+    return swim->now_ms > ms + 2 * (uint64_t)swim->settings.timing.probe_interval_ms;
+}
+
 bool swim_is_isolated(const struct swim *swim)
 {
-    return swim->members.count > 2 &&
-           swim->now_ms > swim->datagram_ms + 2 * (uint64_t)swim->settings.timing.probe_interval_ms;
+    return swim->members.count > 2 && is_quiet_since(swim, swim->datagram_ms);
+}
+
+bool swim_hears_only_its_host(const struct swim *swim)
+{
+    for (size_t i = 0; is_quiet_since(swim, swim->remote_ms) && i < swim->members.count; i++) {
+        if (machine_is_remote(swim, &swim->members.list[i]->address))
+            return true;
+    }
+    return false;
 }

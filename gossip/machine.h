@@ -113,6 +113,7 @@ struct swim {
     size_t action_capacity;
     struct packet packet; // the datagram being read
     uint64_t datagram_ms; // when the last one arrived
+    uint64_t remote_ms;   // the same for those from another IP address
     struct swim_counts counts;
     struct loss_check checks[LOSS_CHECKS];
 };
@@ -201,5 +202,10 @@ uint64_t stream_accepted(struct swim *swim, const struct swim_address *from);
 void stream_bytes(struct swim *swim, uint64_t number, struct slice bytes);
 void stream_ended(struct swim *swim, uint64_t number, int err);
 void stream_free_all(struct swim *swim);
+
+static inline bool machine_is_remote(const struct swim *swim, const struct swim_address *address)
+{
+    return !slice_equal(swim_address_ip(address), swim_address_ip(&swim->self->address));
+}
 
 #endif

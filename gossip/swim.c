@@ -373,6 +373,8 @@ void swim_datagram(struct swim *swim, uint64_t now_ms, const struct swim_address
     if (swim->left)
         return;
     swim->datagram_ms = swim->now_ms;
+    if (machine_is_remote(swim, from))
+        swim->remote_ms = swim->now_ms;
     swim->counts.datagrams_in++;
     swim->counts.datagram_bytes_in += bytes.size;
     err = guard_open_datagram(&swim->settings.guard, bytes, &swim->arena, &inside);

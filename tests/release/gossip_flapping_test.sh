@@ -12,7 +12,7 @@ cd "$(dirname "$0")/../.." || exit 1
 export PATH=${QUORATE_BIN:?}:$PATH QUORATE_ENDPOINTS=10.77.0.1:7400,10.77.0.2:7400
 warning=': went down or lost the network'
 
-start() { net_node "$1" --memory 32M --log-segment 1M --http "10.77.0.$1:7403"; }
+start() { net_node "$1" --memory 32M --log-segment 1M --http "10.77.0.$1:7403" "${@:2}"; }
 healthy() { net_in a quorate-members --all 10.77.0.1 && net_in a quorate cluster status; }
 settle() { net_wait 'a healthy cluster' 180 healthy; }
 stop() {
@@ -24,7 +24,7 @@ form() {
     for n in "${!net_pids[@]}"; do stop "$n" KILL; done
     net_pids=()
     rm -rf "${TMPDIR:?}"/n[0-9]*
-    for n in $(seq "$1"); do start "$n"; done
+    for n in $(seq "$1"); do start "$n" "${@:2}"; done
     net_wait 'all members' 120 net_in a quorate-members --wait "$1" 10.77.0.1
     net_wait 'the cluster' 120 net_in a quorate cluster init --nodes "$1" --shards 32 --if-absent
     settle
@@ -72,6 +72,24 @@ case_cable() {
     all_warn n3
 }
 
+# The processes of the node without a cable still hear each other. Its metrics feed the alert.
+case_processes() {
+    form 3 --processes 3 --memory 192M
+    for _ in {1..7}; do
+        for switch in b1 b0; do
+            net_move $switch 3
+            sleep 7
+        done
+    done
+    settle
+    for n in 1 2 3; do
+        out=$(net_in a curl -s "10.77.0.$n:7403/metrics" |
+            sed -nE 's/^quorate_member_failures.*member="(n.).*\} ([3-9]|[0-9]{2,})$/\1/p' | sort -u)
+        [[ $out = n3 || $n$out = 3 ]] || fail "$case: n$n blames '$out'"
+    done
+    all_warn n3
+}
+
 case_graceful() {
     form 5
     for _ in 1 2 3 4; do
@@ -101,7 +119,7 @@ case_twenty() {
 
 need curl
 net_begin 20 a
-for case in ${CASES:-crashes cable graceful twenty}; do
+for case in ${CASES:-crashes cable graceful twenty processes}; do
     "case_$case"
 done
 [ "$failures" -eq 0 ]

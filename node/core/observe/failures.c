@@ -2,7 +2,7 @@
 // Counts how often each member has failed recently, so that a flapping one can be named while it
 // is up. A member fails when its process ends unannounced, or when it stays silent while gossip
 // suspects it. A false suspicion is refuted sooner. A node that is cut off suspects the others, so
-// it counts that as one failure of its own.
+// it counts that as one failure of its own. If it only may be cut off, it blames no member.
 #include "node/core/observe/api.h"
 #include "node/core/observe/state.h"
 #include "node/core/runtime/owners.h"
@@ -60,9 +60,10 @@ void observe_peer(struct node *node, const struct peer *peer)
         failures->is_up |= peer->linked;
     } else if (failures->is_up && node->now_us - failures->alive_us >= SUSPECTED_US &&
                peer_is_silent(node, peer->id, SUSPECTED_US)) {
-        bool is_own = node->observe->cut_off_us >= failures->alive_us;
-
-        failure_add(node, is_own ? failures_take(node, node->settings.self.id) : failures);
+        if (node->observe->cut_off_us >= failures->alive_us)
+            failure_add(node, failures_take(node, node->settings.self.id));
+        else if (node->observe->unsure_us < failures->alive_us)
+            failure_add(node, failures);
         failures->is_up = false;
     }
     failures->life = peer->life;
@@ -73,6 +74,8 @@ void failures_upkeep(struct node *node)
     struct observe_state *observe = node->observe;
     struct failures *failures;
 
+    if (observe->may_be_isolated)
+        observe->unsure_us = node->now_us;
     if (observe->is_isolated || node->counts.avoid == AVOID_CUT_OFF)
         observe->cut_off_us = node->now_us;
     else if (node->now_us - observe->cut_off_us > SUSPECTED_US)
@@ -102,8 +105,9 @@ void failures_done(struct node *node)
     table_done(&node->observe->failures);
 }
 
-void node_set_isolated(struct node *node, bool is_isolated)
+void node_set_isolated(struct node *node, bool is_isolated, bool may_be_isolated)
 {
+    node->observe->may_be_isolated = may_be_isolated;
     node->observe->is_isolated = is_isolated;
 }
 
