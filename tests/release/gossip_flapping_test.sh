@@ -72,21 +72,37 @@ case_cable() {
     all_warn n3
 }
 
-# The processes of the node without a cable still hear each other. Its metrics feed the alert.
-case_processes() {
-    form 3 --processes 3 --memory 192M
+# blame_is_limited PATTERN NODE...: their metrics, which feed the alert, name no other node.
+blame_is_limited() {
+    for n in "${@:2}"; do
+        out=$(net_in a curl -sS "10.77.0.$n:7403/metrics") || fail "$case: n$n has no metrics"
+        out=$(grep -E '^quorate_member_failures.* ([3-9]|[0-9]{2,})$' <<<"$out" | grep -v "member=\"$1")
+        [ -z "$out" ] || fail "$case: n$n blames others: $out"
+    done
+}
+
+cut_repeatedly() {
     for _ in {1..7}; do
-        for switch in b1 b0; do
-            net_move $switch 3
-            sleep 7
-        done
+        net_move b1 "$@"
+        sleep "$cut_s"
+        net_move b0 "$@"
+        sleep 7
     done
     settle
-    for n in 1 2 3; do
-        out=$(net_in a curl -s "10.77.0.$n:7403/metrics" |
-            sed -nE 's/^quorate_member_failures.*member="(n.).*\} ([3-9]|[0-9]{2,})$/\1/p' | sort -u)
-        [[ $out = n3 || $n$out = 3 ]] || fail "$case: n$n blames '$out'"
-    done
+}
+
+# Nodes that are cut off together still hear each other, and so do the processes of one node.
+case_switch() {
+    form 5
+    cut_s=10 cut_repeatedly 4 5
+    blame_is_limited 'n[45]' {1..5}
+    all_warn 'n4, n5'
+}
+
+case_processes() {
+    form 3 --processes 3 --memory 192M
+    cut_s=7 cut_repeatedly 3
+    blame_is_limited n3 {1..3}
     all_warn n3
 }
 
@@ -119,7 +135,7 @@ case_twenty() {
 
 need curl
 net_begin 20 a
-for case in ${CASES:-crashes cable graceful twenty processes}; do
+for case in ${CASES:-crashes cable graceful twenty switch processes}; do
     "case_$case"
 done
 [ "$failures" -eq 0 ]

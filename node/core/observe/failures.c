@@ -18,6 +18,7 @@ struct failures {
     uint64_t life;     // the peer's process at the last look
     uint64_t alive_us; // when gossip last had no doubt about it
     bool is_up;        // it has recovered from its last failure or stop
+    bool is_silent;    // its latest failure is a silence that still lasts
     uint32_t total;
     uint32_t at_s[FAILURES_KEPT]; // a ring of the latest
 };
@@ -50,8 +51,10 @@ void observe_peer(struct node *node, const struct peer *peer)
 {
     struct failures *failures = failures_take(node, peer->id);
 
-    if (peer->view.state == MEMBER_ALIVE)
+    if (peer->view.state == MEMBER_ALIVE) {
         failures->alive_us = node->now_us;
+        failures->is_silent = false;
+    }
     if (peer->phase == PEER_STOPPING || peer->view.state == MEMBER_LEFT) {
         failures->is_up = false;
     } else if (peer->has_exited || peer->life != failures->life) {
@@ -60,11 +63,18 @@ void observe_peer(struct node *node, const struct peer *peer)
         failures->is_up |= peer->linked;
     } else if (failures->is_up && node->now_us - failures->alive_us >= SUSPECTED_US &&
                peer_is_silent(node, peer->id, SUSPECTED_US)) {
-        if (node->observe->cut_off_us >= failures->alive_us)
+        if (node->observe->cut_off_us >= failures->alive_us) {
             failure_add(node, failures_take(node, node->settings.self.id));
-        else if (node->observe->unsure_us < failures->alive_us)
+        } else if (node->observe->unsure_us < failures->alive_us) {
             failure_add(node, failures);
+            failures->is_silent = true;
+        }
         failures->is_up = false;
+    } else if (failures->is_silent && node->observe->cut_off_us >= failures->alive_us) {
+        // The small side of a partition notices only now that the failure was its own.
+        failures->total--;
+        failures->is_silent = false;
+        failure_add(node, failures_take(node, node->settings.self.id));
     }
     failures->life = peer->life;
 }
