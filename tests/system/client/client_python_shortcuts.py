@@ -4,6 +4,9 @@
 import asyncio
 import contextlib
 import os
+import signal
+import sys
+import threading
 import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
@@ -146,6 +149,42 @@ class Shortcuts(unittest.TestCase):
         self.start()
         self.db._wait(calls(self.db._calls))
         self.assertEqual([method for _, method, _ in self.seen], ["put", "get"] * 2)
+
+    def test_exception_of_a_signal_handler_reaches_the_caller(self):
+        def interrupt(*_):
+            raise kind("from the handler")
+
+        def send_signal(*_):
+            until(lambda: sys._current_frames()[main].f_code.co_name == "receive")
+            signal.pthread_kill(main, signal.SIGUSR1)
+
+        self.addCleanup(signal.signal, signal.SIGUSR1, signal.signal(signal.SIGUSR1, interrupt))
+        main = threading.get_ident()
+        for kind in TimeoutError, InterruptedError, KeyboardInterrupt:
+            self.start()
+            self.handlers["get"] = send_signal
+            self.assertRaisesRegex(kind, "from the handler", self.db.get, "k")
+            self.assertEqual(self.seen, [(0, "get", True)])
+            self.assertFalse(self.link().pool.idle)  # Its late reply would answer the next get.
+        self.start()
+        kind = ValueError
+        with patch("quorate._msgpack.HEAD", lambda *args: interrupt() if (
+                threading.get_ident() == main) else None):
+            self.assertRaisesRegex(kind, "from the handler", self.db.get, "k")
+
+    def test_read_waits_while_a_call_looks_for_owners(self):
+        for read in self.each_read():
+            self.cluster().lines.join((b"default", b"k"), -1)
+            with patch.object(_cluster.Cluster, "_wait_in_line", side_effect=LookupError):
+                self.assertRaises(LookupError, read)
+            self.assertEqual(self.seen, [])
+
+    def test_reply_of_fallback_nodes_starts_a_search(self):
+        for read in self.each_read():
+            self.handlers["get"] = lambda _, guest, number, __: answer(
+                guest, number, None, FOUND | {"values": [], "fallbacks": 2, "fallback_only": True})
+            self.assertEqual(read().value, b"1")
+            self.assertEqual(self.seen, [(0, "get", self.is_extra), (1, "get", False)])
 
     def test_batch_that_ends_early_leaves_nothing(self):
         self.start()
