@@ -113,6 +113,21 @@ class Shortcuts(unittest.TestCase):
         self.assertRaises(quorate.RequestTimeoutError, self.db.get, "k", timeout=0.5)
         self.assertEqual(self.seen, [(0, "get", True)])
 
+    def test_only_reachable_node_keeps_its_connection(self):
+        self.start(1, patience=0.05)
+        self.addCleanup((mute := Fake(say_nothing)).close)
+        self.cluster().directory.nodes.append(_link.Node(mute.address))
+        self.fakes[0].greet = mute.greet = lambda *_: None
+        self.handlers["get"] = say_nothing
+        self.assertRaises(quorate.RequestTimeoutError, self.db.get, "k", timeout=2)
+        self.assertEqual(self.seen[0], (0, "get", True))
+
+    def test_unfinished_reconnection_has_an_error_code(self):
+        self.start(1)
+        self.fakes[0].greet, self.handlers["get"] = lambda *_: None, say_nothing
+        self.assertRaises(quorate.RequestTimeoutError, self.db.get, "k", timeout=0.2)
+        self.assertRaisesRegex(quorate.NetworkError, "CONNECT", self.db.get, "k", timeout=0.2)
+
     def test_arriving_value_is_fetched_once(self):
         def trickle(fake, guest, number, method):
             out = bytearray(b"\x94\x01\xce" + number.to_bytes(4) + b"\xc0")
