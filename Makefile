@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Two halves. The first is what a person types: each target calls make again with a configuration
-# (CFG=release, asan, clang, lint, tsan, fuzz, plant, coverage). The second half builds one
+# (CFG=release, asan, clang, lint, tsan, fuzz, plant, coverage, compare). The second half builds one
 # configuration under build/$(CFG)/: objects, one archive per folder, programs, test programs.
 #
 # Sources are found by wildcard; a new file, test or fuzzer needs no line here.
@@ -125,7 +125,7 @@ with_plants    = $(if $(filter %plants_test.sh,$(SYSTEM)),\
     --meanwhile 'build with planted bugs' '$(MAKE) CFG=plant cfg-simulator')
 
 .PHONY: all asan clang tsan demo quick test test-unit test-system test-s3 release-check check check-static other-system bench \
-        bench-programs profile fuzz e2e soak soak-cluster plants coverage sim-reference install dist deb release-files clean deps deps-extra help
+        bench-programs profile fuzz e2e soak soak-cluster plants coverage compare sim-reference install dist deb release-files clean deps deps-extra help
 
 all: ## build the programs and the client library in build/release/
 	@tests/deps.sh --check
@@ -222,6 +222,9 @@ coverage: deps ## list the deterministic functions that no campaign or scenario 
 	$(Q)$(MAKE) CFG=coverage cfg-simulator
 	$(Q)tests/coverage.sh
 
+compare: deps ## check that the simulator behaves exactly like that of BASE=COMMIT; SEEDS=50
+	+$(Q)tests/compare.sh
+
 sim-reference: ## compare the simulator with all published results (takes minutes)
 	$(Q)$(MAKE) all
 	$(Q)$(BIN)/quorate-sim reproduce
@@ -273,6 +276,7 @@ CC_lint    := clang
 CC_fuzz    := clang
 CC_plant   := $(CC)
 CC_coverage := gcc
+CC_compare := $(CC)
 
 COMPILER := $(CC_$(CFG))
 # The predefined macros identify the compiler and its target, whatever its name is.
@@ -295,8 +299,10 @@ FLAGS_lint    := -fsyntax-only
 FLAGS_plant    = $(FLAGS_release) -fno-lto -include tests/lib/plant.h
 FLAGS_fuzz    := -O1 -g -fno-omit-frame-pointer -DQUORATE_SLOW_CHECKS
 FLAGS_coverage := -Og -w
+FLAGS_compare := -Og -w -fno-inline --coverage -fprofile-update=single
 
 LDFLAGS_coverage := --coverage
+LDFLAGS_compare := --coverage
 LDFLAGS_release := -Wl,-z,relro,-z,now
 # Some hundred test programs are linked; gold takes a third of the time for that.
 GOLD            := $(if $(shell command -v ld.gold),-fuse-ld=gold)
@@ -318,7 +324,7 @@ FLAGS_plant += -Og -Wno-maybe-uninitialized -Wno-format-truncation -Wno-format-o
 endif
 
 ifeq ($(CC_$(CFG)),)
-$(error unknown configuration CFG=$(CFG): release, asan, clang, lint, tsan, fuzz, plant or coverage)
+$(error unknown configuration CFG=$(CFG): release, asan, clang, lint, tsan, fuzz, plant, coverage or compare)
 endif
 
 WARNINGS := -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wstrict-prototypes \
@@ -342,7 +348,7 @@ LINK     := $(COMPILER) $(SANITIZE_$(CFG)) -pthread $(LDFLAGS_$(CFG)) $(CFLAGS) 
 
 # LTO=yes applies to the node only. Its objects suit both kinds of link, so that `sudo make install`
 # after `make` compiles nothing. It needs gcc.
-ifneq ($(and $(GCC),$(filter release plant,$(CFG))),)
+ifneq ($(and $(GCC),$(filter release plant compare,$(CFG))),)
 link = $(LINK) $(if $(and $(LTO),$(filter %/quorate-node,$1)),-O2 -flto=auto,-fno-lto)
 $(foreach f,tests sim client/cli client/bench client/shell client/demo,$(B)/obj/$f/%.o): private FLAGS += -fno-lto
 else
@@ -355,12 +361,16 @@ GENERATED :=
 -include $(wildcard $(addsuffix /rules.mk,$(FOLDERS)) tests/rules.mk tests/*/rules.mk)
 
 # A plant build takes from the release build, which must be there, all but the files that
-# tests/plants.patch changes; those it compiles from copies of its own.
+# tests/plants.patch changes; those it compiles from copies of its own. A compare build does the
+# same with the files COUNTED, which get line counters.
 ifeq ($(CFG),plant)
 PLANTED := $(shell sed -n 's/^+++ //p' tests/plants.patch)
 objects  = $(foreach f,$1,$(if $(filter $(PLANTED) tests/%,$f),$(B),build/release)/obj/$(f:.c=.o))
 else
 objects  = $(patsubst %.c,$(B)/obj/%.o,$1)
+endif
+ifeq ($(CFG),compare)
+objects  = $(foreach f,$1,$(if $(filter $(COUNTED),$f),$(B),build/release)/obj/$(f:.c=.o))
 endif
 archive  = $(B)/lib/$(subst /,_,$1).a
 sources  = $(filter-out %_main.c,$(wildcard $1/*.c))
@@ -418,7 +428,7 @@ stamp = @mkdir -p $(B); echo '$(subst ','\'',$1)' | cmp -s - $@ || \
 $(B)/flags: FORCE
 	$(call stamp,$(COMPILER) $(filter-out -Werror,$(FLAGS)))
 $(B)/sources: FORCE
-	$(call stamp,$(ALL_SOURCES) $(LINK) $(LIBS))
+	$(call stamp,$(ALL_SOURCES) $(COUNTED) $(LINK) $(LIBS))
 $(B)/lto: FORCE
 	$(call stamp,$(LTO))
 $(B)/bin/quorate-node: $(B)/lto
