@@ -6,7 +6,7 @@
 // instructions exactly and without hardware counters. With COST_SHOW set it prints every row.
 
 #include "base/check.h"
-#include "node/core/route/hold.h"
+#include "node/core/lead/hold.h"
 #include "node/data/message.h"
 #include "node/dynamo/dynamo.h"
 #include "node/http/http.h"
