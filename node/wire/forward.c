@@ -113,7 +113,7 @@ enum { PREMISE = 4 };              // has no lock mode
 enum { URGENT = 1, DISCARDS = 2 }; // of the lock
 enum { GLOBAL = 4 };               // since 0.7: request.is_global
 enum { WEAK = 16 };                // since 0.8: lock.is_weak
-enum { UNORDERED = 32 };           // since 0.9, and ignored by 0.8: see is_unordered
+enum { UNORDERED = 32 };           // since 0.9: see is_unordered
 
 // A plain Redis write, which has lock.releases but no lock prefix to carry it. The coordinator
 // needs that field, or the reads that this node forwards for other clients would wait for it.

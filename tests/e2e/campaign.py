@@ -157,7 +157,6 @@ def main():
     for seed in range(options.seed, options.seed + options.seconds // options.round):
         plan = schedule.plan(seed, options.round, options.faults)
         plan.cluster["tls"] &= min(map(release_of, trees.values())) >= (0, 7)  # for `secrets`
-        plan.is_mixed = bool(options.upgrade_from)
         plan.problems = ["the round did not finish: see its record.log"]
         folders = {side: options.out / side / str(seed) for side in trees}
         for process in [record(options, trees[side], folder, plan)

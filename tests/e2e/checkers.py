@@ -93,7 +93,7 @@ def duplicates(history, key):
 
 def cannot_start(history, key, write):
     """Whether the write was delayed until its client had given up: by a pause of its node, or
-    behind an abandoned write that no disk could sync. Release 0.8 starts such a write."""
+    behind an abandoned write that no disk could sync."""
     def has_timed_out(call):
         return call.outcome == "unknown" and call.end - call.start >= call.timeout
 
@@ -109,7 +109,7 @@ def cannot_start(history, key, write):
 
     closed, processes = write.end + CLOSE_SECONDS, history.cluster["processes"]
     own = [fault for fault in history.during(write) if write.node in fault.nodes]
-    return (write.client in CLOSING_CLIENTS and has_timed_out(write) and not history.is_mixed
+    return (write.client in CLOSING_CLIENTS and has_timed_out(write)
             and not any(fault.hits_clients for fault in own)
             and any(closed < fault.end and delays(fault) for fault in own))
 
@@ -120,8 +120,6 @@ def late_write(history, key, early, last):
     own = [fault for fault in faults if last.node in fault.nodes]
     is_ordered = early.node == last.node > 0 and not any(fault.hits_clients for fault in own)
     is_ordered &= history.cluster["processes"] == 1 or last.client not in CLOSING_CLIENTS
-    # Release 0.8 can start a write late if it has waited behind an abandoned one.
-    is_ordered &= not history.is_mixed or early is key.writes("unknown")[0]
     if last.command == "remove":
         rule = "an unknown write outlived a later delete"
         # "Partial results" in redis-limits.md: a partition, or a crash of several nodes at once,
@@ -301,10 +299,10 @@ def recoveries(history, key):
 
 
 def throughput(history, key):
-    """The throughput returns after a fault. On release 0.8, it can stay low."""
+    """The throughput returns after a fault."""
     for share, seconds in recoveries(history, key):
         if share < RATE_SHARE_MIN:
-            yield "the throughput did not return", rank(False, not history.is_mixed), seconds
+            yield "the throughput did not return", TIMING, seconds
 
 
 def availability(history, key):

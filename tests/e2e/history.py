@@ -83,7 +83,6 @@ class History:
     faults: list
     keys: list = field(default_factory=list)
     problems: list = field(default_factory=list)  # such as a node that crashed
-    is_mixed: bool = False  # some nodes run 0.8, which breaks some rules
 
     def save(self, path):
         path.write_text(json.dumps(asdict(self)))

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# This build stops with a spool and stored filters. Release 0.8 opens that directory, and adds and
+# This build stops with a spool and stored filters. Release 0.9 opens that directory, and adds and
 # deletes keys. This build must then find exactly the right keys, although it trusts its filters.
-# Release 0.8 must also finish a purge that this build has left.
+# Release 0.9 must also finish a purge that this build has left.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/released.sh
@@ -11,8 +11,8 @@ cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/need.sh
 . tests/lib/need.sh
 need mdb_dump
-released_build 1633c14e quorate-node
-old=build/released/1633c14e/quorate-node new=${QUORATE_BIN:?}/quorate-node data=$TMPDIR/data pid='' second=''
+released_build c6872007 quorate-node
+old=build/released/c6872007/quorate-node new=${QUORATE_BIN:?}/quorate-node data=$TMPDIR/data pid='' second=''
 trap '[ -z "$pid" ] || kill "$pid" $second' EXIT
 
 fail() {
@@ -91,4 +91,4 @@ grep -q 'former shards' "$TMPDIR/log" || fail 'the stop has left no purge'
 await grep -q 'deleted all former shards' "$TMPDIR/log"
 restart_uncached "$new"
 [[ $(quorate dump 2>&1 >/dev/null) == '24000 records'* ]] || fail 'the purge has changed the keys'
-! grep -E 'former shards|corrupt' "$TMPDIR/log" || fail 'release 0.8 has not finished the purge'
+! grep -E 'former shards|corrupt' "$TMPDIR/log" || fail 'release 0.9 has not finished the purge'

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Transactions, updates and snapshots compete for three items through all nodes, at each stage of an
-# upgrade from release 0.8. Halfway, a node of each release is killed and restarted.
+# upgrade from release 0.9. Halfway, a node of each release is killed and restarted.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/says.sh
@@ -12,12 +12,12 @@ cd "$(dirname "$0")/../.." || exit 1
 need python3
 # shellcheck source=tests/lib/released.sh
 . tests/lib/released.sh
-released_build 1633c14e quorate-node quorate
-old=$PWD/build/released/1633c14e
+released_build c6872007 quorate-node quorate
+old=$PWD/build/released/c6872007
 # shellcheck source=tests/lib/nodes.sh
 . tests/lib/nodes.sh
 
-# Every node must continue the same feed, for a client of release 0.8.
+# Every node must continue the same feed, for a client of release 0.9.
 follow() {
     local port
     for port in "${node_clients[@]}"; do

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# Competing DynamoDB calls stay linearizable while three nodes of release 0.8 are upgraded, downgraded
+# Competing DynamoDB calls stay linearizable while three nodes of release 0.9 are upgraded, downgraded
 # and upgraded again. Some nodes are killed, so that the other release recovers their open proposals.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
@@ -12,8 +12,8 @@ cd "$(dirname "$0")/../.." || exit 1
 need python3
 # shellcheck source=tests/lib/released.sh
 . tests/lib/released.sh
-released_build 1633c14e quorate-node
-old=$PWD/build/released/1633c14e
+released_build c6872007 quorate-node
+old=$PWD/build/released/c6872007
 # shellcheck source=tests/lib/nodes.sh
 . tests/lib/nodes.sh
 

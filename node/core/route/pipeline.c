@@ -5,26 +5,17 @@
 #include "node/core/lock/claim.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/park.h"
-#include "node/core/runtime/peers.h"
 
 static bool is_local(const struct node *node, const struct request *request, uint32_t shard)
 {
     return locality_of(node, request, shard).allowed != RANKS_ALL;
 }
 
-// A `local` request does not wait for another region. A read from a 0.8 node does not wait for a
-// lock, because that node does not mark the writes of its Redis clients as unordered.
+// A `local` request does not wait for another region.
 static bool may_overtake(const struct node *node, const struct origin *origin,
                          const struct request *request, uint32_t shard,
                          const struct order_entry *earlier)
 {
-    if (origin->peer && !method_writes(request->method) &&
-        !peer_has(node, origin->peer, FEATURE_0_9)) {
-        const struct op *claim = op_find(node, earlier->waiter.op->origin.claim);
-
-        if (claim && !((const struct claim *)claim)->is_granted)
-            return true;
-    }
     return is_local(node, request, shard) && !is_local(node, earlier->request, shard) &&
            !order_is_held(origin, request, earlier);
 }

@@ -7,7 +7,7 @@
 //   - the result of a peer, which comes with every topology, for a new or emptied disk.
 //
 // The bounds also hold for later members, because no node joins with an older release (plan.c).
-// They can be below 0.8 in an older data directory. The handshake refuses such a member, but the
+// They can be below 0.9 in an older data directory. The handshake refuses such a member, but the
 // bound must stay true for the release that the operator then returns to.
 #include "node/core/runtime/release.h"
 
@@ -20,11 +20,6 @@ static const char release_meta[] = "release";
 static enum release release_of(uint64_t number)
 {
     return number < RELEASE_OWN ? (enum release)number : RELEASE_OWN;
-}
-
-static enum release release_with(uint32_t features)
-{
-    return features & FEATURE_0_9 ? RELEASE_0_9 : RELEASE_0_8;
 }
 
 void release_load(struct node *node)
@@ -65,7 +60,7 @@ void release_update(struct node *node, uint64_t reported)
 {
     const struct topology *topology = node->topology;
     enum release bound = release_of(reported > node->release ? reported : node->release);
-    enum release oldest = release_with(node->settings.features);
+    enum release oldest = RELEASE_OWN;
 
     if (!topology)
         return;
@@ -82,7 +77,7 @@ void release_update(struct node *node, uint64_t reported)
 
 void release_linked(struct node *node, struct peer *peer)
 {
-    peer->release = release_with(peer->features);
+    peer->release = RELEASE_OWN; // the handshake has refused every release that differs
     release_update(node, RELEASE_UNKNOWN);
 }
 

@@ -17,7 +17,7 @@ static inline bool cluster_finalized(const struct node *node, enum release relea
     return node->topology && node->topology->finalized >= (uint32_t)release;
 }
 
-// A member that is up with a release before 0.8, or NULL.
+// A member that is up with a release before 0.9, or NULL.
 const struct member *member_against_finalize(const struct node *node);
 
 void release_load(struct node *node);

@@ -68,7 +68,7 @@ struct sim_settings {
     uint64_t seed;
     struct sim_calls calls;
     void *data;               // of the calls
-    uint64_t old_nodes;       // bits, of the first 64: nodes that emulate release 0.8
+    uint64_t old_nodes;       // bits, of the first 64: nodes that emulate release 0.9
     uint32_t host_labels;     // that the nodes share in turn; 0: each node has its own
     uint32_t host_span;       // consecutive nodes that get the same label in one turn; 0: one
     bool has_processes;       // nodes with the same label are the processes n1, n1.2 and so on

@@ -229,7 +229,7 @@ static void check_options_read(struct check_options *options, int argc, char **a
     if (knobs_set_check(set, &why))
         option_fail(line.program, &why);
     if (set->to[KNOB_OLD])
-        fputs("note: old nodes emulate release 0.8, the oldest supported peer\n", stderr);
+        fputs("note: old nodes emulate release 0.9, the oldest supported peer\n", stderr);
     if (options->setup.virtual_us && options->setup.last == SEEDS_DEFAULT)
         options->setup.last = SEED_MAX; // as many as it takes
 }

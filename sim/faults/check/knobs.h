@@ -27,7 +27,7 @@
     X(EACH, "each", 0, 100, "percent of the other writes at the level each")                       \
     X(PROCESSES, "processes", 0, 3, "processes of each node, which count as `nodes`; 0: one")      \
     X(SHARDS, "shards", 1, 256, "shards, a power of two")                                          \
-    X(OLD, "old", 0, 511, "bit mask of the nodes that emulate release 0.8, the oldest peer")       \
+    X(OLD, "old", 0, 511, "bit mask of the nodes that emulate release 0.9, the oldest peer")       \
     X(FINALIZED, "finalized", 0, 1, "0: also checks the upgrade of unfinalized data")              \
     X(SECONDS, "seconds", 1, 100000, "length of the phase with faults")                            \
     X(KEYS, "keys", 1, 4096, "keys")                                                               \

@@ -408,7 +408,7 @@ void scene_cluster(struct stage *stage, struct phrase *words)
     else if (stage->topology->shards == 1)
         placement_tell(stage, stage->topology->replicas);
     if (settings.old_nodes)
-        buffer_add_format(stage->out, "old nodes emulate release 0.8, the oldest supported peer\n");
+        buffer_add_format(stage->out, "old nodes emulate release 0.9, the oldest supported peer\n");
 }
 
 // ---- time ---------------------------------------------------------------------------------------

@@ -41,7 +41,7 @@ redis --no-exempt redis-interleaved | grep -q '^repeat it: .* --no-exempt redis-
     fail 'a disabled exemption still applies'
 
 "$sim" check --replay 1 --faults none --set mix=0,seconds=1,old-0.2=1,old-0.4=2 >old.txt 2>&1 &&
-    grep -q 'emulate release 0.8' old.txt || fail "released names of old nodes: $(cat old.txt)"
+    grep -q 'emulate release 0.9' old.txt || fail "released names of old nodes: $(cat old.txt)"
 
 for wrong in '--no-exempt knots' '--seeds x' '--set nodes=0' '--set knots=1' '--faults knots' '--keep 1-' 'word' \
     '--set old=8,nodes=3'; do

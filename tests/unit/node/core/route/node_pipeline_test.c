@@ -150,19 +150,6 @@ static void a_forwarded_read_follows_a_native_write_but_no_redis_command(void **
     expect(get, 'c');
 }
 
-static void a_read_from_a_0_8_node_does_not_wait_for_a_lock(void **state)
-{
-    const struct node *old = world_node(world, owners[1])->turn.node;
-
-    (void)state;
-    peer_find(world_node(world, owners[0])->turn.node, old->settings.self.id)->features &=
-        ~(uint32_t)FEATURE_0_9;
-    lock(1, false);
-    ask_at(1, METHOD_PUT, "b");
-    world_run(world, 1000);
-    expect(ask_at(1, METHOD_GET, NULL), 'a');
-}
-
 // A round trip for each put would take far more simulated time.
 static void puts_share_their_read_across_other_writes(void **state)
 {
@@ -228,7 +215,6 @@ int main(void)
         TEST(a_write_gives_up_a_lock_that_an_earlier_one_needs),
         TEST(a_client_with_the_same_port_on_another_host_does_not_wait),
         TEST(a_forwarded_read_follows_a_native_write_but_no_redis_command),
-        TEST(a_read_from_a_0_8_node_does_not_wait_for_a_lock),
         TEST(puts_share_their_read_across_other_writes),
         TEST(a_long_pipeline_shares_its_reads_and_restarts_rarely),
         cmocka_unit_test(a_restarted_write_returns_to_its_place_among_those_of_its_age),

@@ -109,9 +109,9 @@ static void test_handshake(void **state)
     other.node = 2;
     assert_int_equal(handshake_judge(&own, &other, &why), ERR_CONFLICT);
     other.node = 20;
-    other.features = 0x3feff; // release 0.8 without a cluster key
+    other.features = 0x7feff; // release 0.9 without a cluster key
     assert_int_equal(handshake_judge(&own, &other, &why), 0);
-    other.features = 0x1ffff; // release 0.7
+    other.features = 0x3ffff; // release 0.8
     assert_int_equal(handshake_judge(&own, &other, &why), ERR_PROTOCOL);
     other.features = FEATURES_ALL;
     other.protocol++;
