@@ -329,6 +329,8 @@ void stream_read_on(struct stream *stream)
     if (stream->reading || stream->paused || stream->over || stream->closing ||
         stream->connecting || stream->is_shaking || stream->is_starved)
         return;
+    if (stream->is_again && stream->input.size) // reading the end would discard that input
+        return;
     stream->reading = stream->wait.may_lag = true;
     err = uv_read_start((uv_stream_t *)&stream->handle, on_alloc, on_read);
     if (err && err != UV_EALREADY) // see stream_pause

@@ -368,6 +368,26 @@ static void a_request_ages_in_the_handshake_queue(void **state)
     place_done(&place);
 }
 
+// The loop polls between the end of one turn and the offers of the next.
+static void a_close_follows_the_request_of_a_queued_handshake(void **state)
+{
+    struct place place;
+    struct pair *pair = place.pairs;
+
+    (void)state;
+    place_init(&place);
+    place.hub.shakes_max = 1;
+    request_with_handshake(&place, pair);
+    stream_finish(&pair->a.stream);
+    hub_flush(&place.hub);
+    place.hub.shakes = place.hub.shakes_max;
+    while (!pair->b.stream.is_shaking)
+        uv_run(&place.loop, UV_RUN_ONCE);
+    TURN_UNTIL(&place, pair->b.ended);
+    assert_true(heard(&pair->b, "put"));
+    place_done(&place);
+}
+
 static void abandoned_handshakes_take_no_turn(void **state)
 {
     struct place place;
@@ -418,6 +438,7 @@ int main(void)
         cmocka_unit_test(last_words_wait_for_the_first_byte),
         cmocka_unit_test(who_does_not_speak_is_cut),
         cmocka_unit_test(handshakes_take_turns),
+        cmocka_unit_test(a_close_follows_the_request_of_a_queued_handshake),
         cmocka_unit_test(abandoned_handshakes_take_no_turn),
         cmocka_unit_test(a_request_ages_in_the_handshake_queue),
     };
