@@ -85,10 +85,21 @@ static bool is_allowed(struct task *task, const struct record *first)
     return !task->is_done;
 }
 
-static void records_change(struct task *task, bool expires)
+// PERSIST also clears the deadline of a single field, although TTL does not report that.
+static bool any_expires(struct task *task, const struct record *first)
+{
+    while (first && !first->view.expires_ms)
+        first = first->next;
+    if (!first)
+        say_number(task, 0);
+    return first;
+}
+
+static void records_change(struct task *task, bool expires,
+                           bool (*approve)(struct task *task, const struct record *first))
 {
     const struct rewrite wish = {
-        .arg = 1, .expires = expires, .is_last = true, .approve = is_allowed, .then = answer_found};
+        .arg = 1, .expires = expires, .is_last = true, .approve = approve, .then = answer_found};
 
     if (task_lock(task, ACCESS_WRITE))
         rewrite_start(task, &wish);
@@ -97,7 +108,7 @@ static void records_change(struct task *task, bool expires)
 // A time that has passed deletes the key.
 static void records_expire(struct task *task)
 {
-    records_change(task, task->ttl_ms);
+    records_change(task, task->ttl_ms, is_allowed);
 }
 
 // Most keys are strings, whose expiry the first owner changes in one step without a lock.
@@ -188,7 +199,7 @@ void expiry_pexpireat(struct task *task)
 void expiry_persist(struct task *task)
 {
     task->options = ONLY_WITH;
-    records_change(task, true);
+    records_change(task, true, any_expires);
 }
 
 // ---- TTL ----------------------------------------------------------------------------------------

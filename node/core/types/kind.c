@@ -52,6 +52,23 @@ void kin_forget(struct node *node, const struct key *key)
     *kin_of(node, key) = (struct kin){.kind = GROUP_TEXT};
 }
 
+void kin_compare(struct node *node, const struct key *key, uint64_t deadline_ms)
+{
+    struct kin *kin = kin_of(node, key);
+    struct neighbour remembered;
+    struct store_view stored;
+    struct lifetime lifetime;
+
+    if (!kin_look(node, key, kin, &remembered) || deadlines_read(node, key, &stored)) {
+        if (kin->low == key->low)
+            kin_forget(node, key);
+        return;
+    }
+    lifetime = lifetime_decode(&node->arena, &stored.object);
+    if (lifetime_prefers(&lifetime, deadline_ms, remembered.expires_ms))
+        *kin = (struct kin){key->low, key->high, group_kind_of(key->key)};
+}
+
 // The first live record shows the type. The deadline is chosen among as many as a glance reads.
 static struct neighbour page_look(struct node *node, const struct key *key,
                                   const struct lifetime *lifetime, const struct store_page *page)

@@ -24,4 +24,8 @@ const char *kind_text(struct node *node, enum group_kind kind); // the sentence 
 // Makes the next neighbour_look begin with the key's first record.
 void kin_forget(struct node *node, const struct key *key);
 
+// A write gives this record a deadline of its own. neighbour_look then remembers it or the record
+// that it has remembered so far, whichever has the deadline that new members should get.
+void kin_compare(struct node *node, const struct key *key, uint64_t deadline_ms);
+
 #endif
