@@ -135,6 +135,19 @@ static void a_fault_discards_the_bitmap_within_the_turn(void **state)
     assert_in_range(stale, 0, 128);
 }
 
+static void a_fault_discards_exact_answers_within_the_turn(void **state)
+{
+    int stale = 0;
+
+    (void)state;
+    assert_int_equal(resident_want(&resident, page, 1), 0);
+    page_evict(page);
+    faults += 1;
+    while (stale < 4000 && resident_want(&resident, page, 1) == 0)
+        stale += 1;
+    assert_in_range(stale, 0, 128);
+}
+
 static void forgotten_bits_do_not_return(void **state)
 {
     (void)state;
@@ -186,6 +199,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_page_that_has_arrived_is_not_fetched, begin, end),
         cmocka_unit_test_setup_teardown(a_fault_discards_the_bitmap, begin, end),
         cmocka_unit_test_setup_teardown(a_fault_discards_the_bitmap_within_the_turn, begin, end),
+        cmocka_unit_test_setup_teardown(a_fault_discards_exact_answers_within_the_turn, begin, end),
         cmocka_unit_test_setup_teardown(forgotten_bits_do_not_return, begin, end),
         cmocka_unit_test_setup_teardown(frequent_faults_turn_the_bitmap_off_for_a_while, begin,
                                         end),
