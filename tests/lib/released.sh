@@ -27,7 +27,7 @@ released_make() {
     git archive "$commit" -- . ':!tests' ':!docs' | tar x -C "$source"
     # The Makefile compiles every folder that exists, so those that no program needs are removed.
     find "$source/sim" -name '*.c' ! -path '*/number/*' ! -path '*/workload/*' -delete
-    [ "$*" != quorate-node ] || rm -rf "$source"/{client/{bench,cli,demo},sim}
+    [ "$*" != quorate-node ] || rm -rf "$source"/{client/{bench,cli,demo,shell},sim}
     [ "$*" != quorate-node ] || [ "$commit" != df4d13c ] || rm -rf "$source/client"
     # Releases 0.2 and 0.3 know llhttp only as the C sources of Debian 12.
     [ -f /usr/share/llhttp/llhttp.c ] ||
