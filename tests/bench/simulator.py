@@ -1,9 +1,12 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Measures two figures of quorate-sim on real nodes, and prints both: simulator.py [detection] [recovery]
+"""Measures two figures of quorate-sim on real nodes, and prints both.
 
-It takes about three minutes and 3 GB of memory. Set TMPDIR to a tmpfs, so that only the repair rate limits the recovery.
-On a busy machine, SCALE=16 divides the real nodes' repair rate and values by 16, which leaves the expected time the same.
+    simulator.py [detection] [recovery]
+
+It takes about three minutes and 3 GB of memory. Set TMPDIR to a tmpfs, so that only the repair
+rate limits the recovery. On a busy machine, SCALE=16 divides the real nodes' repair rate and values
+by 16, which leaves the expected time the same.
 """
 import contextlib
 import datetime
@@ -33,7 +36,8 @@ def until(condition):
 
 
 def simulate(arguments, script=""):
-    return json.loads(subprocess.check_output([f"{BIN}/quorate-sim", *arguments, "--format=json"], input=script.encode()))
+    command = [f"{BIN}/quorate-sim", *arguments, "--format=json"]
+    return json.loads(subprocess.check_output(command, input=script.encode()))
 
 
 class Node:
@@ -44,11 +48,13 @@ class Node:
         ports.unlink(missing_ok=True)
         with open(self.folder / "log", "w") as log:
             self.process = subprocess.Popen(
-                [f"{BIN}/quorate-node", f"--data={folder}/data", f"--name={self.folder.name}", f"--port-file={ports}", "--log-format=json",
+                [f"{BIN}/quorate-node", f"--data={folder}/data", f"--name={self.folder.name}",
+                 f"--port-file={ports}", "--log-format=json",
                  *(f"--{kind}=127.0.0.1:0" for kind in ("listen", "peer", "gossip", "http")),
                  *([f"--join={seed.address['gossip']}"] if seed else []), *options], stderr=log)
         stack.callback(self.kill)
-        self.address = dict(line.split("=") for line in until(lambda: ports.exists() and ports.read_text()).split())
+        lines = until(lambda: ports.exists() and ports.read_text()).split()
+        self.address = dict(line.split("=") for line in lines)
         self.started = time.time()
 
     def kill(self):
@@ -59,10 +65,12 @@ class Node:
         """The times at which this node has logged an event of a member."""
         lines = map(json.loads, (self.folder / "log").read_text().split("\n")[:-1])
         return [datetime.datetime.fromisoformat(line["time"]).timestamp() for line in lines
-                if line["message"].startswith(f"gossip: {name} ") and line["message"].endswith(event)]
+                if line["message"].startswith(f"gossip: {name} ")
+                and line["message"].endswith(event)]
 
     def http(self, path, value=None):
-        request = urllib.request.Request(f"http://{self.address['http']}{path}", value, method="PUT" if value else "GET")
+        request = urllib.request.Request(f"http://{self.address['http']}{path}", value,
+                                         method="PUT" if value else "GET")
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request) as reply:
             return reply.read().decode()
 
@@ -81,8 +89,9 @@ def pool_start(stack, size, *options):
 
 
 def report(name, real, simulated):
-    print(f"{name}: real {statistics.mean(real):.2f} s ({min(real):.2f} to {max(real):.2f}), simulated {simulated:.2f} s, "
-          f"ratio {statistics.mean(real) / simulated:.2f}", flush=True)
+    mean = statistics.mean(real)
+    print(f"{name}: real {mean:.2f} s ({min(real):.2f} to {max(real):.2f}), "
+          f"simulated {simulated:.2f} s, ratio {mean / simulated:.2f}", flush=True)
 
 
 def detect(options):
@@ -90,7 +99,8 @@ def detect(options):
         *others, victim = pool_start(stack, 5, *options)
         killed = time.time()
         victim.kill()
-        return max(until(lambda node=node: node.logged("n5", "is dead"))[0] for node in others) - killed
+        noticed = [until(lambda node=node: node.logged("n5", "is dead"))[0] for node in others]
+        return max(noticed) - killed
 
 
 def detection():
@@ -98,25 +108,31 @@ def detection():
         options = [f"--gossip-timing=probe-interval={interval}"]
         rows = simulate(["gossip", "--nodes=5", "--loss=0", "--repetitions=50", *options])["rows"]
         report(f"detection, probe-interval={interval}", [detect(options) for _ in range(ROUNDS)],
-               next(row["mean"] for row in rows if (row["subject"], row["metric"]) == ("udp+tcp", "detection")))
+               next(row["mean"] for row in rows
+                    if (row["subject"], row["metric"]) == ("udp+tcp", "detection")))
 
 
 def recovery():
-    script = f"nodes 3\nkeys {KEYS}\nvalue-bytes {VALUE_BYTES}\nrate 1\nseconds 10\nat 0s replace n3 for=1s\n"
+    script = (f"nodes 3\nkeys {KEYS}\nvalue-bytes {VALUE_BYTES}\nrate 1\nseconds 10\n"
+              "at 0s replace n3 for=1s\n")
     simulated, = simulate(["cluster", "--script=-"], script)["recoveries"]
     times, rate = [], f"--repair-rate={(64 << 20) // SCALE}"
     with contextlib.ExitStack() as stack:
         first, second, node = pool_start(stack, 3, rate)
-        subprocess.run([f"{BIN}/quorate", "-e", first.address["client"], "cluster", "init", "--nodes=3"], check=True, stdout=subprocess.DEVNULL)
+        subprocess.run([f"{BIN}/quorate", "-e", first.address["client"], "cluster", "init",
+                        "--nodes=3"], check=True, stdout=subprocess.DEVNULL)
         until(lambda: first.is_complete() and second.is_complete() and node.is_complete())
         for key in range(KEYS):
             first.http(f"/kv/default/{key}?w=all&timeout=20s", os.urandom(VALUE_BYTES // SCALE))
         for count in range(ROUNDS):
             node.kill()
             shutil.rmtree(node.folder)
-            until(lambda count=count: all(len(other.logged("n3", "is dead")) > count for other in (first, second)))
-            node = Node(stack, node.folder, first, "--replace=n3", rate,  # at a new address, it would first wait for 30 s
-                        *(f"--{kind}={node.address[kind]}" for kind in ("gossip", "peer")), f"--listen={node.address['client']}")
+            until(lambda count=count: all(len(other.logged("n3", "is dead")) > count
+                                          for other in (first, second)))
+            # At a new address, the node would first wait for 30 s.
+            node = Node(stack, node.folder, first, "--replace=n3", rate,
+                        *(f"--{kind}={node.address[kind]}" for kind in ("gossip", "peer")),
+                        f"--listen={node.address['client']}")
             until(node.is_complete)
             times.append(time.time() - node.started)
     report(f"recovery, {rate}", times, simulated["complete"] - simulated["started"])
