@@ -27,14 +27,14 @@ fi
 
 sed -n '/^# EXAMPLE/,$p' client/man/libquorate.3.scd | example '' >"$TMPDIR/example.c"
 files="$TMPDIR/my files" root=$TMPDIR/root
-cd "$files" && sha256sum --check SHA256SUMS && [ "$(wc -l <SHA256SUMS)" = 5 ] || fail 'wrong checksums'
+{ cd "$files" && sha256sum --check SHA256SUMS && [ "$(wc -l <SHA256SUMS)" = 5 ]; } || fail 'wrong checksums'
 cd "$TMPDIR" && ip link set lo up || exit 1
 for package in "$files"/*.deb; do
     dpkg-deb -x "$package" "$root" || fail "$package cannot be unpacked"
 done
 PATH=$root/usr/bin:$PATH
 
-example demo <"$root/usr/share/doc/quorate/README.md" | quorate demo >demo.log 2>&1 && grep -q blue demo.log ||
+{ example demo <"$root/usr/share/doc/quorate/README.md" | quorate demo >demo.log 2>&1 && grep -q blue demo.log; } ||
     fail "the README's demo: $(cat demo.log)"
 
 quorate-node --dev --listen 127.0.0.1:7411 2>node.log &
@@ -47,13 +47,13 @@ for port in 7411 7400; do
 done
 
 library=$(dirname "$root"/usr/lib/*/libquorate.so)
-gcc example.c -I"$root/usr/include" -L"$library" -lquorate -o example && LD_LIBRARY_PATH=$library ./example &&
-    [ "$(quorate -e 127.0.0.1:7400 get -b users ada)" = countess ] || fail 'the C example'
+{ gcc example.c -I"$root/usr/include" -L"$library" -lquorate -o example && LD_LIBRARY_PATH=$library ./example &&
+    [ "$(quorate -e 127.0.0.1:7400 get -b users ada)" = countess ]; } || fail 'the C example'
 
-/usr/bin/python3 -m venv venv && venv/bin/pip install -q --no-index "$files"/*.whl || fail 'the wheel does not install'
+{ /usr/bin/python3 -m venv venv && venv/bin/pip install -q --no-index "$files"/*.whl; } || fail 'the wheel does not install'
 [ "$(cat venv/lib/*/site-packages/quorate-*/METADATA | example python | venv/bin/python)" = countess ] || fail 'the Python example'
 
-mkdir application && cd application && echo '{}' >package.json &&
-    npm install --silent --offline --no-audit "$files"/*.tgz || fail 'the npm package does not install'
+{ mkdir application && cd application && echo '{}' >package.json &&
+    npm install --silent --offline --no-audit "$files"/*.tgz; } || fail 'the npm package does not install'
 example js <node_modules/quorate/README.md >hello.mjs
 [ "$(QUORATE_ENDPOINTS=127.0.0.1:7411 node hello.mjs)" = hello ] || fail 'the Node.js example'

@@ -81,7 +81,10 @@ blame_is_limited() {
     done
 }
 
+# cut_repeatedly SECONDS NODE...
 cut_repeatedly() {
+    local cut_s=$1
+    shift
     for _ in {1..7}; do
         net_move b1 "$@"
         sleep "$cut_s"
@@ -94,14 +97,14 @@ cut_repeatedly() {
 # Nodes that are cut off together still hear each other, and so do the processes of one node.
 case_switch() {
     form 5
-    cut_s=10 cut_repeatedly 4 5
+    cut_repeatedly 10 4 5
     blame_is_limited 'n[45]' {1..5}
     all_warn 'n4, n5'
 }
 
 case_processes() {
     form 3 --processes 3 --memory 192M
-    cut_s=7 cut_repeatedly 3
+    cut_repeatedly 7 3
     blame_is_limited n3 {1..3}
     all_warn n3
 }

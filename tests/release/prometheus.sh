@@ -9,6 +9,7 @@ answers() {
     run you "promtool query instant http://127.0.0.1:9090 '$1' | grep -F '$2'    # repeat until it succeeds"
 }
 
+# shellcheck disable=SC2016 # the shell on that host expands it
 node_kill() { run 10.0.0.3 'kill -KILL "$(cat data/lock)" && flock data/lock true'; }
 
 mkdir prometheus && cp secrets/ca/{ca.crt,monitor.pem} "${guides:?}/../../deploy/alerts.yml" prometheus || exit 1

@@ -11,7 +11,7 @@ cd "$(dirname "$0")/../../.." || exit 1
 need promtool curl
 rules=deploy/alerts.yml cases=tests/system/admin/alerts.yml secrets=${TMPDIR:?}/secrets
 
-promtool check rules --lint-fatal $rules && promtool test rules $cases || fail 'promtool rejects the rules'
+{ promtool check rules --lint-fatal $rules && promtool test rules $cases; } || fail 'promtool rejects the rules'
 alerts=$(sed -n 's/.*- alert: //p' $rules)
 for alert in $alerts; do
     grep -q "\"$alert\"" $cases || fail "$alert has no test"
@@ -31,7 +31,8 @@ soon 0 cluster status
 soon 0 backup "$TMPDIR/backup" --metrics-file "$TMPDIR/backup.prom"
 curl -sSf --cacert "$secrets/ca/ca.crt" --cert "$secrets/admin/admin.pem" -o "$TMPDIR/node.prom" \
     "https://$(address 1 http)/metrics" || fail 'no metrics'
-for metric in $(grep -o 'quorate_[a-z_]*' $rules | sort -u); do
+mapfile -t metrics < <(grep -o 'quorate_[a-z_]*' $rules | sort -u)
+for metric in "${metrics[@]}"; do
     grep -qE "^(# TYPE )?${metric}[ {]" "$TMPDIR"/*.prom || fail "nothing exports $metric"
 done
 stop 1

@@ -64,7 +64,7 @@ for i in {1..20}; do
 done
 "$QUORATE_BIN/quorate" -e "$(address 6 client)" compact &>/dev/null # it begins with a checkpoint
 ends 6 8
-logged 6 'out of address space' && ! logged 6 'repair the disk' || fail "the wrong cause: $(cat n6.log)"
+{ logged 6 'out of address space' && ! logged 6 'repair the disk'; } || fail "the wrong cause: $(cat n6.log)"
 start 6 --map-initial 256K
 soon 0 -e "$(address 6 client)" get k20 --format json
 stop 6
