@@ -62,7 +62,7 @@ LONG     := $(filter true,$(CI))$(T)
 # The tests in SIZED repeat random rounds. They run all of them when picked, and in `make release-check`.
 BRIEF    := $(if $(T),,ROUNDS=15 PLACES=8 QUORATE_APART=10 SYNC_SEEDS=50 STORE_SEEDS=50 FEWER_SEEDS=yes)
 # Every file of this commit has passed the linters, so CI checks only those that later changes affect.
-BRIEF    += $(if $(T),,$(if $(filter true,$(CI)),CHECK_SINCE=ee700d2e))
+BRIEF    += $(if $(T),,$(if $(filter true,$(CI)),CHECK_SINCE=ec7cb9e8))
 SIZED    := $(addprefix build/release/tests/,system/kv/kill_test system/repair/damage_test \
             unit/node/store/store_history_test unit/node/store/wal/store_sync_test unit/node/core/node_fault_test \
             unit/node/core/repair/node_repair_seeds_test unit/sim/faults/check/sim_check_test \
