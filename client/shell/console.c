@@ -66,7 +66,7 @@ static const char *line_read(struct console *console)
 // libedit edits characters. It keeps any other byte as RAW_BYTE plus its value, which is a
 // surrogate and so no character.
 enum { RAW_BYTE = 0xdc00 };
-enum { PASTE_MS = 10 }; // nobody types the next key so soon
+enum { PASTE_MS = 10 }; // faster than a person can type
 
 static struct console *edited; // a process has one terminal
 static EditLine *editor;
