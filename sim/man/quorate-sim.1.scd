@@ -636,7 +636,7 @@ columns.
 
 variant, at, node, zone
 	Identify the row. at is the start of the interval, in seconds. Without *compare*, the
-	variant is "default".
+	variant is empty.
 
 up, reads, writes, failed
 	The nodes that run at the end of the interval, and the finished requests. A request

@@ -148,7 +148,7 @@ void recoveries_json(const struct variant *variant, struct buffer *out)
         const struct recovery *one = &variant->series.recoveries[i];
 
         json_open_line(out);
-        show_json_text(out, "variant", variant_label(variant));
+        show_json_text(out, "variant", variant->name);
         json_name(out, "node");
         buffer_add_format(out, "\"n%u\"", one->node + 1);
         show_json_number(out, "lost", (double)one->lost_us / 1e6);

@@ -34,12 +34,6 @@ struct timeline {
     unsigned count;
 };
 
-// The name in CSV and JSON, which is never empty.
-static inline const char *variant_label(const struct variant *variant)
-{
-    return *variant->name ? variant->name : "default";
-}
-
 // A line for each variant, over the whole run. In the arena.
 struct answer timeline_answer(const struct timeline *timeline, struct arena *arena);
 

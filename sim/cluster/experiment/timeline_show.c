@@ -127,7 +127,7 @@ static void csv_row(const struct timeline *timeline, const struct variant *varia
 {
     struct arena arena = {0};
 
-    buffer_add_format(out, "%s,", variant_label(variant));
+    buffer_add_format(out, "%s,", variant->name);
     number_write(out, (double)(interval * variant->series.every_us) / 1e6, DIGITS);
     buffer_add_format(out, ",%s,%s", node_name(&arena, row->node), zone_name(timeline, row->node));
     for (unsigned i = 0; i < SERIES_COLUMNS; i++) {
@@ -156,7 +156,7 @@ static void json_row(const struct timeline *timeline, const struct variant *vari
     struct arena arena = {0};
 
     json_open_line(out);
-    show_json_text(out, "variant", variant_label(variant));
+    show_json_text(out, "variant", variant->name);
     show_json_number(out, "at", (double)(interval * variant->series.every_us) / 1e6);
     show_json_text(out, "node", node_name(&arena, row->node));
     show_json_text(out, "zone", zone_name(timeline, row->node));

@@ -22,7 +22,7 @@ play() {
 
 # sum FILE COLUMN NODE FROM TO [VARIANT]: over the rows whose time lies there.
 sum() {
-    awk -F, -v column="$2" -v node="$3" -v from="$4" -v to="$5" -v variant="${6-default}" '
+    awk -F, -v column="$2" -v node="$3" -v from="$4" -v to="$5" -v variant="${6-}" '
         NR == 1 { for (i = 1; i <= NF; i++) at[$i] = i; next }
         $at["variant"] == variant && $at["node"] == node && $at["at"] >= from && $at["at"] < to {
             sum += $at[column]
