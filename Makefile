@@ -536,7 +536,8 @@ endif
 # The library reads no command lines or files.
 LIBRARY_OBJECTS := $(filter-out $(foreach f,option option_help file text_file lines unpack,%/base/$f.o),\
     $(foreach f,$(LIBRARY_FOLDERS),$(call objects,$(call sources,$f))))
-SONAME          := libquorate.so.$(firstword $(subst ., ,$(VERSION)))
+# The number names the binary interface, which no release has broken. Installed programs load this name.
+SONAME          := libquorate.so.0
 cfg-library: $(LIBRARY)
 
 $(B)/lib/libquorate.a: $(LIBRARY_OBJECTS) $(B)/sources
