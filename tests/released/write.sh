@@ -13,7 +13,7 @@ release=$PWD/tests/released/$commit
 TMPDIR=$(mktemp -d) || exit 1
 # shellcheck source=tests/lib/released_data.sh
 . tests/lib/released_data.sh
-need mdb_dump
+need mdb_dump redis-cli
 trap 'nodes_end; rm -r "$TMPDIR"' EXIT
 # The topology stores these ports, so they must be outside the range that tests listen on.
 node_clients=('' 1880{1..4}) node_peers=('' 1884{1..4})
@@ -115,7 +115,9 @@ says 0 verify --wait 50s
 values_are_there
 back_up
 "$QUORATE_BIN/quorate" dump >dump.jsonl || fail dump
-archive saved backup encrypted backup.key dump.jsonl {news,series}.cursor
+# Users can keep the payload of a Redis DUMP. This file has it as the escapes of an inline command.
+redis-cli -p "$redis" --no-raw dump board >board.payload || fail 'Redis DUMP'
+archive saved backup encrypted backup.key dump.jsonl {news,series}.cursor board.payload
 metric_names | sort -u >"$release/metrics.txt"
 setting_names | sort -u >"$release/settings.txt"
 node_stop 1 2 3 4

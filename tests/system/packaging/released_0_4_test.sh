@@ -80,6 +80,10 @@ for state in clean killed; do
         [[ $out != *'may be partial'* ]] || fail "the new point is not whole: $out"
         says 0 backup verify "$TMPDIR/backup"
         programs_run "$TMPDIR/headers"
+        if [ -e "$TMPDIR/board.payload" ]; then
+            redis_says "$redis" "restore board-copy 0 $(cat "$TMPDIR/board.payload")" OK
+            redis_says "$redis" 'zscore board-copy bob' -1.5
+        fi
     fi
     cluster_delete 1 2 3 4
 done
