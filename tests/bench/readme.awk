@@ -1,11 +1,22 @@
 # SPDX-License-Identifier: Apache-2.0
 # Prints a table of the README from the rows of docs/reference/benchmarks.md, so that the two agree:
-# the latencies with -v table=failures, and otherwise the throughput.
+# the latencies with -v table=failures, and otherwise the throughput and the range of the losses to Valkey.
 
 function row(title, peer, ratio) {
     gsub(/\*/, "", ratio)
     print "| " title " | " peer " | " ratio " |"
     rows++
+}
+
+function note_loss(ratio) {
+    gsub(/\*| \(.*/, "", ratio)
+    against_valkey++
+    if ((ratio += 0) >= 1)
+        return
+    if (!losses++ || ratio < lowest)
+        lowest = ratio
+    if (ratio > highest)
+        highest = ratio
 }
 
 BEGIN {
@@ -25,9 +36,14 @@ table == "failures" && $2 ~ /^(Paused|Disk hangs|5% packet loss)$/ {
     }
 }
 table == "failures" { next }
-$2 ~ /^(Sessions|Rate limiter|Leaderboard|Transfers.*)$/ && $3 == "Valkey" && $4 ~ /\*/ {
-    row($2 ", Redis API", $3, $4)
-}
+$3 == "Valkey" && $4 ~ /\*/ { note_loss($4) }
+$4 == "Valkey" { note_loss($5) }
+$2 == "Sessions" && $3 == "Valkey" && $4 ~ /\*/ { row($2 ", Redis API", $3, $4) }
 $2 == "A (50% updates), periodic" { row("YCSB A, Redis API, periodic syncs", "Cassandra", $4) }
-$2 ~ /^((Durable writes|Reads at R=2), pipelined|Conditional writes)$/ { row($2 ", native API", $4, $5) }
-END { exit rows != (table == "failures" ? 3 : 9) }
+$2 ~ /^(Durable writes, pipelined|Conditional writes)$/ { row($2 ", native API", $4, $5) }
+END {
+    if (losses)
+        printf "\nquorate loses to Valkey in %d of %d workloads, with ratios from %.2f to %.2f.\n",
+            losses, against_valkey, lowest, highest
+    exit rows != (table == "failures" ? 3 : 4)
+}

@@ -58,7 +58,7 @@ for line in '1000 2.0' '3000 3.0'; do
 done
 rm -r "$TMPDIR/peers"
 
-# A single round has no range, and the README takes the main row of sessions and the pooled transfers.
+# A single round has no range, and the README takes the main row of sessions and counts every loss.
 {
     echo settings
     printf '%s 1 %s %s 0 0 0 1 1 1 1 1 1 1\n' quorate sessions 1 valkey sessions 2 \
@@ -67,7 +67,8 @@ rm -r "$TMPDIR/peers"
 row=$(PYTHONPATH=tests/bench/ycsb python3 -B tests/bench/applications/tables.py applications "$TMPDIR/table" |
     awk -f tests/bench/readme.awk | tail -n +3)
 [ "$row" = '| Sessions, Redis API | Valkey | 0.50 |
-| Transfers, a connection per user, Redis API | Valkey | 0.25 |' ] || fail "readme.awk: $row"
+
+quorate loses to Valkey in 2 of 2 workloads, with ratios from 0.25 to 0.50.' ] || fail "readme.awk: $row"
 
 # Three runs of a fault, one of them in a second file, give a median and a range.
 mkdir "$TMPDIR/failures"
