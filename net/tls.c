@@ -209,7 +209,6 @@ int tls_seal(struct tls *tls, struct slice plain)
     check(tls->is_open);
     if (plain.size == 0)
         return 0;
-    tls->has_sent = true;
     return SSL_write_ex(tls->ssl, plain.data, plain.size, &done) == 1 ? 0 : fail(tls);
 }
 

@@ -31,7 +31,6 @@ struct tls {
     bool is_open;               // the handshake is done
     bool is_over;               // the other side has said that nothing follows
     bool has_finished;          // we have
-    bool has_sent;              // this side has sent application data
     char why[TLS_WHY_SIZE];     // what went wrong, as half a sentence; else empty
 };
 

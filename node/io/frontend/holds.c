@@ -152,7 +152,9 @@ bool holds_admit(struct port_conn *conn, struct slice keys)
     uint64_t now_ms = conn->stream.hub->running_ms;
     struct port_conn *other = NULL;
 
-    if (!conn->port->holds.count)
+    // No wait begins after close_notify. A session ticket or an earlier reply can then provoke a
+    // reset, which would drop the waiting write.
+    if (!conn->port->holds.count || (!conn->queue && conn->stream.tls && conn->stream.tls->is_over))
         return true;
     for (size_t i = 0; !other && i < keys.size / sizeof *key; i++) {
         // That write may have ended while others of its pipeline still run.
