@@ -917,7 +917,7 @@ or tabs separate.
 - Single quotes keep everything between them. Use them for JSON and Windows paths. To include a single quote, write '\\''.
 - In double quotes, a backslash before a letter or digit of any alphabet stays, so "\\n" is two characters.
   Outside quotes, it is refused. Before any other character, it stands for that character. It cannot end a line.
-- A word that begins with {, [, "{ or "[ is refused if it would lose a double quote inside it.
+- A word that begins with {, [, "{ or "[ is refused if it would lose a double quote inside its brackets.
 - _#_ at the start of a word begins a comment. After a command, one without a space, such as #general, gets a warning.
 - A word that begins with an unquoted >, | or && is refused on a terminal, and gets a warning in a script.
 - As on the command line, an argument that begins with - must follow *--*, and a value that begins with @ needs *--literal*.

@@ -86,7 +86,7 @@ static int key_read(EditLine *line, wchar_t *key)
             return -1;
         }
     }
-    if (size == (size_t)-1 || (*key >= 0x80 && !iswprint((wint_t)*key))) {
+    if (size == (size_t)-1 || (*key >= 0x80 && *key < 0xa0)) { // libedit drops these controls
         *key = RAW_BYTE + (uint8_t)held[0];
         size = 1;
     }

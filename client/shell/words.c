@@ -32,6 +32,7 @@ struct word {
     char *text;              // without its quotes
     bool is_cell;            // a spreadsheet may have quoted it
     char quote;              // that is open
+    int brackets;            // that are open
     enum flaw flaw;          // the first
 };
 
@@ -70,7 +71,7 @@ static void quote_turn(struct word *word, const char *at)
     const char *start = word->start;
     bool encloses = *start == '"' && (at == start || (word->quote && strchr(" \t", at[1])));
 
-    if (*at == '"' && !encloses && strspn(start + (*start == '"'), "{["))
+    if (*at == '"' && !encloses && word->brackets > 0 && strspn(start + (*start == '"'), "{["))
         flaw_note(word, FLAW_JSON);
     word->quote = word->quote ? 0 : *at;
 }
@@ -93,6 +94,7 @@ static char *word_copy(struct word *word)
         } else if (*at == '\r' && !word->quote) {
             flaw_note(word, FLAW_RETURN);
         }
+        word->brackets += (*at == '{' || *at == '[') - (*at == '}' || *at == ']');
         *to++ = *at;
     }
     *to++ = 0;

@@ -220,6 +220,12 @@ class Prompt(Case):
         self.assertEqual(stored('pasted'), {b'ab': b'1', b'log': b'1', b'arrow': b'>',
                                             b'note': b'todo:\ndel log\n', b'drink': b'caf\xe9'})
 
+    def test_backspace_removes_a_whole_character(self):
+        with Terminal('erased') as terminal:  # The C library may not know the last two.
+            for i, character in enumerate('é😀\U0001fa77\U0003fffd'):
+                terminal.enter(f"put k{i} 'ok{character}\x7f'")
+        self.assertEqual(stored('erased'), {b'k%d' % i: b'ok' for i in range(4)})
+
     def test_prompt_returns_after_a_stop(self):
         with Terminal('stopped') as terminal:
             terminal.press('put a', 'put a')

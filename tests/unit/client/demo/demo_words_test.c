@@ -52,6 +52,7 @@ static void lines_become_words(void **state)
     split_is("put k \"C:\\dir\\1\\$\"", ": put| k| C:\\dir\\1$|");
     split_is("put {\\\"a\\\":1} \"{\\\"a\\\"}\" --o=\"a b\" \"[]\"",
              ": put| {\"a\":1}| {\"a\"}| --o=a b| []|");
+    split_is("put {user1}:\"a b\" \"[INFO] \"'x'", ": put| {user1}:a b| [INFO] x|");
     split_is("put \"a\"\"b\" 'a'\\''b'", ": put| ab| a'b|");
     split_is("put \\€ \"\\€\\Ü\\\xdc\"", ": put| €| €\\Ü\\\xdc|");
     split_is("put 'k", UNTERMINATED);
