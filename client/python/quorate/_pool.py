@@ -2,6 +2,7 @@
 """The extra connections to one node, which the threads of a blocking client use for reads."""
 from __future__ import annotations
 
+import _thread
 import contextlib
 import socket
 import threading
@@ -36,8 +37,8 @@ class Pool:
             now = time.monotonic()
             if self.misses >= MISSES and len(self.all) < SOCKETS_MAX and now >= self.open_at:
                 self.misses, self.open_at = 0, now + RETRY
-                threading.Thread(target=self._open, args=(dial,), name="quorate",
-                                 daemon=True).start()
+                # `Thread.start` turns an exception from a signal handler into a KeyError.
+                _thread.start_new_thread(self._open, (dial,))
         return None
 
     def _open(self, dial: Callable[[], socket.socket]) -> None:

@@ -5,6 +5,7 @@ import asyncio
 import contextlib
 import os
 import signal
+import socket
 import sys
 import threading
 import time
@@ -186,6 +187,19 @@ class Shortcuts(unittest.TestCase):
         with patch("quorate._msgpack.HEAD", lambda *args: interrupt() if (
                 threading.get_ident() == main) else None):
             self.assertRaisesRegex(kind, "from the handler", self.db.get, "k")
+
+    def test_exception_of_a_signal_handler_survives_the_start_of_a_connection(self):
+        def interrupt(_frame, event, function):
+            if event == "c_return" and function.__name__.startswith("start_"):
+                until(lambda: pool.all)
+                raise TimeoutError("from the handler")
+
+        pool = _pool.Pool()
+        pool.misses, pool.lock = _pool.MISSES, contextlib.nullcontext()
+        self.addCleanup(pool.close)
+        self.addCleanup(sys.setprofile, None)
+        sys.setprofile(interrupt)
+        self.assertRaisesRegex(TimeoutError, "from the handler", pool.take, socket.socket)
 
     def test_read_waits_while_a_call_looks_for_owners(self):
         for read in self.each_read():
