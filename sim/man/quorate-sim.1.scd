@@ -46,7 +46,8 @@ repetitions. *--format* csv or json gives all results.
 
 In every command, a duration may have a unit (us, ms, s, m, h or d), and a share may be a
 percentage, as in *--timeout 2s* or *--loss 5%*. A bare number has the unit that its option
-names. Tables are 100 columns wide, or fit a narrower terminal.
+names. *--every* takes whole numbers and no us, and the numbers of a delay take only us, ms and s.
+ Tables are 100 columns wide, or fit a narrower terminal.
 
 *quorate-sim cluster* runs the code of *quorate-node*(1) as a cluster in virtual
 time, with a given workload, placement, latency model and faults. It reports
@@ -712,7 +713,8 @@ After *--seconds* (60), one member crashes.
 	So many members (1) pause together for so many seconds, run for the gap (10), and pause
 	again. As in the Lifeguard paper, their messages wait in both directions while their
 	timers run. *--seconds* is rounded up to whole cycles, so the crash comes as a pause begins.
-	Only the other members crash, and only their detections count.
+	Only the other members crash, and only their detections count. If half of the members
+	pause, the pool settles only after many minutes, and rates over a minute can be 5% off.
 
 *--loss-checks*
 	Send the extra pings with which real nodes measure loss after a failed probe. They

@@ -25,6 +25,18 @@ struct wanted {
 
 static const char *const formats[] = {"table", "json", NULL};
 
+// A bare number can have any spelling of strtod, such as "+1".
+static int take_sync_time(const struct option_row *row, void *at, const char *text,
+                          struct buffer *why)
+{
+    size_t before = why->size;
+
+    if (!option_decimal(row, at, text, why))
+        return 0;
+    why->size = before;
+    return take_decimal(row, at, text, why);
+}
+
 static const struct option_row rows[] = {
     {"plan", "STEPS",
      "Forecast these steps of quorate cluster plan, separated by semicolons (the staged ones)",
@@ -33,7 +45,7 @@ static const struct option_row rows[] = {
      option_number, AT(question.add), "1", 0, MEMBERS_MAX - 1, .repeat = OPTION_LAST},
     {"reads", "LEVEL", "The level at which the clients read: one, local, quorum or all",
      option_word, AT(question.reads), "quorum", .words = level_words, .repeat = OPTION_LAST},
-    {"sync-ms", "MS", "The time that a node takes to sync its log", take_decimal, AT(sync_ms),
+    {"sync-ms", "MS", "The time that a node takes to sync its log", take_sync_time, AT(sync_ms),
      "0.5", 0, 10000, .words = in_ms, .repeat = OPTION_LAST},
     {"seed", "NUMBER", "Random seed; the same seed gives identical output", option_number,
      AT(question.seed), "1", 0, 0x1p64, .repeat = OPTION_LAST},

@@ -42,6 +42,9 @@ says 0 watch --once --cursor cursor --timeout 60s
 has later
 "$QUORATE_BIN/quorate" cluster export --timeout 60s | utf16 >exported
 "$QUORATE_BIN/quorate-sim" forecast exported >/dev/null || fail 'the export was refused'
+for time in +1 1e0 1000us; do
+    "$QUORATE_BIN/quorate-sim" forecast exported --sync-ms $time >/dev/null || fail "--sync-ms $time was refused"
+done
 
 says 0 cert init
 utf16 <ca.crt >wide.crt
