@@ -115,7 +115,7 @@ def cannot_start(history, key, write):
 
 
 def late_write(history, key, early, last):
-    """The conditions under "Writes with an unknown outcome" in docs/reference/limits.md."""
+    """The conditions under "What a client must do" in docs/internals/abandoned-writes.md."""
     faults, rule = history.during(early, last), "an unknown write replaced a later write"
     own = [fault for fault in faults if last.node in fault.nodes]
     is_ordered = early.node == last.node > 0 and not any(fault.hits_clients for fault in own)
