@@ -7,6 +7,7 @@ import contextlib
 import socket
 import threading
 import time
+import weakref
 from collections.abc import Callable
 
 SOCKETS_MAX = 4
@@ -20,7 +21,8 @@ class Pool:
 
     def __init__(self) -> None:
         self.idle: list[tuple[float, socket.socket]] = []  # with their last use, oldest first
-        self.all: set[socket.socket] = set()
+        # A signal handler's exception can keep a caller from returning its connection.
+        self.all: weakref.WeakSet[socket.socket] = weakref.WeakSet()
         self.lock = threading.RLock()
         self.misses = 0
         self.open_at = 0.0  # no connection is opened before this time

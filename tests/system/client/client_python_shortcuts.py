@@ -10,6 +10,7 @@ import sys
 import threading
 import time
 import unittest
+import warnings
 from concurrent.futures import ThreadPoolExecutor
 from unittest.mock import patch
 
@@ -200,6 +201,14 @@ class Shortcuts(unittest.TestCase):
         self.addCleanup(sys.setprofile, None)
         sys.setprofile(interrupt)
         self.assertRaisesRegex(TimeoutError, "from the handler", pool.take, socket.socket)
+
+    def test_connection_that_an_interrupted_call_has_lost_is_replaced(self):
+        self.start()
+        for _ in range(_pool.SOCKETS_MAX + 1):
+            until(lambda: self.db.get("other") and self.link().pool.idle)
+            with patch("quorate._direct.get_request", side_effect=KeyboardInterrupt):
+                with warnings.catch_warnings(action="ignore", category=ResourceWarning):
+                    self.assertRaises(KeyboardInterrupt, self.db.get, "other")
 
     def test_read_waits_while_a_call_looks_for_owners(self):
         for read in self.each_read():
