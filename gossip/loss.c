@@ -165,7 +165,7 @@ static bool is_quiet_since(const struct swim *swim, uint64_t ms)
 
 bool swim_is_isolated(const struct swim *swim)
 {
-    return swim->members.count > 2 && is_quiet_since(swim, swim->datagram_ms);
+    return is_quiet_since(swim, swim->datagram_ms);
 }
 
 bool swim_hears_only_its_host(const struct swim *swim)

@@ -17,7 +17,7 @@ struct swim_path {
 
 struct swim_path swim_path_to(const struct swim *swim, uint64_t node_id);
 
-// Whether no datagram has arrived for two probe intervals. In a pool of two that proves nothing.
+// Whether no datagram has arrived for two probe intervals.
 bool swim_is_isolated(const struct swim *swim);
 
 // The same for datagrams from other IP addresses, if the pool has any. This is only a hint, because

@@ -194,11 +194,10 @@ void node_set_exposures(struct node *node, uint32_t exposures, uint64_t certific
 // Sets status.link_symptoms. The node borrows the lines until the next call.
 void node_set_link_symptoms(struct node *node, struct slice lines);
 
-// Whether gossip hears no other member, which it notices sooner than the links do. A node with
-// several processes still hears those, so it can only tell that it may be isolated.
-void node_set_isolated(struct node *node, bool is_isolated, bool may_be_isolated);
+// Whether gossip hears no other node, which it notices sooner than the links do.
+void node_set_isolated(struct node *node, bool may_be_isolated);
 
-// How often a member, which may be this node, has crashed or been cut off in FLAPPING_MINUTES.
+// How often another member has crashed or been cut off in FLAPPING_MINUTES.
 uint32_t node_failures_of(const struct node *node, uint64_t id);
 
 // Lets the reply to a forwarded request wait for its link. The ACTION_SEND of a reply that has

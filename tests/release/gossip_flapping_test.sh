@@ -55,7 +55,7 @@ case_crashes() {
     has 'yes: '
 }
 
-# The node without a cable is asked on its own machine.
+# The node without a cable is asked on its own machine, and must blame no other.
 case_cable() {
     form 5
     for round in 1 2 3 4 5 6; do
@@ -63,7 +63,7 @@ case_cable() {
             net_move $switch 3
             for ((end = SECONDS + 7; SECONDS < end; )); do
                 ((round < 4)) || warns n3 a quorate-members 10.77.0.1
-                ((round < 5)) || warns n3 3 quorate-members 10.77.0.3
+                ((round < 5)) || warns '' 3 quorate-members 10.77.0.3
                 sleep 0.5
             done
         done
@@ -109,6 +109,18 @@ case_processes() {
     all_warn n3
 }
 
+# If only two nodes are up, neither can tell which one has lost the network.
+case_pair() {
+    form 3
+    stop 3 TERM
+    for _ in 1 2 3 4; do
+        net_move b1 2 && sleep 8
+        net_move b0 2 && sleep 7
+    done
+    start 3 && settle
+    all_warn ''
+}
+
 case_graceful() {
     form 5
     for _ in 1 2 3 4; do
@@ -138,7 +150,7 @@ case_twenty() {
 
 need curl
 net_begin 20 a
-for case in ${CASES:-crashes cable graceful twenty switch processes}; do
+for case in ${CASES:-crashes cable pair graceful twenty switch processes}; do
     "case_$case"
 done
 [ "$failures" -eq 0 ]

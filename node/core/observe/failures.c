@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Counts how often each member has failed recently, so that a flapping one can be named while it
 // is up. A member fails when its process ends unannounced, or when it stays silent while gossip
-// suspects it. A false suspicion is refuted sooner. A node that is cut off suspects the others, so
-// it counts that as one failure of its own. If it only may be cut off, it blames no member, unless
-// that returns as a new process.
+// suspects it. A false suspicion is refuted sooner. A node that may be cut off cannot tell who has
+// failed, so it counts a silent member only if that returns as a new process.
 #include "node/core/observe/api.h"
 #include "node/core/observe/state.h"
 #include "node/core/runtime/owners.h"
@@ -11,10 +10,8 @@
 #include "node/data/standing.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 enum { SECOND_US = 1000000, SUSPECTED_US = 2 * SECOND_US, FAILURES_KEPT = 255 };
-enum { WITNESS_US = 30 * SECOND_US }; // longer than a node needs to notice that it is cut off
 
 struct failures {
     uint64_t id;
@@ -66,41 +63,15 @@ void observe_peer(struct node *node, const struct peer *peer)
         failures->is_up |= peer->linked;
     } else if (failures->is_up && node->now_us - failures->alive_us >= SUSPECTED_US &&
                peer_is_silent(node, peer->id, SUSPECTED_US)) {
-        if (node->observe->cut_off_us >= failures->alive_us) {
-            failure_add(node, failures_take(node, node->settings.self.id));
-            failures->is_up = false;
-        } else if (node->observe->unsure_us < failures->alive_us) {
+        failures->is_silent = node->observe->cut_off_us < failures->alive_us;
+        if (failures->is_silent)
             failure_add(node, failures);
-            failures->is_silent = true;
-        }
     } else if (failures->is_silent && node->observe->cut_off_us >= failures->alive_us) {
-        // The small side of a partition notices only now that the failure was its own.
+        // The small side of a partition notices only now that it is cut off.
         failures->total--;
         failures->is_silent = false;
-        failure_add(node, failures_take(node, node->settings.self.id));
     }
     failures->life = peer->life;
-}
-
-// Whether members on two other hosts were recently up. If the last other host falls silent, this
-// node cannot tell which of the two has failed.
-static bool has_witnesses(const struct node *node)
-{
-    int self = node->topology ? topology_member(node->topology, node->settings.self.id) : -1;
-    const char *witness = NULL;
-
-    for (uint32_t i = 0; self >= 0 && i < members_count(node); i++) {
-        const struct member *member = &node->topology->members[i];
-        const struct failures *failures = table_find(&node->observe->failures, member->id);
-
-        if (!failures || node->now_us - failures->alive_us > WITNESS_US ||
-            strcmp(member->host, node->topology->members[self].host) == 0)
-            continue;
-        if (witness && strcmp(witness, member->host) != 0)
-            return true;
-        witness = member->host;
-    }
-    return false;
 }
 
 void failures_upkeep(struct node *node)
@@ -108,12 +79,8 @@ void failures_upkeep(struct node *node)
     struct observe_state *observe = node->observe;
     struct failures *failures;
 
-    if (observe->may_be_isolated)
-        observe->unsure_us = node->now_us;
-    if (observe->is_isolated || node->counts.avoid == AVOID_CUT_OFF)
-        *(has_witnesses(node) ? &observe->cut_off_us : &observe->unsure_us) = node->now_us;
-    else if (node->now_us - observe->cut_off_us > SUSPECTED_US)
-        failures_take(node, node->settings.self.id)->is_up = true;
+    if (observe->may_be_isolated || node->counts.avoid == AVOID_CUT_OFF)
+        observe->cut_off_us = node->now_us;
     for (uint32_t i = 0; node->topology && i < members_count(node); i++) {
         const struct peer *peer = peer_find(node, member_at(node, i));
 
@@ -123,7 +90,7 @@ void failures_upkeep(struct node *node)
     if (node->topology && observe->failures.count <= members_count(node))
         return;
     for (size_t at = 0; (failures = table_next(&observe->failures, &at));) {
-        if (failures->id != node->settings.self.id && !member_is(node, failures->id)) {
+        if (!member_is(node, failures->id)) {
             free(table_remove(&observe->failures, failures->id));
             break;
         }
@@ -139,10 +106,9 @@ void failures_done(struct node *node)
     table_done(&node->observe->failures);
 }
 
-void node_set_isolated(struct node *node, bool is_isolated, bool may_be_isolated)
+void node_set_isolated(struct node *node, bool may_be_isolated)
 {
     node->observe->may_be_isolated = may_be_isolated;
-    node->observe->is_isolated = is_isolated;
 }
 
 uint32_t node_failures_of(const struct node *node, uint64_t id)

@@ -20,11 +20,9 @@ struct observe_state {
     struct trend trend;
     struct slow_log slow;
     struct traffic traffic;
-    struct table failures; // by member, including this node
-    uint64_t cut_off_us;   // when this node last was cut off
-    uint64_t unsure_us;    // when it last may have been
-    bool is_isolated;      // see node_set_isolated
-    bool may_be_isolated;
+    struct table failures; // by member
+    uint64_t cut_off_us;   // when this node last may have been cut off
+    bool may_be_isolated;  // see node_set_isolated
 };
 
 void failures_upkeep(struct node *node);

@@ -615,8 +615,9 @@ void links_sweep(struct links *links, const struct swim *swim)
     if (!swim)
         return;
     topology = node_topology(loop->turn.node);
-    node_set_isolated(loop->turn.node, swim_is_isolated(swim),
-                      loop->settings->processes.count > 1 && swim_hears_only_its_host(swim));
+    node_set_isolated(loop->turn.node,
+                      swim_is_isolated(swim) ||
+                          (loop->settings->processes.count > 1 && swim_hears_only_its_host(swim)));
     links->symptoms.size = 0;
     for (uint32_t i = 0; topology && i < topology->member_count; i++) {
         uint32_t failures = node_failures_of(loop->turn.node, topology->members[i].id);
