@@ -59,6 +59,7 @@ void observe_peer(struct node *node, const struct peer *peer)
         failures->is_up = false;
     } else if (peer->has_exited || peer->life != failures->life) {
         failure_add(node, failures);
+        failures->is_up = peer->linked && !peer->has_exited; // it can crash before the next look
     } else if (peer->view.state == MEMBER_ALIVE) {
         failures->is_up |= peer->linked;
     } else if (failures->is_up && node->now_us - failures->alive_us >= SUSPECTED_US &&
