@@ -47,7 +47,7 @@ repetitions. *--format* csv or json gives all results.
 In every command, a duration may have a unit (us, ms, s, m, h or d), and a share may be a
 percentage, as in *--timeout 2s* or *--loss 5%*. A bare number has the unit that its option
 names. *--every* takes whole numbers and no us, and the numbers of a delay take only us, ms and s.
- Tables are 100 columns wide, or fit a narrower terminal.
+Tables are 100 columns wide, or fit a narrower terminal.
 
 *quorate-sim cluster* runs the code of *quorate-node*(1) as a cluster in virtual
 time, with a given workload, placement, latency model and faults. It reports
