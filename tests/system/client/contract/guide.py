@@ -4,8 +4,6 @@ import asyncio
 import re
 import sys
 
-import quorate
-
 from clients import HERE
 from cluster import BIN, IS_ISOLATED, WORK, Node, Proxy, eventually, run
 from table import Table, fail
@@ -19,7 +17,7 @@ async def build(name):
     source, program = WORK / f"score.{ending}", WORK / f"score-{name}"
     source.write_text(re.search(rf"```{language}\n(.*?)```", PAGE, re.S)[1])
     if name == "c":
-        library = WORK / f"libquorate.so.{quorate.__version__.split('.')[0]}"
+        library = WORK / "libquorate.so.0"
         library.symlink_to(BIN / "../lib/libquorate.so")
         await run("gcc", "-Wall", "-Werror", "-I", ROOT / "client", "-o", program, source,
                   library, f"-Wl,-rpath,{WORK}")
