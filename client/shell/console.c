@@ -61,7 +61,6 @@ static const char *line_read(struct console *console)
 #include <poll.h>
 #include <stdlib.h>
 #include <wchar.h>
-#include <wctype.h>
 
 // libedit edits characters. It keeps any other byte as RAW_BYTE plus its value, which is a
 // surrogate and so no character.
