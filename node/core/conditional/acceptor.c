@@ -158,8 +158,8 @@ static void answer(struct node *node, uint64_t from, struct message *message, ui
         message->payload = arena_copy(&node->arena, buffer_slice(&node->scratch));
         message->shard = shard_name(node, shard);
     }
-    if (position < node->topology_position)
-        position = node->topology_position;
+    if (position < node->shards_position)
+        position = node->shards_position;
     answer_when_durable(node, from, message, position);
 }
 

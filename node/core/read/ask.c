@@ -96,8 +96,8 @@ static void ask_self(struct node *node, struct get *get, uint32_t rank)
         return;
     }
     op_account(node, &poll->op, poll->answers[rank].object.size);
-    if (position < node->topology_position)
-        position = node->topology_position; // it says that we have entered the epoch
+    if (position < node->shards_position)
+        position = node->shards_position;
     if (wait_durable(node, position)) {
         answer_came(node, poll, rank);
     } else {

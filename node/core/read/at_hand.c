@@ -25,9 +25,9 @@ bool at_hand_view(struct node *node, const struct key *key, struct store_view *o
                   struct object *out_lifetime)
 {
     struct store_view lifetime = {0};
-    bool found =
-        !takeover_refusal(node, key->shard) && wait_durable(node, node->topology_position) &&
-        !store_read(node->store, key, &node->arena, out) && wait_durable(node, out->position);
+    bool found = !takeover_refusal(node, key->shard) && wait_durable(node, node->shards_position) &&
+                 !store_read(node->store, key, &node->arena, out) &&
+                 wait_durable(node, out->position);
 
     if (found && record_is_member(key->bucket, key->key))
         found = !deadlines_read(node, key, &lifetime) && wait_durable(node, lifetime.position);

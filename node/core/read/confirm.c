@@ -279,7 +279,7 @@ bool confirm_start(struct node *node, struct confirm_run *run, const struct orig
 // A clock shows no value, so it counts even before the shard's writes are durable.
 static bool clock_counts(const struct node *node, uint32_t shard)
 {
-    return !takeover_refusal(node, shard) && wait_durable(node, node->topology_position);
+    return !takeover_refusal(node, shard) && wait_durable(node, node->shards_position);
 }
 
 // Returns NULL if none of the owners in `ranks` can be asked.

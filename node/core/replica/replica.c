@@ -58,10 +58,10 @@ static int key_accept(struct node *node, uint64_t from, const struct message *me
     return *out_guest && !message->replica.guest ? ERR_STALE : 0;
 }
 
-// What is answered now says that we have entered the epoch: a crash must not take that back.
-static uint64_t position_entered(const struct node *node, uint64_t position)
+// An answer also depends on the number of shards, which a crash must not take back.
+static uint64_t answer_position(const struct node *node, uint64_t position)
 {
-    return position > node->topology_position ? position : node->topology_position;
+    return position > node->shards_position ? position : node->shards_position;
 }
 
 // A relay passes the delta on even if it cannot apply it: each owner decides for itself.
@@ -190,7 +190,7 @@ int replica_apply(struct node *node, uint64_t from, const struct message *messag
     if (!answer.err && !guest && !takeover_acknowledges(node, key.shard))
         answer.err = ERR_AGAIN; // it is here, but who had the place before may still count
     if (message->op)            // a repair is not answered
-        answer_when_durable(node, from, &answer, position_entered(node, position));
+        answer_when_durable(node, from, &answer, answer_position(node, position));
     return answer.err;
 }
 
@@ -223,7 +223,7 @@ static void diff_read(struct node *node, uint64_t from, const struct message *me
     if (!answer.err)
         answer.err = diff_answer(node, &key, message->payload, is_own_question(node, from, message),
                                  &answer.payload);
-    answer_when_durable(node, from, &answer, position_entered(node, store_data_end(node->store)));
+    answer_when_durable(node, from, &answer, answer_position(node, store_data_end(node->store)));
 }
 
 static void group_read(struct node *node, uint64_t from, const struct message *message)
@@ -252,7 +252,7 @@ static void group_read(struct node *node, uint64_t from, const struct message *m
                      : range.question.size
                          ? ordered_read(node, &key, &range, &answer.payload, &position)
                          : range_read(node, &key, &range, &answer.payload, &position);
-    answer_when_durable(node, from, &answer, position_entered(node, position));
+    answer_when_durable(node, from, &answer, answer_position(node, position));
 }
 
 static int member_answer(struct node *node, const struct key *key, struct message *answer,
@@ -303,7 +303,7 @@ static void key_read(struct node *node, uint64_t from, const struct message *mes
     if (versions_size(view.object.versions, view.object.count) > node->settings.key_bytes_max)
         answer.err = ERR_TOO_LARGE;
     node->counts.replica_reads += !answer.err;
-    view.position = position_entered(node, view.position);
+    view.position = answer_position(node, view.position);
     if (!answer.err && !wait_durable(node, view.position) &&
         (node->wait_count >= WAITS_MAX || node->memory >= node->settings.memory_max))
         answer.err = ERR_OVERLOADED;
@@ -331,7 +331,7 @@ static void clock_read(struct node *node, uint64_t from, const struct message *m
         answer.err = ERR_OVERLOADED;
     if (!answer.err)
         answer.object = object_seen(node, key.shard, &(struct object){0});
-    answer_when_durable(node, from, &answer, node->topology_position);
+    answer_when_durable(node, from, &answer, node->shards_position);
 }
 
 // Only a complete replica or an earlier read can show that a bucket has no properties.

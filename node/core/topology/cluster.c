@@ -221,12 +221,13 @@ int cluster_adopt(struct node *node, struct topology *topology, struct slice rec
     users_admit(node, topology);
     topology_take(node, topology);
     era_follow(node, record_accepted(node, node->topology_digest));
-    node->topology_position = position;
+    node->topology_position = store_end(node->store);
+    node->shards_position = position; // older than the record, unless the shards have changed
     if (topology->epoch > 1) {
         node->owners_changed = true;
         (void)repair_ready(node);
     }
-    wait_new(node, WAIT_TOPOLOGY, position);
+    wait_new(node, WAIT_TOPOLOGY, node->topology_position);
     if (!told)
         topology_log(node);
     return 0;
@@ -474,7 +475,7 @@ static void on_topology_get(struct node *node, uint64_t from, const struct messa
 {
     if (!node->topology)
         record_send(node, from, message->op, (struct slice){0});
-    else if (wait_durable(node, node->topology_position)) // else the peer asks again
+    else if (wait_durable(node, node->shards_position)) // else the peer asks again
         record_send(node, from, message->op, cluster_record(node, node->topology));
 }
 
