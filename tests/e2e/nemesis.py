@@ -34,6 +34,7 @@ class Cluster:
         self.secrets = WORK / "secrets/admin" if self.shape["tls"] else None
         self.active, self.links, self.locks = [], {}, defaultdict(asyncio.Lock)
         self.zero, self.unfinished = time.monotonic(), list(history.faults)
+        self.epoch = 0  # the newest that a move has seen
 
     def now(self):
         return time.monotonic() - self.zero
@@ -182,8 +183,11 @@ class Cluster:
                 with contextlib.suppress(AssertionError):  # An earlier attempt may have done it.
                     await self.command(f"cluster plan {step}")
             await self.command("cluster plan show --wait")
-            members = json.loads(await self.command("cluster plan -f json"))["members"]
-            assert is_owner == any(one["name"] == spare.name and one["copies"] for one in members)
+            plan = json.loads(await self.command("cluster plan -f json"))
+            assert plan["epoch"] >= self.epoch, "a node that is cut off has answered"
+            self.epoch = plan["epoch"]
+            assert is_owner == any(one["name"] == spare.name and one["copies"]
+                                   for one in plan["members"])
 
         async def insist(*arguments):
             """The deadline begins when no other fault can block the move any more."""
