@@ -205,6 +205,8 @@ const char *era_hindrance(struct node *node, uint32_t shard)
     struct store_shard copy;
 
     store_shard(node->store, shard, &copy);
+    if (!wait_durable(node, node->topology_position))
+        return "the disk has not stored the current topology";
     if (replica_is_ahead(node, shard)) // it knows of dots that the clock lacks
         return "a full shard transfer is in progress, or was abandoned and is waiting for a minute "
                "without writes";
@@ -223,8 +225,7 @@ static struct era_word word_now(struct node *node)
     const struct topology *topology = node->topology;
     struct era_word word = {.balance = lives_sum(node)};
 
-    if (!word.balance || topology->handover_count || topology->copies ||
-        !wait_durable(node, node->topology_position))
+    if (!word.balance || topology->handover_count || topology->copies)
         return (struct era_word){0};
     for (uint32_t shard = 0; shard < topology->shards; shard++) {
         uint64_t sum = copy_sum(node, shard, topology->era);
