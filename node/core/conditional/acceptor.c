@@ -142,7 +142,7 @@ static void vote_check(const struct node *node, uint32_t shard, const struct acc
         check(is_accepted(acceptor, wish->opens[i].number));
 }
 
-// What was said and accepted, once it is durable, and with it that we have entered the epoch.
+// Sends the answer once the promises, the accepted writes and the number of shards are durable.
 static void answer(struct node *node, uint64_t from, struct message *message, uint32_t shard)
 {
     uint64_t position = 0;
