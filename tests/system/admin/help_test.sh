@@ -124,6 +124,14 @@ check "${commands[@]}"
 start n4 127.0.0.4 --join 127.0.0.1:7401
 quorate-members --wait 4 127.0.0.{1..4}:7401 >/dev/null || fail 'n4 did not meet the others'
 SOON_HAS=n4 soon 0 cluster status
+# The examples fail while epochs differ, so every node must have heard that n4 has the topology.
+deadline=$((SECONDS + 60))
+for n in 1 2 3 4; do
+    until [[ $(quorate-members -f json 127.0.0.$n:7401) == *'"epoch_min":1,'* ]]; do
+        ((SECONDS < deadline)) || { fail "n$n sees a member without the topology"; exit 1; }
+        sleep 0.1
+    done
+done
 is_checked=()
 check quorate-members quorate-sim 'quorate cluster plan' 'quorate access'
 [ "$failures" = 0 ]
