@@ -911,7 +911,7 @@ of them, and it asks for a password once, which also serves a command with its o
 except for *ping*, *compact*, *bench* and *get --latest*. Tab completes commands, options and buckets. Ctrl-C interrupts the
 running command.
 
-Nothing is expanded, and there are no pipes or redirections. A line has up to 64 words, each below 128 KiB, which spaces
+Nothing is expanded, and there are no pipes or redirections. A line is one command of up to 64 words, each below 128 KiB, which spaces
 or tabs separate.
 
 - Single quotes keep everything between them. Use them for JSON and Windows paths. To include a single quote, write '\\''.
@@ -919,10 +919,12 @@ or tabs separate.
   Outside quotes, it is refused. Before any other character, it stands for that character. It cannot end a line.
 - A word that begins with {, [, "{ or "[ is refused if it would lose a double quote inside its brackets.
 - _#_ at the start of a word begins a comment. After a command, one without a space, such as #general, gets a warning.
-- A word that begins with an unquoted >, | or && is refused on a terminal, and gets a warning in a script.
+- An unquoted ; or && in a word, or <, > or | at its start, is refused on a terminal, and gets a warning in a script. Backslash commands are exempt.
+- Quotes inside a word, as in O'Brien D'Arcy, are removed with a warning. There is none for --option="a b" or {tag}:"a b".
 - As on the command line, an argument that begins with - must follow *--*, and a value that begins with @ needs *--literal*.
 
-On a terminal, an open quote continues on the next line, and Ctrl-C discards the command. A pasted tab is inserted, and does not complete.
+On a terminal, an open quote continues on the next line, and Ctrl-C or Ctrl-D discards the command. A pasted tab is inserted, and does not complete.
+_~/.editrc_ can bind any key but Tab.
 Other control characters are keys of the line editor, so put such values into a file. All other bytes are kept, whatever their encoding.
 
 The shell remembers the causal context of each key that *get* has read. *put* and *del* use it with *--context* _last_ or

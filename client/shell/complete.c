@@ -184,8 +184,8 @@ static void shared_add(const char *first, const char *last, char quote, struct b
         if (quote == '\'')
             buffer_add_format(out, first[i] == quote ? "'\\'%c" : "%c", first[i]);
         else
-            buffer_add_format(out, strchr(quote ? "\"\\" : " #'\"\\>|&", first[i]) ? "\\%c" : "%c",
-                              first[i]);
+            buffer_add_format(
+                out, strchr(quote ? "\"\\" : " #'\"\\<>|&;", first[i]) ? "\\%c" : "%c", first[i]);
     }
     if (!last[size])
         buffer_add_format(out, "%.1s ", &quote);

@@ -139,14 +139,11 @@ static unsigned char tab_press(EditLine *line, int key)
 
 static void editor_open(struct console *console)
 {
-    static const char *const keys[][2] = {{"^I", "complete"},
-                                          {"^R", "em-inc-search-prev"},
-                                          {"^W", "ed-delete-prev-word"},
-                                          {"\\e[1~", "ed-move-to-beg"},
-                                          {"\\e[4~", "ed-move-to-end"},
-                                          {"\\e[3~", "ed-delete-next-char"},
-                                          {"\\e[1;5C", "em-next-word"},
-                                          {"\\e[1;5D", "ed-prev-word"}};
+    static const char *const keys[][2] = {
+        {"^R", "em-inc-search-prev"},      {"^W", "ed-delete-prev-word"},
+        {"\\e[1~", "ed-move-to-beg"},      {"\\e[4~", "ed-move-to-end"},
+        {"\\e[3~", "ed-delete-next-char"}, {"\\e[1;5C", "em-next-word"},
+        {"\\e[1;5D", "ed-prev-word"}};
     HistEvent event;
 
     edited = console;
@@ -165,6 +162,7 @@ static void editor_open(struct console *console)
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
         (void)el_set(editor, EL_BIND, keys[i][0], keys[i][1], NULL);
     (void)el_source(editor, NULL);
+    (void)el_set(editor, EL_BIND, "^I", "complete", NULL); // ~/.editrc may have reset every key
 }
 
 void console_remember(const char *line)

@@ -31,6 +31,9 @@ struct word {
     const char *start, *end; // in the line
     char *text;              // without its quotes
     bool is_cell;            // a spreadsheet may have quoted it
+    bool is_own;             // of a backslash command, where NAME= is like --option=
+    bool has_separator;      // an unquoted ; or &&
+    bool is_spliced;         // a quote opens or closes where it may have been meant as text
     char quote;              // that is open
     int brackets;            // that are open
     enum flaw flaw;          // the first
@@ -66,6 +69,19 @@ static const char *escape_read(struct word *word, const char *at)
     return at;
 }
 
+// A quote is expected at either end of a word, beside \', and after --option= or a hash tag.
+static bool quote_is_expected(const struct word *word, const char *at)
+{
+    const char *start = word->start;
+    size_t before = (size_t)(at - start);
+
+    if (word->quote)
+        return strchr(" \t", at[1]) || !strncmp(at + 1, "\\'", 2);
+    return !before || (before >= 2 && !strncmp(at - 2, "\\'", 2)) ||
+           ((word->is_own || !strncmp(start, "--", 2)) && memchr(start, '=', before) == at - 1) ||
+           (!word->brackets && memchr(start, '}', before));
+}
+
 static void quote_turn(struct word *word, const char *at)
 {
     const char *start = word->start;
@@ -73,6 +89,7 @@ static void quote_turn(struct word *word, const char *at)
 
     if (*at == '"' && !encloses && word->brackets > 0 && strspn(start + (*start == '"'), "{["))
         flaw_note(word, FLAW_JSON);
+    word->is_spliced = word->is_spliced || !quote_is_expected(word, at);
     word->quote = word->quote ? 0 : *at;
 }
 
@@ -93,6 +110,8 @@ static char *word_copy(struct word *word)
             continue;
         } else if (*at == '\r' && !word->quote) {
             flaw_note(word, FLAW_RETURN);
+        } else if (!word->quote && (*at == ';' || !strncmp(at, "&&", 2))) {
+            word->has_separator = true;
         }
         word->brackets += (*at == '{' || *at == '[') - (*at == '}' || *at == ']');
         *to++ = *at;
@@ -162,7 +181,7 @@ int words_split(const char *line, struct words *out, struct buffer *why)
     to = out->bytes;
     at = marks_read(line, out);
     while (*(at += strspn(at, " \t")) && *at != '#') {
-        struct word word = {at, .text = to,
+        struct word word = {at, .text = to, .is_own = out->own,
                             .is_cell = *at == '"' && (at == line || at[-1] == '\t')};
 
         to = word_copy(&word);
@@ -170,8 +189,10 @@ int words_split(const char *line, struct words *out, struct buffer *why)
             word_check(&word, out->count, why);
         if (out->count < WORDS_MAX)
             out->items[out->count++] = word.text;
-        if (!out->own && !out->redirection && (strchr(">|", *at) || strspn(at, "&") > 1))
+        if (!out->own && !out->redirection && (strchr("<>|", *at) || word.has_separator))
             out->redirection = word.text;
+        if (!out->spliced && word.is_spliced)
+            out->spliced = word.text;
         at = word.end;
         out->quote = word.quote;
         out->is_in_word = !*at;

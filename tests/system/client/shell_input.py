@@ -52,11 +52,11 @@ def random_puts(alphabet, count):
 
 
 class Terminal:
-    def __init__(self, bucket):
+    def __init__(self, bucket, **variables):
         self.pid, self.screen = pty.fork()
         if not self.pid:
             os.execvpe('quorate', ['quorate', 'shell'],
-                       {**os.environ, 'TERM': 'vt100', 'NO_COLOR': '1', 'LC_ALL': 'C'})
+                       {**os.environ, 'TERM': 'vt100', 'NO_COLOR': '1', 'LC_ALL': 'C', **variables})
         self.prompt = f'\nquorate bucket={bucket}> '
         self.press(b'', '\nquorate> ')
         self.enter(f'\\set bucket {bucket}')
@@ -93,7 +93,9 @@ class Case(unittest.TestCase):
 class Script(Case):
     def test_random_bytes(self):
         values, lines = random_puts(set(range(1, 256)) - {10}, 300)
-        self.fails(run('\\set bucket random', *lines), 0)
+        done = run('\\set bucket random', *lines)
+        self.fails(done, 0)
+        self.assertNotIn(b'warning', done.stderr)
         self.assertEqual(stored('random'), values)
 
     def test_line_ends_and_marks(self):
@@ -139,6 +141,28 @@ class Script(Case):
         self.fails(run('set add rooms lobby #general'), 0, "line 1: warning: ", "'#general'")
         self.fails(run('counter add tags'), 2, 'quorate: counter add')
         self.assertEqual(run('#!/bin/sh', 'put fresh 1 # why', 'del fresh').stderr, b'')
+
+    def test_doubtful_words_keep_their_meaning(self):
+        cases = [('one;', 'one;', "write 'one;'"), ('a&&b', 'a&&b', "write 'a&&b'"),
+                 ('<file', '<file', "write '<file'"), (r"it\'s;", "it's;", r"write 'it'\''s;'"),
+                 ('a; #b', 'a;', "write '#b'"),
+                 ("O'Brien D'Arcy", 'OBrien DArcy', "gives 'OBrien DArcy'"),
+                 ("'O''Brien'", 'OBrien', "gives 'OBrien'"),
+                 ('"<a href="x">"', '<a href=x>', "gives '<a href=x>'"),
+                 ('id:{"a":1}', 'id:{a:1}', "gives 'id:{a:1}'"),
+                 ("{'a':1}", '{a:1}', "gives '{a:1}'"), ('a="b"', 'a=b', "gives 'a=b'"),
+                 ("{t}O'B D'A", '{t}OB DA', "gives '{t}OB DA'"),
+                 ("'a;b&&c'", 'a;b&&c', None), (r'\<a\;\&&', '<a;&&', None),
+                 ('a&b<c # d; e', 'a&b<c', None), (r"'it'\''s'", "it's", None),
+                 ('{user1}:"a b"', '{user1}:a b', None), ('"O\'B"', "O'B", None),
+                 ('v --bucket="in; doubt"', 'v', None)]
+        for i, (typed, _, warning) in enumerate(cases):
+            with self.subTest(typed):
+                done = run('\\set bucket a;b bucket="in; doubt"', f'put k{i} {typed}')
+                self.fails(done, 0, *(['line 2: warning: ', warning] if warning else []))
+                self.assertEqual(b'warning' in done.stderr, bool(warning), done.stderr)
+        self.assertEqual(stored('in; doubt'),
+                         {b'k%d' % i: case[1].encode() for i, case in enumerate(cases)})
 
     def test_levels_spare_conditional_requests(self):
         self.fails(run('\\set r all w all pr 1 pw 1', 'put lock 1 --if-absent', 'get lock --latest',
@@ -219,6 +243,31 @@ class Prompt(Case):
                 self.assertIn("regardless of the prompt's bucket", terminal.enter(line))
         self.assertEqual(stored('pasted'), {b'ab': b'1', b'log': b'1', b'arrow': b'>',
                                             b'note': b'todo:\ndel log\n', b'drink': b'caf\xe9'})
+
+    def test_a_second_command_is_refused(self):
+        with Terminal('second') as terminal:
+            terminal.enter('put orders 1')
+            for line, word in {'del tmp; get orders': 'tmp;', 'del tmp&&get orders': 'tmp&&get',
+                               'put doc <file.json': '<file.json'}.items():
+                self.assertIn(f"write '{word}'", terminal.enter(line))
+            self.assertIn("gives 'OBrien'", terminal.enter("put name 'O''Brien'"))
+        self.assertEqual(stored('second'), {b'orders': b'1', b'name': b'OBrien'})
+
+    def test_completion_quotes_operators(self):
+        with Terminal('completed') as terminal:
+            terminal.enter("put a 1 -b 'odd<;&&z'")
+            self.assertIn(r'\<\;\&\&z', terminal.press('put b 2 -b odd\t', 'z '))
+            terminal.enter('')
+        self.assertEqual(stored('odd<;&&z'), {b'a': b'1', b'b': b'2'})
+
+    def test_editrc_cannot_unbind_tab(self):
+        for i, binding in enumerate(['bind -e', 'bind -v', 'bind -s ^I x']):
+            Path('.editrc').write_text(binding + '\n')
+            with Terminal(f'editrc{i}', HOME=os.getcwd(), EDITRC='.editrc') as terminal:
+                for line in 'put a 1', 'put ab 1', 'del a\tb':
+                    terminal.enter(line)
+                self.assertEqual(stored(f'editrc{i}'), {b'ab': b'1'})
+                terminal.press('coun\t', 'ter ')
 
     def test_backspace_removes_a_whole_character(self):
         with Terminal('erased') as terminal:  # The C library may not know the last two.
