@@ -206,7 +206,10 @@ static int member_add(struct json_reading *reading, const struct json *object, c
     const struct json *encoding = json_find(object, encoding_name);
 
     if (!member)
-        return complaint(reading, name, "is missing");
+        return complaint(reading, name,
+                         strcmp(name, "key") == 0
+                             ? "is missing: load --key NAME selects another member"
+                             : "is missing");
     if (name == reading->record->key_name && member->count == 1 && json_find(member, "$oid"))
         member = member->first; // MongoDB's object id
     if (member->type == JSON_NULL)

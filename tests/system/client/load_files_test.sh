@@ -40,6 +40,7 @@ check_tables() {
     loads 'id;city\r\n1;2,50\r\n\r\n;\r\n' 1 2,50 file.csv
     loads 'sep=;\nid;city\n1;a\n' 1 a file.csv
     loads '\xef\xbb\xbf"id","city"\n"1","a\nb"\n' 1 $'a\nb' file.csv
+    loads 'id,n,city \n1,2,Graz\n' 1 Graz file.csv --key id --value 'city '
     loads 'id, city\n1, Graz\n' 1 Graz file.csv
     loads 'ada,London\nalan,Wilmslow\n' ada London file.csv --header no
     loads '1,Graz\n2,Linz\n' 1 Graz file --format csv
@@ -132,6 +133,7 @@ check_lines() {
     # shellcheck disable=SC2016
     loads '{"_id":{"$oid":"5f"},"n":1}\n' 5f '{"_id":{"$oid":"5f"},"n":1}' file --key _id
     loads '{"id":1}\n{"id":2,"value":3}\n' 2 '{"id":2,"value":3}' file --key id
+    refuses '{"_id":7,"n":1}\n' 'load --key NAME'
     loads '{"id":2,"value":3}\n' 2 3 file --key id
     loads '\xff\xfekey\t1\nb\t2\n' b 2
     printf '{"id":"u","team":"%s","bucket":"B"}\n' red red blue >file
