@@ -253,8 +253,8 @@ static int add_knob(const struct option_row *row, void *into, const char *text, 
     err = knob->is_time ? text_read_ms(text + size + 1, &value)
                         : text_read_u64(text + size + 1, 0, UINT32_MAX, &value);
     if (err || value < knob->min || value > knob->max)
-        return option_refuse(why, "give %s from %u to %u%s", knob->name, knob->min, knob->max,
-                             knob->is_time ? " ms" : "");
+        return option_refuse(why, "give %s as a whole number from %u to %u%s", knob->name,
+                             knob->min, knob->max, knob->is_time ? " ms" : "");
     settings->knobs[settings->knob_count++] = (struct knob){knob, (uint32_t)value};
     return 0;
 }

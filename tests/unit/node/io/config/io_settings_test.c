@@ -101,6 +101,7 @@ static void test_refusals(void **state)
         {"gossip-timing", "probe-interval", "NAME=VALUE"},
         {"gossip-timing", "moon=1", "awareness-max"},
         {"gossip-timing", "probe-interval=0", "from 1 to 600000 ms"},
+        {"gossip-timing", "probe-interval=1.1s", "a whole number"},
         {"gossip-timing", "suspicion-mult=2s", "from 1 to 20"},
         {"zone", "a\nb", "control"},
         {"data", "", "path"},
