@@ -156,6 +156,7 @@ int main(int argc, char **argv)
     }
     signal(SIGPIPE, SIG_IGN);
     address.sin_port = htons((uint16_t)atoi(argv[1]));
+    setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int));
     if (bind(listener, (struct sockaddr *)&address, sizeof address) || listen(listener, 64)) {
         perror("shorten");
         return 1;
