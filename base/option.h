@@ -52,7 +52,7 @@ struct option_row {
     size_t at, size;          // of the field, by OPTION_AT
     const char *fallback;     // the default, as one would type it; NULL: the struct's zero
     double min, max;          // both allowed; 0x1p64: no more than the field holds
-    const char *const *words; // for option_word; ends with NULL
+    const char *const *words; // for option_word, ending with NULL; a unit in the simulator
     enum option_repeat repeat;
     const char *alias; // a second name
     char letter;       // the short option; 0: none

@@ -7,7 +7,7 @@
 //
 // So "all dots of the eras before e" is "all dots of the actors below era_first(e)", and a clock
 // can say that in one entry (clock.h). A life has one counter in a shard, whatever the era.
-// When that may be said: core/era.c.
+// When that may be said: core/shard/era.c.
 #ifndef NODE_DATA_ERA_H
 #define NODE_DATA_ERA_H
 

@@ -18,7 +18,7 @@
 #define REPAIR_KEYS_DEFAULT 50000
 #define WAN_MIB_DEFAULT     32 // of that, from other regions
 
-// The numbers by which nodes name shards to each other (core/owners.h).
+// The numbers by which nodes name shards to each other (core/runtime/owners.h).
 enum { SHARD_NAMES_MAX = 2 * SHARDS_MAX };
 
 // ---- offers -------------------------------------------------------------------------------------
@@ -51,7 +51,7 @@ struct life {
     uint64_t position;
 };
 
-// What a member says of its dots of earlier eras (core/era.c).
+// What a member says of its dots of earlier eras (core/shard/era.c).
 struct era_word {
     uint64_t sum;     // of all of them; 0: it says nothing
     uint64_t balance; // for comparing them with the other owners'

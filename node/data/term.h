@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // What the leader of a shard and its owners say to each other and remember, so that of several
-// writes that state a condition one wins (core/leader.c). An owner is an acceptor of Lamport,
-// "Paxos Made Simple" (2001): it promises to follow no older term, and remembers the writes that
-// it has accepted until a majority of the owners has applied them.
+// writes that state a condition one wins (core/conditional/leader.c). An owner is an acceptor of
+// Lamport, "Paxos Made Simple" (2001): it promises to follow no older term, and remembers the
+// writes that it has accepted until a majority of the owners has applied them.
 #ifndef NODE_DATA_TERM_H
 #define NODE_DATA_TERM_H
 
@@ -69,7 +69,7 @@ int open_write_decode(struct reader *reader, struct open_write *out); // ERR_PRO
 // What a leader says to an owner. For a promise only shard, generation and term; without a term an
 // owner is asked for what it remembers, and promises nothing.
 struct lead {
-    uint32_t shard;      // as nodes name it to each other (core/owners.h)
+    uint32_t shard;      // as nodes name it to each other (core/runtime/owners.h)
     uint64_t generation; // of the shard, as the leader knows it
     bool whole;          // the open writes are all that there are: a term begins with them
     // Its term is promised, and begun where `whole`; `opens` are to be accepted.

@@ -38,11 +38,11 @@ struct member {
     uint32_t weight; // shares of load; 0: owns nothing; default 100
     enum member_role role;
     uint64_t disk;   // the id of its store; 0: the one with which it founded the cluster
-    uint64_t folded; // its word at the last fold: a sum of the old dots that it had (core/era.c)
+    uint64_t folded; // its word at the last fold: a sum of the old dots that it had (shard/era.c)
 };
 
 // A place of the table that changes hands. The heir receives a full copy and counts for nothing;
-// then a record makes it the owner, and it needs the word of the one before (core/takeover.c).
+// then a record makes it the owner, and it needs the word of the one before (shard/takeover.c).
 struct handover {
     uint32_t place; // in `owners`
     uint16_t heir;  // member index; MEMBER_NONE: nobody

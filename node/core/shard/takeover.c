@@ -8,8 +8,8 @@
 //
 // A word is a clock that its sender had taken when it had entered the epoch that gave us the place,
 // and knew of our present life: from then on it acknowledges nothing under the old owners. Whose
-// word is needed the record says (data/next.c); for an emptied disk, those of all other owners, and
-// for one that does not know what its node had told the others of the place (words.c).
+// word is needed the record says (data/planner/next.c); for an emptied disk, those of all other
+// owners, and for one that does not know what its node had told the others of the place (words.c).
 //
 // With the word comes what the place had promised to leaders of the shard (leader.c): a new owner
 // that did not know it could help an older leader to a majority.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The next record of the cluster: a copy of the present one in which places change hands, members
 // come and go, shards are doubled. What must hold so that no write is lost is done here: whose word
-// a new owner needs. (When a copy may be asked for: core/takeover.c.)
+// a new owner needs. (When a copy may be asked for: core/shard/takeover.c.)
 #ifndef NODE_DATA_PLANNER_NEXT_H
 #define NODE_DATA_PLANNER_NEXT_H
 

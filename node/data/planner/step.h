@@ -52,8 +52,8 @@ struct steps {
     uint32_t supervised_count;
 };
 
-// Makes all changes to the next record (data/next.h), heirs included. ERR_INVALID: *out_why says
-// which step is wrong and what would be right, in the arena; `next` is then good for nothing.
+// Makes all changes to the next record (data/planner/next.h), heirs included. ERR_INVALID: *out_why
+// says which step is wrong and what would be right, in the arena; `next` is then good for nothing.
 // ERR_UNAVAILABLE: the same, but it may be right in a moment.
 int steps_apply(const struct steps *steps, struct topology *next, struct arena *arena,
                 uint32_t *out_shared_hosts, const char **out_why);

@@ -11,7 +11,7 @@
 
 struct pending {
     uint64_t position;
-    uint32_t shard; // as nodes name it (core/owners.h)
+    uint32_t shard; // as nodes name it (core/runtime/owners.h)
     uint64_t low;   // of the key's hash
     struct dot dot;
     uint64_t value; // its number; 0: it is no value of the workload

@@ -46,12 +46,6 @@ struct running {
     struct table asked_for_little;              // ops of reads that take what there is
 };
 
-// Once owners change, what a node is to a key changes with them.
-static inline bool owners_stay(const struct running *run)
-{
-    return !run->knobs.at[KNOB_MOVES_MS];
-}
-
 // Lets time pass until links and gossip have come round, and what was in flight has ended.
 void running_settle(struct running *run);
 
