@@ -119,7 +119,7 @@ static void line_make(struct arena *arena, const struct series *series, uint32_t
         double value = series_curve(series, node, span, curve);
 
         out->points[out->count++] = (struct chart_point){
-            (double)(at * series->every_us) / 1e6, value, value, value, __builtin_nan(""), 0, 0};
+            (double)(at * series->every_us) / 1e6, value, value, value, .mark = __builtin_nan("")};
     }
 }
 

@@ -76,12 +76,13 @@ static double work_of(const struct node_work *work, unsigned which)
     return (double)(which == 0 ? work->coordinated : which == 1 ? work->replicated : work->handled);
 }
 
-static void find_work(struct play *play, struct findings *out)
+// Returns the share of the time that the busiest node was at work.
+static double find_work(struct play *play, struct findings *out)
 {
     static const char *const subjects[] = {"coordinated", "replicated", "messages"};
     uint32_t nodes = play->trial->nodes;
     double loads[SIM_NODES_MAX];
-    double all = 0;
+    double all = 0, busiest;
 
     for (unsigned which = 0; which < 3; which++) {
         struct spread spread;
@@ -99,9 +100,10 @@ static void find_work(struct play *play, struct findings *out)
         for (uint32_t rank = 1; rank <= nodes; rank++)
             find_at(out, subjects[which], "share", rank, loads[nodes - rank]);
     }
-    find(out, "messages", "busiest",
-         loads[nodes - 1] * all / nodes * play->setup->service_us / SECOND_US /
-             play->setup->seconds);
+    busiest =
+        loads[nodes - 1] * all / nodes * play->setup->service_us / SECOND_US / play->setup->seconds;
+    find(out, "messages", "busiest", busiest);
+    return busiest;
 }
 
 static const char *traffic_name(unsigned kind)
@@ -186,12 +188,17 @@ static void find_intervals(const struct series *series, struct findings *out)
 
 void gains_find(struct play *play, struct findings *out)
 {
+    const double never_idle = 0.99; // a measured share cannot exceed 1
+    double busiest;
+
     find_operations(play, out);
     find_staleness(play, out);
     find_mended(play, out);
-    find_work(play, out);
+    busiest = find_work(play, out);
     find_traffic(play, out);
     find_times(play, out);
     if (play->setup->every_us)
         find_intervals(play->setup->series, out);
+    if (busiest >= never_idle && !play->setup->clients) // clients that wait keep the queues bounded
+        times_mark_overloaded(out, 0);
 }

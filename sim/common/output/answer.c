@@ -48,8 +48,8 @@ const char *answer_number(struct arena *arena, double value, enum answer_style s
 
 const char *answer_marked(struct arena *arena, const struct row *row, const char *text)
 {
-    return strcmp(row->note, NOTE_FEW_SAMPLES) == 0 ? arena_text(arena, ANSWER_ROUGH "%s", text)
-                                                    : text;
+    return arena_text(arena, "%s%s%s", strcmp(row->note, NOTE_FEW_SAMPLES) == 0 ? ANSWER_ROUGH : "",
+                      row->is_overloaded ? OVERLOAD_MARK : "", text);
 }
 
 // With as many decimals as the value that is shown.
@@ -90,7 +90,7 @@ static bool is_rough(const struct sheet_cell *cell)
 // What the cells of a column hold. The widths are in columns of a terminal.
 struct contents {
     unsigned text_width, error_width;
-    bool has_rough;
+    bool has_rough, has_overload;
 };
 
 static unsigned widest(unsigned width, const char *text)
@@ -112,6 +112,7 @@ static struct contents contents_of(const struct sheet *sheet, unsigned column)
         contents.text_width = widest(contents.text_width, cells[column].text);
         contents.error_width = widest(contents.error_width, cells[column].range);
         contents.has_rough |= is_rough(&cells[column]);
+        contents.has_overload |= cells[column].text && strstr(cells[column].text, OVERLOAD_MARK);
     }
     return contents;
 }
@@ -139,6 +140,11 @@ void answer_explain_marks(struct answer *answer)
         if (contents.has_rough)
             answer_note(answer, "A " ANSWER_ROUGH
                                 " marks a percentile from too few samples; a p99 needs 1,000.");
+        if (contents.has_overload && answer->sheet.columns[i].kind == SHEET_NUMBERS)
+            answer_note(answer, "A " OVERLOAD_MARK
+                                " marks a mean that includes a repetition with an overloaded node. "
+                                "Its queue keeps growing, so the figure depends on the length of "
+                                "the run. --format csv has the median.");
     }
 }
 
@@ -366,7 +372,7 @@ static void csv_figure(const char *text, struct buffer *out)
 {
     if (!text || strcmp(text, "-") == 0)
         text = "";
-    for (text += strspn(text, ANSWER_ERROR ANSWER_ROUGH); *text; text++)
+    for (text += strspn(text, ANSWER_ERROR ANSWER_ROUGH OVERLOAD_MARK); *text; text++)
         buffer_add(out, text, *text != ',');
     buffer_add_u8(out, ',');
 }

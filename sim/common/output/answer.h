@@ -55,7 +55,7 @@ enum answer_style {
 // "-" if the value is not a number.
 const char *answer_number(struct arena *arena, double value, enum answer_style style);
 
-// The text, after ANSWER_ROUGH if the row calls for that.
+// The text, after ANSWER_ROUGH and OVERLOAD_MARK if the row calls for them.
 const char *answer_marked(struct arena *arena, const struct row *row, const char *text);
 
 // A value with the standard error and the mark of its row. Empty if the row is NULL.

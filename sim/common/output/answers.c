@@ -131,11 +131,6 @@ static void latency(const struct view *view, struct answer *answer)
         view->arena, "Milliseconds within which 99%% of the %s finish (p99)", tail.spot.subject);
     comparison_table(&comparison, &tail, 1, &answer->sheet);
     answer->sentence = comparison_verdict(&comparison, &tail, &words);
-    for (size_t i = 0; i < comparison.count; i++) {
-        if (entrant_mean(&comparison.entrants[i], &(struct measure){.spot.metric = "busiest"}) >= 1)
-            answer->notes = "At the highest loads a node is saturated. Its queue then keeps "
-                            "growing, so those figures depend on --requests.";
-    }
 }
 
 static const char *rate_name(struct arena *arena, const char *at)

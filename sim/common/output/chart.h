@@ -34,6 +34,7 @@ struct chart_point {
     double high;
     double mark;          // of bars: to compare with; not a number: none
     double x_low, x_high; // of points: p5 and p95 of x
+    bool is_overloaded;   // as in struct row
 };
 
 struct chart_series {

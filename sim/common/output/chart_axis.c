@@ -171,7 +171,8 @@ static const char *value_text(const struct drawing *drawing, const struct chart_
 {
     struct arena *arena = drawing->arena;
     const char *unit = drawing->chart->unit;
-    const char *text = show_value(arena, point->mean, unit);
+    const char *text = arena_text(arena, "%s%s", point->is_overloaded ? OVERLOAD_MARK : "",
+                                  show_value(arena, point->mean, unit));
 
     if (point->low == point->high)
         return text;
@@ -207,6 +208,8 @@ void draw_tip(const struct drawing *drawing, const struct svg_box *box,
     double left = box->x + box->width / 2 - width / 2;
     double top = box->y - height - 2;
 
+    if (note->point->is_overloaded)
+        svg_text(drawing->out, "", 'm', (double[]){box->x, box->y + 6}, OVERLOAD_MARK);
     if (drawing->form == CHART_ALONE)
         return;
     left = left < 2 ? 2 : left > drawing->width - width - 2 ? drawing->width - width - 2 : left;

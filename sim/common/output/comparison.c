@@ -156,7 +156,11 @@ double entrant_mean(const struct entrant *entrant, const struct measure *measure
 static const char *shown(const struct comparison *comparison, const struct entrant *entrant,
                          const struct measure *measure)
 {
-    return answer_number(comparison->view->arena, entrant_mean(entrant, measure), measure->style);
+    struct arena *arena = comparison->view->arena;
+
+    return arena_text(arena, "%s%s",
+                      entrant_row(entrant, measure)->is_overloaded ? OVERLOAD_MARK : "",
+                      answer_number(arena, entrant_mean(entrant, measure), measure->style));
 }
 
 // ---- the table ----------------------------------------------------------------------------------
@@ -287,6 +291,7 @@ struct ranking {
     const struct entrant *low, *high;
     const struct entrant *tied; // with `low`; NULL if there is none
     size_t count, leaders;      // entrants with a value, and those that `low` does not beat
+    bool is_overloaded;         // one of the leaders is, so its mean proves nothing
 };
 
 static bool beats(const struct comparison *comparison, const struct measure *measure,
@@ -329,6 +334,7 @@ static struct ranking ranking_of(const struct comparison *comparison, const stru
             beats(comparison, measure, ranking.low, entrant))
             continue;
         ranking.leaders += 1;
+        ranking.is_overloaded |= entrant_row(entrant, measure)->is_overloaded;
         ranking.tied = entrant == ranking.low ? ranking.tied : entrant;
     }
     return ranking;
@@ -339,6 +345,8 @@ static const char *clause_of(struct arena *arena, const struct ranking *ranking,
 {
     if (ranking->count < 2)
         return "there is nothing to compare";
+    if (ranking->is_overloaded)
+        return "overload prevents a comparison of the means";
     if (ranking->leaders == ranking->count)
         return arena_text(arena, "the difference in %s is not significant", words->quantity);
     if (ranking->leaders > 2)

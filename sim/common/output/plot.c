@@ -108,6 +108,7 @@ static struct chart_point point_of(const struct part *part, const struct plot_it
                                 .mean = value->mean,
                                 .low = one ? value->mean : value->p5,
                                 .high = one ? value->mean : value->p95,
+                                .is_overloaded = item->row->is_overloaded,
                                 .mark = item->mark ? item->mark->value.mean : __builtin_nan("")};
 }
 
@@ -158,7 +159,7 @@ static void new_panels(const struct plot *plot, struct chart *chart, const struc
     }
 }
 
-static void fill_panels(const struct plot *plot, const struct chart *chart, const struct part *part)
+static void fill_panels(const struct plot *plot, struct chart *chart, const struct part *part)
 {
     for (size_t i = 0; i < plot->count; i++) {
         struct chart_series *series = series_at(chart, part, &plot->items[i]);
@@ -177,6 +178,8 @@ static void fill_panels(const struct plot *plot, const struct chart *chart, cons
         }
         series->level = plot->items[i].level;
         series->points[series->count++] = point_of(part, &plot->items[i]);
+        if (plot->items[i].row->is_overloaded && !strstr(chart->title, OVERLOAD_LEGEND))
+            chart->title = arena_text(plot->arena, "%s" OVERLOAD_LEGEND, chart->title);
     }
 }
 

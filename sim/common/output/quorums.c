@@ -302,6 +302,7 @@ static struct chart_point point_of(const struct sweep *sweep, const struct setti
             continue;
         point.low += tails[i]->value.p5;
         point.high += tails[i]->value.p95;
+        point.is_overloaded |= tails[i]->is_overloaded;
     }
     if (stale) {
         point.x_low = 100 * (sweep->when ? 1 - stale->value.p95 : stale->value.p5);
@@ -325,7 +326,8 @@ bool quorums_chart(const struct view *view, struct chart *out)
         *point = point_of(&sweep, one);
         if (!is_alike(one->entrant, sweep.subject) || point->x != point->x || ms - ms != 0)
             continue;
-        names[panel->count] = quorum_name(&sweep, one);
+        names[panel->count] = arena_text(arena, "%s%s", quorum_name(&sweep, one),
+                                         point->is_overloaded ? " (overloaded)" : "");
         panel->series[panel->count] = (struct chart_series){
             names[panel->count], one->r + one->w > one->n ? 0 : 1, false, point, 1};
         panel->count += 1;

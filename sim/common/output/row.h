@@ -76,10 +76,15 @@ struct row {
     const char *note;           // for people; "" mostly
     struct summary value;
     uint32_t repetitions;
+    bool is_overloaded; // a latency that includes a repetition with an overloaded node
     const double *each; // the value of each repetition; NULL unless asked for. Owned by the run
     const char *caveat; // sentences on what the experiment assumes or leaves out; may be NULL
     const char *means; // of its delays, for the Setup line: "; exp:10 averages 0.1 ms"; may be NULL
 };
+
+// Precedes an overloaded latency wherever people read it. CSV and JSON have no mark.
+#define OVERLOAD_MARK   "*"
+#define OVERLOAD_LEGEND " (" OVERLOAD_MARK " includes overload)"
 
 struct run_result {
     const char *command; // as it can be typed again

@@ -383,7 +383,7 @@ static int lines_find(const struct sample *sample, struct layout *out, struct bu
                              "use --layout " WHOLE_LINES " to treat each whole line as a key",
                              columns);
     out->name = WHOLE_LINES;
-    out->seen = separator != ' ' ? columns : 0;
+    out->seen = columns;
     return 0;
 }
 

@@ -26,7 +26,7 @@ static void bar_add(struct chart *chart, const char *name, double value, double 
     struct chart_series *series = chart->panels->series;
 
     series->points[series->count] =
-        (struct chart_point){(double)series->count, value, value, value, mark, 0, 0};
+        (struct chart_point){(double)series->count, value, value, value, mark, 0, 0, false};
     ((const char **)chart->categories)[series->count] = name;
     chart->category_count = ++series->count;
 }

@@ -13,6 +13,7 @@
 struct outcome {
     struct findings words; // of repetition 0
     double **values;       // of each repetition
+    bool *overloaded;      // of each finding: in any repetition
     uint32_t left;         // repetitions to come
     size_t count;          // findings of each
     struct row *rows;
@@ -68,6 +69,7 @@ static void row_fill(const struct run *run, const struct experiment *experiment,
         row->each = each;
     }
     row->value = summary_of(column, run->setup.repetitions);
+    row->is_overloaded = outcome->overloaded[number] && row->value.mean == row->value.mean;
 }
 
 static void sum_up(const struct run *run, uint32_t number)
@@ -114,6 +116,10 @@ static bool task_keep(struct run *run, uint32_t number, uint32_t repetition,
     outcome->values[repetition] = values;
     check(outcome->count == 0 || outcome->count == findings->count);
     outcome->count = findings->count;
+    if (!outcome->overloaded)
+        outcome->overloaded = arena_new(&outcome->texts, (findings->count + 1) * sizeof(bool));
+    for (size_t i = 0; i < findings->count; i++)
+        outcome->overloaded[i] |= findings->list[i].is_overloaded;
     if (repetition == 0)
         outcome->words = *findings;
     else

@@ -90,6 +90,7 @@ double queues_ask(struct queues *queues, uint32_t node, double now, double servi
     double takes = service * queue->pace;
 
     check(node < queues->count && queue->pace > 0);
+    queue->work += takes;
     if (queue->free_at > now)
         takes += queue->free_at - now;
     queue->free_at = now + takes;

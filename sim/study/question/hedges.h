@@ -47,6 +47,7 @@ double hedge_outcome(const struct hedges *hedges, const struct hedge *hedge, dou
 struct queue {
     double free_at; // ms: when the node has served all that it was asked
     double pace;    // its service times are multiplied by this: mean weight / weight
+    double work;    // ms: the sum of its service times
 };
 
 struct queues {

@@ -302,6 +302,16 @@ static void tell(const struct run *run, double load, double read_share, struct f
     times_find(out, requests, run->times, run->room, false);
 }
 
+// The expected load excludes hedges, so a run with hedges is also judged by the work that it made.
+static bool is_overloaded(const struct run *run, double busiest)
+{
+    for (uint32_t i = 0; run->hedged && i < run->queues.count; i++) {
+        if (run->queues.list[i].work >= run->gap * (double)run->setup->requests)
+            return true;
+    }
+    return busiest >= 1;
+}
+
 // Requests arrive so that the work they make is `load` of what all nodes can do: as many services
 // in the mean service time as there are nodes, the weights' mean being 1.
 static void play_load(struct lookup *lookup, const struct work *work, unsigned number,
@@ -311,6 +321,7 @@ static void play_load(struct lookup *lookup, const struct work *work, unsigned n
     double load = setup->loads.values[number];
     double service = delay_mean(&setup->service);
     uint64_t seed = rng_mix(rng_mix(lookup->seed ^ SALT_LOAD) + number);
+    size_t first = out->count;
     struct requests requests;
     struct run run;
 
@@ -322,6 +333,8 @@ static void play_load(struct lookup *lookup, const struct work *work, unsigned n
     requests_done(&requests);
     tell(&run, load, workload_setup(lookup->trial->workload)->read_share, out);
     finding_add(out, (struct finding){.at = load, .curve = true}, "busiest", load * work->peak);
+    if (is_overloaded(&run, load * work->peak))
+        times_mark_overloaded(out, first);
     run_done(&run);
 }
 

@@ -197,3 +197,9 @@ void times_find(struct findings *out, struct finding like, double *times, size_t
                               : __builtin_nan(""));
     }
 }
+
+void times_mark_overloaded(struct findings *out, size_t first)
+{
+    for (struct finding *one = out->list + first; one < out->list + out->count; one++)
+        one->is_overloaded = strcmp(one->unit, "ms") == 0 || strstr(one->metric, "p99");
+}

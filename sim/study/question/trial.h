@@ -29,7 +29,7 @@ struct trial {
     const struct workload *workload;
     bool endless;              // balance and movement in the limit of infinitely many keys
     uint64_t operations;       // drawn (balance, movement); 0: the expected load
-    const char *const *events; // of movement, see movement.h
+    const char *const *events; // of movement, see question.h
     uint32_t event_count;
     uint32_t r;                // replicas that answer a read
     uint32_t w;                // and that confirm a write
@@ -102,6 +102,7 @@ struct finding {
     const char *note;   // what only a person reads: "shard 17"
     double at;          // of a curve: the x (a rank, ms, a share of capacity); else 0
     bool curve;         // `at` means something
+    bool is_overloaded; // a latency, measured while a node got more work than it could do
     double value;
 };
 
@@ -122,5 +123,8 @@ void finding_add(struct findings *out, struct finding like, const char *metric, 
 // in ms, and "p95" where it is wanted. Sorts the times. Not a number when there are none.
 // A percentile with too few samples gets the note NOTE_FEW_SAMPLES.
 void times_find(struct findings *out, struct finding like, double *times, size_t count, bool p95);
+
+// Sets `is_overloaded` on the latencies among the findings from the index `first` on.
+void times_mark_overloaded(struct findings *out, size_t first);
 
 #endif

@@ -409,4 +409,49 @@ class Files(unittest.TestCase):
         self.assertIn('class="whisker"', (FOLDER / "cluster-quorums.svg").read_text())
 
 
+class Warnings(unittest.TestCase):
+    RINGS = "placement latency -N 1 --theta 0 --keys 5k --vnodes 16 --requests 20k "
+
+    def test_columns_with_any_separator(self):
+        command = "placement --trace - --repetitions 1"
+        for separator, fields in [(" ", "GET cart:{0} {1}"), (" ", "GET cart:{0}"),
+                                  *((other, "GET cart:{0} c{1}") for other in "\t,;|")]:
+            log = "".join(fields.format(i % 7, i).replace(" ", separator) + "\n" for i in range(99))
+            self.assertIn("with --columns", run(command, log, wants_notes=True))
+            self.assertNotIn("--columns", run(command + " --layout lines", log, wants_notes=True))
+
+    def test_one_overloaded_repetition_marks_a_latency(self):
+        text = run(self.RINGS + "--load 0.3,0.7 --details --each each.csv --csv all.csv "
+                   "--table-csv table.csv --report page.html --charts .")
+        overloaded = [(row["scheme"], row["at"])
+                      for row in csv.DictReader((FOLDER / "each.csv").read_text().splitlines())
+                      if row["metric"] == "busiest" and float(row["value"]) >= 1]
+        self.assertEqual(set(overloaded), {("ring", "0.7")})
+        self.assertLess(len(overloaded), 5)
+        answer, details = text.split("latency: details")
+        self.assertEqual(len(re.findall(r"\*\d", answer)), 1)
+        self.assertRegex(answer, r"70% of capacity +[\d.]+ ± [\d.]+ +\*\d")
+        self.assertRegex(" ".join(answer.split()), "static sharding has a lower.*overloaded node")
+        self.assertIn("Overload prevents a comparison", run(self.RINGS + "--load 0.9"))
+        self.assertEqual(["ring" in line for line in details.splitlines() if "*" in line], [True])
+        for name in "page.html", "latency-reads.svg":
+            self.assertRegex((FOLDER / name).read_text(), r"(?s)includes overload.*>\*</text>")
+        self.assertRegex((FOLDER / "page.html").read_text(), r"<td>0.7</td><td>\*\d")
+        for name in "all.csv", "table.csv":
+            self.assertNotRegex((FOLDER / name).read_text(), r"\*|overload")
+
+    def test_hedges_can_overload(self):
+        command = "placement latency -s static --theta 0 --keys 5k --requests 5k --load 0.8 --hedge"
+        self.assertRegex(run(command + " 1"), r"the p99 is \*\d")
+        self.assertNotIn("*", run(command + " 50"))
+
+    def test_only_an_open_load_overloads_a_cluster(self):
+        command = ("cluster -s static -n 3 --shards 4 --theta 0 --keys 50 --service-us 1000 "
+                   "--probes 0 --repetitions 1 ")
+        self.assertRegex(run(command + "--rate 1200 --w 1,2 --charts ."), r"\*\d")
+        self.assertIn("(overloaded)", (FOLDER / "cluster-quorums.svg").read_text())
+        self.assertNotIn("*", run(command + "--rate 100") + run(command + "--clients 50"))
+        self.assertNotIn("*-", run(command + "--rate 5000"))  # every request fails
+
+
 unittest.main()
