@@ -37,6 +37,9 @@ struct chart_point {
     bool is_overloaded;   // as in struct row
 };
 
+// The mean with its unit, after OVERLOAD_MARK if the point calls for that.
+const char *chart_mean_text(struct arena *arena, const struct chart_point *point, const char *unit);
+
 struct chart_series {
     const char *name;
     unsigned color; // and shape; its place in the legend

@@ -166,13 +166,18 @@ void draw_x_axis(const struct drawing *drawing, const double *ticks, size_t coun
     }
 }
 
+const char *chart_mean_text(struct arena *arena, const struct chart_point *point, const char *unit)
+{
+    return arena_text(arena, "%s%s", point->is_overloaded ? OVERLOAD_MARK : "",
+                      show_value(arena, point->mean, unit));
+}
+
 // "1.591 ms [1.52 - 1.68]".
 static const char *value_text(const struct drawing *drawing, const struct chart_point *point)
 {
     struct arena *arena = drawing->arena;
     const char *unit = drawing->chart->unit;
-    const char *text = arena_text(arena, "%s%s", point->is_overloaded ? OVERLOAD_MARK : "",
-                                  show_value(arena, point->mean, unit));
+    const char *text = chart_mean_text(arena, point, unit);
 
     if (point->low == point->high)
         return text;
@@ -209,7 +214,7 @@ void draw_tip(const struct drawing *drawing, const struct svg_box *box,
     double top = box->y - height - 2;
 
     if (note->point->is_overloaded)
-        svg_text(drawing->out, "", 'm', (double[]){box->x, box->y + 6}, OVERLOAD_MARK);
+        svg_rect(drawing->out, "line", box, NULL);
     if (drawing->form == CHART_ALONE)
         return;
     left = left < 2 ? 2 : left > drawing->width - width - 2 ? drawing->width - width - 2 : left;

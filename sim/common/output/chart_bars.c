@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Lying bars and dots, a line a category: names have room at the left, values behind the bars.
 #include "sim/common/output/chart_draw.h"
-#include "sim/common/output/show.h"
 #include "sim/common/output/svg.h"
 
 static const double row_height = 24;
@@ -18,7 +17,7 @@ static double values_width(const struct drawing *drawing)
         const struct chart_series *series = &chart->panels[i].series[0];
 
         for (size_t j = 0; j < series->count; j++) {
-            const char *text = show_value(drawing->arena, series->points[j].mean, chart->unit);
+            const char *text = chart_mean_text(drawing->arena, &series->points[j], chart->unit);
             double width = svg_text_width(text, SVG_SMALL);
 
             widest = width > widest ? width : widest;
@@ -132,7 +131,7 @@ static void draw_bar(const struct drawing *drawing, const struct chart_point *po
         svg_line(drawing->out, "mark", (double[]){mark, y - 9}, (double[]){mark, y + 9});
     far = marked && mark > far ? mark : far;
     svg_text(drawing->out, there ? "value" : "tick", 's', (double[]){far + 6, y + 4},
-             there ? show_value(drawing->arena, point->mean, chart->unit) : "none");
+             there ? chart_mean_text(drawing->arena, point, chart->unit) : "none");
 }
 
 static void draw_dot(const struct drawing *drawing, const struct chart_series *series,

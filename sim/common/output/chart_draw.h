@@ -91,7 +91,7 @@ struct point_note {
 // As the title of an element; NULL in a page, which has tips instead.
 const char *point_title(const struct drawing *drawing, const struct point_note *note);
 
-// In a page: shows the note while the pointer rests on the box. In any form: marks an overload.
+// In a page: shows the note while the pointer rests on the box. An overloaded point gets a frame.
 void draw_tip(const struct drawing *drawing, const struct svg_box *box,
               const struct point_note *note);
 

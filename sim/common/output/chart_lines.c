@@ -190,6 +190,8 @@ static void draw_level(const struct drawing *drawing, const struct chart_series 
     if (!is_drawn(&drawing->y, series->points[0].mean))
         return;
     draw_across(drawing, "line level", y);
+    if (series->points->is_overloaded)
+        svg_rect(drawing->out, "line", &(struct svg_box){drawing->plot_left, y - 8, 16, 16}, NULL);
 }
 
 static const char *where_of(const struct drawing *drawing, const struct chart_point *point)

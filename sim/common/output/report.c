@@ -70,11 +70,9 @@ static const char *said_unit(const struct table *table)
     return strcmp(table->chart->unit, "ms") == 0 ? "" : table->chart->unit;
 }
 
-static void value(const struct table *table, const char *mark, double number)
+static void value(const struct table *table, double number)
 {
-    cell(
-        table, "td",
-        arena_text(table->arena, "%s%s", mark, show_value(table->arena, number, said_unit(table))));
+    cell(table, "td", show_value(table->arena, number, said_unit(table)));
 }
 
 // The second column: x of lines, the rank, the series of dots.
@@ -129,11 +127,11 @@ static void write_row(const struct table *table, const struct chart_series *seri
              is_lying(chart) ? chart->categories[(size_t)point->x] : series->name);
     if (has_place(table))
         cell(table, "td", chart->kind == CHART_DOTS ? series->name : place);
-    value(table, point->is_overloaded ? OVERLOAD_MARK : "", point->mean);
+    cell(table, "td", chart_mean_text(table->arena, point, said_unit(table)));
     if (table->ranges)
         write_range(table, point);
     if (chart->mark_name)
-        value(table, "", point->mark);
+        value(table, point->mark);
     buffer_add_format(table->out, "</tr>\n");
 }
 

@@ -84,7 +84,7 @@ struct row {
 
 // Precedes an overloaded latency wherever people read it. CSV and JSON have no mark.
 #define OVERLOAD_MARK   "*"
-#define OVERLOAD_LEGEND " (" OVERLOAD_MARK " includes overload)"
+#define OVERLOAD_LEGEND " (framed or " OVERLOAD_MARK ": includes overload)"
 
 struct run_result {
     const char *command; // as it can be typed again

@@ -435,7 +435,7 @@ class Warnings(unittest.TestCase):
         self.assertIn("Overload prevents a comparison", run(self.RINGS + "--load 0.9"))
         self.assertEqual(["ring" in line for line in details.splitlines() if "*" in line], [True])
         for name in "page.html", "latency-reads.svg":
-            self.assertRegex((FOLDER / name).read_text(), r"(?s)includes overload.*>\*</text>")
+            self.assertRegex((FOLDER / name).read_text(), '(?s)includes overload.*rect class="line')
         self.assertRegex((FOLDER / "page.html").read_text(), r"<td>0.7</td><td>\*\d")
         for name in "all.csv", "table.csv":
             self.assertNotRegex((FOLDER / name).read_text(), r"\*|overload")
@@ -450,6 +450,8 @@ class Warnings(unittest.TestCase):
                    "--probes 0 --repetitions 1 ")
         self.assertRegex(run(command + "--rate 1200 --w 1,2 --charts ."), r"\*\d")
         self.assertIn("(overloaded)", (FOLDER / "cluster-quorums.svg").read_text())
+        run(command + "--rate 1200 --charts .")
+        self.assertRegex((FOLDER / "cluster-reads.svg").read_text(), r">\*[\d.]+ ms</text>")
         self.assertNotIn("*", run(command + "--rate 100") + run(command + "--clients 50"))
         self.assertNotIn("*-", run(command + "--rate 5000"))  # every request fails
 
