@@ -135,6 +135,8 @@ static void moves_json(const struct cluster_report *report, struct buffer *out)
         json_text(out, "to", move_member_name(report, moves[i].to));
         json_number(out, "copies", moves[i].copies);
         json_text(out, "waits_for", move_member_name(report, moves[i].down));
+        if (moves[i].stalled != MEMBER_NONE)
+            json_text(out, "stalled_disk", move_member_name(report, moves[i].stalled));
         json_close(out, '}');
     }
     json_close(out, ']');

@@ -16,7 +16,8 @@
 //     moves                   by `kind`: "copy" while `to` receives the replicas of `from`, "word"
 //                             while it awaits handoff watermarks, "more" or "less" for a new
 //                             replication factor, and "leave" while `from` leaves. `waits_for`
-//                             names a member that is down and delays the move.
+//                             names a member that is down and delays the move, and `stalled_disk`,
+//                             if present, one whose disk delays it.
 //     owners                  by shard, as indexes into `members`
 //     heirs                   the shard and member of each pending replica
 //

@@ -5,20 +5,24 @@
 
 const char *const move_names[] = {"copy", "word", "more", "less", "leave", NULL};
 
-// The move needs these members. The first one that is down is blamed for the delay.
+// The move needs these members. The first one that is down is blamed for the delay, or else one
+// whose disk is stalled.
 static void move_require(const struct cluster_report *report, const uint16_t *members,
                          uint32_t count, struct move *move)
 {
     for (uint32_t i = 0; i < count && move->down == MEMBER_NONE; i++) {
         if (members[i] != MEMBER_NONE && cluster_member_is_down(&report->members[members[i]]))
             move->down = members[i];
+        else if (members[i] != MEMBER_NONE && report->members[members[i]].is_expected &&
+                 report->members[members[i]].status.disk_stalled)
+            move->stalled = members[i];
     }
 }
 
 static struct move move_make(const struct cluster_report *report, enum move_kind kind,
                              uint16_t from, uint16_t to)
 {
-    struct move move = {kind, from, to, MEMBER_NONE, .copies = kind != MOVE_LEAVE};
+    struct move move = {kind, from, to, MEMBER_NONE, MEMBER_NONE, .copies = kind != MOVE_LEAVE};
 
     move_require(report, (uint16_t[]){to, from}, 2, &move);
     return move;
@@ -62,8 +66,9 @@ static int by_group(const void *a, const void *b)
 
     if (group_of(left) != group_of(right))
         return group_of(left) < group_of(right) ? -1 : 1;
-    return left->is_ready != right->is_ready ? left->is_ready - right->is_ready
-                                             : left->down - right->down;
+    if (left->is_ready != right->is_ready)
+        return left->is_ready - right->is_ready;
+    return left->down != right->down ? left->down - right->down : left->stalled - right->stalled;
 }
 
 uint32_t moves_list(const struct cluster_report *report, struct move **out)

@@ -18,6 +18,7 @@ struct move {
     enum move_kind kind;
     uint16_t from, to; // member indices, or MEMBER_NONE
     uint16_t down;     // a member that is down and delays the move, or MEMBER_NONE
+    uint16_t stalled;  // the same for a member whose disk is stalled
     uint32_t copies;
     bool is_ready; // MOVE_MORE, MOVE_LESS: it waits only for the other members
 };

@@ -33,9 +33,10 @@ const char *lost_advice(const struct cluster_report *report, const char *name)
         if (strcmp(cluster_member_name(member), name) == 0)
             node = cluster_member_name(member->first);
         members += 1;
-        votes += !member->err && !member->status.vote_lost;
-        staying +=
-            !member->err && member->view.member.role == ROLE_MEMBER && member->view.member.weight;
+        if (member->err || member->status.disk_stalled)
+            continue;
+        votes += !member->status.vote_lost;
+        staying += member->view.member.role == ROLE_MEMBER && member->view.member.weight;
     }
     if (votes <= members / 2 || staying < report->topology->replicas ||
         report->topology->epoch == 1)
@@ -68,6 +69,8 @@ static const char *down_text(const struct cluster_report *report, const struct m
 static const char *obstacle_text(const struct cluster_report *report, const struct move *move,
                                  const struct cluster_member *member)
 {
+    const char *stalled = move_member_name(report, move->stalled);
+
     if ((move->kind == MOVE_MORE || move->kind == MOVE_LESS) && !member->is_expected)
         return arena_text(report->arena,
                           "%s is dead and cannot hand them off: add another node, together "
@@ -75,6 +78,11 @@ static const char *obstacle_text(const struct cluster_report *report, const stru
                           cluster_member_name(member), report->topology->replicas);
     if (move->down != MEMBER_NONE)
         return down_text(report, move);
+    if (move->stalled != MEMBER_NONE)
+        return arena_text(report->arena,
+                          "the disk of %s is stalled: check it; if it is permanently lost, kill "
+                          "that node, and then: %s",
+                          stalled, lost_advice(report, stalled));
     if ((move->kind == MOVE_COPY || move->kind == MOVE_MORE) && member->status.refusal)
         return arena_text(report->arena, "%s refuses writes: %s", cluster_member_name(member),
                           err_text(member->status.refusal));
