@@ -29,13 +29,16 @@ or has stopped, a partition, a lost or one-way link, packet loss, links that kee
 gossip port, an advertised loopback address, a release that is too old, or an expired certificate.
 The summary ends with a warning if a node is much slower than its peers, which changes no exit status.
 Lines labelled _impact_, _action_ and _warning_ say what clients lose, what to do, which links had trouble in the last minute,
-which members crashed or were cut off at least three times in the last five minutes, and which
+which members crashed, stalled or were cut off at least three times in the last five minutes, and which
 certificates expire within 30 days. In a pipe they go to stderr, and the summary is one line, which
 also counts the owners that are down and the shards without a quorum. The summary gives the
 number of members in each state, the topology epoch of the live members, and
 whether the queried members agree. A _?_ marks a state on which the queried
 members disagree, or a member that some of them do not know; a terminal omits it if that member answered. A member of the
 topology keeps its row for as long as it is down.
+
+An _impact_ line counts the shards _without a quorum_ of running owners. If full or stalled disks affect more shards, it also
+counts all those that _cannot take writes_.
 
 # COLUMNS
 
@@ -155,6 +158,7 @@ _diagnosis_
 	other_directory, gossip_port, peer_port, lost_link, one_way_link, certificate or,
 	in *quorate cluster status*, no_answer. During a fault, the _sides_ that can serve requests
 	separately, each with its _members_ that answered and its number of shards _without_quorum_, if known. _notes_, each with a _label_ and a _text_.
+	_writes_ is present if disks or incomplete replicas keep further shards from taking writes, and says so in words.
 
 _differences_
 	With *--diff*: _id_, _member_, _cell_ and _values_, each with a _value_ or null, and its _tellers_.

@@ -133,14 +133,15 @@ const diagnosisNotes = (isWarning) => cluster.diagnosis.notes
     .map(({label, text}) => `${label[0].toUpperCase()}${label.slice(1)}: ${plain(text)}`);
 
 function judgeFaults(ill) {
-    const {diagnosis: {summary}, short, shards} = cluster;
+    const {diagnosis: {summary, writes}, short, shards} = cluster;
     const notes = [...diagnosisNotes(false), ...troubleNotes(ill)];
+    const title = [plain(summary),
+        short.length && `${number(short.length)} of ${plural(shards, 'shard')} without a quorum`,
+        writes].filter(Boolean).join('; ');
 
     if (!short.length)
-        return ['warn', plain(summary), notes];
-    return ['bad', `${summary && `${plain(summary)}; `}${number(short.length)} of ` +
-        `${plural(shards, 'shard')} without a quorum`,
-    [...notes, `Shards without a quorum: ${ranges(short)}`]];
+        return [writes ? 'bad' : 'warn', title, notes];
+    return ['bad', title, [...notes, `Shards without a quorum: ${ranges(short)}`]];
 }
 
 function judge() {
@@ -155,7 +156,7 @@ function judge() {
         return ['warn', 'No cluster yet', [`${plural(members.length, 'node')} found. To create a ` +
             `cluster, run: quorate cluster init --nodes ${members.length}` +
             (members.length < 3 ? ` --replicas ${members.length}` : '')]];
-    if (cluster.short_shards || cluster.diagnosis.summary)
+    if (cluster.short_shards || cluster.diagnosis.summary || cluster.diagnosis.writes)
         return judgeFaults(ill);
     if (ill.length)
         return ['warn', 'All members are up, but some need attention', troubleNotes(ill)];
@@ -569,14 +570,15 @@ async function showRefused() {
 
 // ---- all of it, each second ---------------------------------------------------------------------
 
-function moveText({kind, from, to, copies, waits_for: away}) {
+function moveText({kind, from, to, copies, waits_for: away, stalled_disk: stalled}) {
     const some = plural(copies, 'replica');
     const text = {copy: `${some} from ${plain(from)} to ${plain(to)}`,
         word: `${some}: handoff to ${plain(to)}`, more: `${some} to add on ${plain(to)}`,
         less: `${some} to remove from ${plain(from)}`,
         leave: `${plain(from)} leaves once it has handed off its data`}[kind];
+    const why = away ? 'which is unreachable' : 'whose disk is stalled';
 
-    return !away ? text : `${text}. Waiting for ${plain(away)}, which is unreachable. ` +
+    return !away && !stalled ? text : `${text}. Waiting for ${plain(away || stalled)}, ${why}. ` +
         'For advice, run: quorate cluster status --moves';
 }
 

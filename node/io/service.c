@@ -229,6 +229,7 @@ static const struct topology *on_load(void *data, struct node_load *load)
     load->keys = totals.keys;
     load->bytes = totals.bytes;
     load->unknown = totals.unknown;
+    load->disk_full = totals.refusal == ERR_DISK_FULL;
     load->symptoms = buffer_slice(&service->links.symptoms);
     load->certificate_end_ms = service->loop.hub.tls ? service->loop.hub.tls->end_ms : 0;
     load->lag = node_region_lag(service->loop.turn.node);

@@ -181,6 +181,30 @@ static void links_read(struct diagnosis *diagnosis, uint32_t from, const struct 
     }
 }
 
+// A status only counts a member's incomplete replicas. Unless the handoffs that the member awaits
+// explain that count, any of its replicas may be one of them.
+static const bool *incomplete_find(const struct cluster_report *report)
+{
+    const struct topology *topology = report->topology;
+    uint32_t places = topology->shards * topology->replicas;
+    uint32_t *awaited = arena_new(report->arena, report->count * sizeof *awaited);
+    bool *incomplete = arena_new(report->arena, places * sizeof *incomplete);
+
+    for (uint32_t i = 0; i < topology->handover_count; i++) {
+        uint32_t place = topology->handovers[i].place;
+
+        incomplete[place] = topology->handovers[i].need_count > 0;
+        awaited[topology->owners[place]] += incomplete[place];
+    }
+    for (uint32_t place = 0; place < places; place++) {
+        const struct status *status = &report->members[topology->owners[place]].status;
+        uint32_t elsewhere = incomplete[place] ? 0 : awaited[topology->owners[place]];
+
+        incomplete[place] = status->shards_born + elsewhere < status->shards_owned;
+    }
+    return incomplete;
+}
+
 static void statuses_diagnose(struct cluster_report *report)
 {
     struct diagnosis *diagnosis = &report->diagnosis;
@@ -188,6 +212,7 @@ static void statuses_diagnose(struct cluster_report *report)
 
     *diagnosis = diagnosis_begin(report->topology->member_count, report->arena);
     diagnosis->owners = report->topology->owners;
+    diagnosis->incomplete = incomplete_find(report);
     diagnosis->shards = report->topology->shards;
     diagnosis->replicas = report->topology->replicas;
     diagnosis->now_ms = report->wall_ms;
@@ -204,6 +229,8 @@ static void statuses_diagnose(struct cluster_report *report)
                          : member->was_asked ? CONTACT_SILENT
                                              : CONTACT_UNASKED;
         input->has_links = !member->err;
+        input->cannot_write =
+            member->status.disk_stalled || member->status.refusal == ERR_DISK_FULL;
         input->uptime_ms = member->status.uptime_ms;
         input->certificate_end_ms = member->status.certificate_end_ms;
         for (uint32_t reason = SLOW_BY_CPU; reason < SLOW_REASONS; reason++) {

@@ -234,8 +234,16 @@ static void network_diagnose(struct diagnosis *diagnosis)
 
 // ---- quorums ------------------------------------------------------------------------------------
 
+static bool owner_counts(const struct diagnosis *diagnosis, uint32_t place, enum owner_need need)
+{
+    const struct diagnosed_member *owner = &diagnosis->members[diagnosis->owners[place]];
+
+    return diagnosed_is_serving(owner) && !(need >= OWNER_WRITES && owner->cannot_write) &&
+           !(need >= OWNER_COMPLETE && diagnosis->incomplete && diagnosis->incomplete[place]);
+}
+
 // The side on which an owner has working links to a quorum of the owners; UINT32_MAX: none.
-static uint32_t quorum_side(const struct diagnosis *diagnosis, uint32_t shard)
+static uint32_t quorum_side(const struct diagnosis *diagnosis, uint32_t shard, enum owner_need need)
 {
     const uint16_t *owners = diagnosis->owners + (size_t)shard * diagnosis->replicas;
 
@@ -246,7 +254,8 @@ static uint32_t quorum_side(const struct diagnosis *diagnosis, uint32_t shard)
         for (uint32_t k = 0; k < diagnosis->replicas && diagnosed_is_serving(coordinator); k++) {
             const struct diagnosed_member *owner = &diagnosis->members[owners[k]];
 
-            reached += diagnosed_is_serving(owner) && owner->side == coordinator->side &&
+            reached += owner_counts(diagnosis, shard * diagnosis->replicas + k, need) &&
+                       owner->side == coordinator->side &&
                        !reach_is_down(reach_between(diagnosis, owners[i], owners[k]));
         }
         if (!owners_are_short(reached, diagnosis->replicas))
@@ -263,14 +272,20 @@ static void quorums_count(struct diagnosis *diagnosis)
     for (uint32_t i = 0; i < diagnosis->count; i++)
         members[i].short_shards = diagnosis->shards;
     for (uint32_t shard = 0; shard < diagnosis->shards; shard++) {
-        uint32_t side = quorum_side(diagnosis, shard);
+        uint32_t side = quorum_side(diagnosis, shard, OWNER_ANSWERS);
 
         if (side != UINT32_MAX && --members[side].short_shards < members[best].short_shards)
             best = side;
+        for (enum owner_need need = 0; side != UINT32_MAX && need < OWNER_NEEDS; need++) {
+            if (quorum_side(diagnosis, shard, need) == UINT32_MAX)
+                break;
+            members[side].quorums[need] += 1;
+            diagnosis->quorums[need] += 1;
+        }
     }
     diagnosis->short_shards = arena_new(diagnosis->arena, diagnosis->shards * sizeof(uint32_t));
     for (uint32_t shard = 0; shard < diagnosis->shards; shard++) {
-        if (quorum_side(diagnosis, shard) != best)
+        if (quorum_side(diagnosis, shard, OWNER_ANSWERS) != best)
             diagnosis->short_shards[diagnosis->short_count++] = shard;
     }
 }

@@ -39,6 +39,14 @@ enum {
     FAULTS_OF_CAUSES = FAULTS_FLAKY | 1 << FAULT_LOOPBACK | 1 << FAULT_OLD_RELEASE
 };
 
+// What an owner needs to count towards a quorum. Each need includes the earlier ones.
+enum owner_need {
+    OWNER_ANSWERS,
+    OWNER_WRITES,   // its disk is neither full nor stalled
+    OWNER_COMPLETE, // its replica is known to be complete
+    OWNER_NEEDS
+};
+
 struct diagnosed_member {
     // The caller fills in these.
     const char *name; // NULL: ignore this member
@@ -53,6 +61,7 @@ struct diagnosed_member {
     const char *host;            // its label, which the processes of a node share
     bool is_on_loopback;         // it advertises such an address to other machines
     bool has_namesake;           // a running node outside the topology has its name
+    bool cannot_write;           // its disk is full or stalled
     // diagnose fills in the rest.
     uint32_t node;   // the index of its node's first process
     unsigned recent; // the loss, timeouts and resets of enum symptom that its node causes
@@ -63,6 +72,7 @@ struct diagnosed_member {
     uint32_t part;         // connected by gossip or links; several parts are a partition
     uint32_t side;         // connected by links that work both ways
     uint32_t short_shards; // for the first of a side: the shards without a quorum on that side
+    uint32_t quorums[OWNER_NEEDS]; // likewise, the shards with a quorum of such owners
 };
 
 struct diagnosis {
@@ -71,6 +81,7 @@ struct diagnosis {
     uint32_t count;
     // The caller may fill in these.
     const uint16_t *owners; // `replicas` members for each shard
+    const bool *incomplete; // for each of `owners`: its replica may be incomplete; NULL: unknown
     uint32_t shards;        // 0: the owners are unknown
     uint32_t replicas;
     uint64_t now_ms;    // since 1970
@@ -83,6 +94,7 @@ struct diagnosis {
     uint32_t side_count;
     uint32_t *short_shards; // without a quorum on the side that has the fewest of them
     uint32_t short_count;
+    uint32_t quorums[OWNER_NEEDS]; // the shards with a quorum of such owners on any side
 };
 
 // Starts a diagnosis in which nothing is known about any member.

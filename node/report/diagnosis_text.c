@@ -80,7 +80,7 @@ void name_list_add(struct name_list *list, const char *name)
 
 // ---- sets of members ----------------------------------------------------------------------------
 
-enum selector { WITH_FAULT, IN_PART, ON_SIDE, SLOW_BY, WITH_RECENT };
+enum selector { WITH_FAULT, IN_PART, ON_SIDE, SLOW_BY, WITH_RECENT, CANNOT_WRITE };
 
 static bool is_selected(const struct diagnosed_member *member, enum selector by, uint32_t value)
 {
@@ -89,6 +89,8 @@ static bool is_selected(const struct diagnosed_member *member, enum selector by,
     if (by == SLOW_BY) // a network fault explains the slowness
         return member->slow == value &&
                !(value == SLOW_BY_NETWORK && member->faults & FAULTS_FLAKY);
+    if (by == CANNOT_WRITE)
+        return member->cannot_write && member->is_running;
     if (by == WITH_RECENT)
         return member->recent & value && !(member->recent & SYMPTOMS_CURRENT);
     // A member that did not answer may reach more than the rest of its side does.
@@ -194,6 +196,21 @@ static void note_add(struct diagnosis_text *text, const char *label, const char 
     text->notes[text->note_count++] = (struct diagnosis_note){label, sentence};
 }
 
+// Extends the text if writes fail on more shards than lack a quorum. Each count includes the last.
+static const char *writes_append(const struct diagnosis *diagnosis, const uint32_t *quorums,
+                                 const char *text)
+{
+    uint32_t shards = diagnosis->shards;
+
+    if (quorums[OWNER_WRITES] < quorums[OWNER_ANSWERS])
+        text = arena_text(diagnosis->arena, "%s%s%u of %u shards cannot take writes", text,
+                          *text ? "; " : "", shards - quorums[OWNER_WRITES], shards);
+    if (quorums[OWNER_COMPLETE] < quorums[OWNER_WRITES])
+        text = arena_text(diagnosis->arena, "%s%swrites may fail on %u of %u shards", text,
+                          *text ? "; " : "", shards - quorums[OWNER_COMPLETE], shards);
+    return text;
+}
+
 static void quorums_describe(const struct diagnosis *diagnosis, struct diagnosis_text *text)
 {
     struct arena *arena = diagnosis->arena;
@@ -201,20 +218,29 @@ static void quorums_describe(const struct diagnosis *diagnosis, struct diagnosis
 
     for (uint32_t i = 0; i < diagnosis->sorted_count; i++) {
         const struct diagnosed_member *first = &diagnosis->members[diagnosis->sorted[i]];
+        const char *impact = "";
 
         if (first->side != diagnosis->sorted[i] || ++count > ITEMS_SHOWN)
             continue;
-        note_add(
-            text, "impact",
-            arena_text(arena, "clients of %s: %s", names_of(diagnosis, ON_SIDE, first->side).text,
-                       first->short_shards ? arena_text(arena, "%u of %u shards without a quorum",
-                                                        first->short_shards, diagnosis->shards)
-                                           : "every shard has a quorum"));
+        if (first->short_shards)
+            impact = arena_text(arena, "%u of %u shards without a quorum", first->short_shards,
+                                diagnosis->shards);
+        impact = writes_append(diagnosis, first->quorums, impact);
+        note_add(text, "impact",
+                 arena_text(arena, "clients of %s: %s",
+                            names_of(diagnosis, ON_SIDE, first->side).text,
+                            *impact ? impact : "every shard has a quorum"));
     }
     if (count > 1 || diagnosis->short_count)
         note_add(text, "impact",
                  "on those shards, compare-and-set and strict quorum requests fail, and other "
                  "requests may fail or miss writes");
+    if (diagnosis->quorums[OWNER_WRITES] < diagnosis->quorums[OWNER_ANSWERS])
+        note_add(text, "impact",
+                 arena_text(arena,
+                            "%s: the disk is full or stalled, so compare-and-set and strict writes "
+                            "that need it fail, and other requests may fail",
+                            names_of(diagnosis, CANNOT_WRITE, 0).text));
 }
 
 // A member that lacks enough links may miss a quorum that the rest of its side has.
@@ -332,19 +358,19 @@ const char *diagnosis_flapping(const struct diagnosis *diagnosis)
         return NULL;
     return arena_text(diagnosis->arena,
                       "%s: went down or lost the network %s%u times within the last %d minutes; "
-                      "check the log and the cable",
+                      "check the log and the cable, and whether the process stalls",
                       diagnosis_names(diagnosis, selected).text, least < most ? "at least " : "",
                       least, FLAPPING_MINUTES);
 }
 
 struct diagnosis_text diagnosis_describe(const struct diagnosis *diagnosis)
 {
-    struct diagnosis_text text = {0};
+    struct diagnosis_text text = {.writes = writes_append(diagnosis, diagnosis->quorums, "")};
     const char *flapping = diagnosis_flapping(diagnosis);
     struct buffer summary = {0};
     bool is_unsettled = false;
 
-    if (diagnosis->shards && diagnosis->faults & ~(1U << FAULT_CERTIFICATE)) {
+    if (*text.writes || (diagnosis->shards && diagnosis->faults & ~(1U << FAULT_CERTIFICATE))) {
         quorums_describe(diagnosis, &text);
         weak_links_describe(diagnosis, &text);
     }
@@ -420,5 +446,8 @@ void diagnosis_json(const struct diagnosis *diagnosis, struct buffer *out)
         json_text(out, "text", text.notes[i].text);
         json_close(out, '}');
     }
-    buffer_add_format(out, "]}");
+    json_close(out, ']');
+    if (*text.writes)
+        json_text(out, "writes", text.writes);
+    json_close(out, '}');
 }

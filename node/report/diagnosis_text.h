@@ -19,6 +19,7 @@ void name_list_add(struct name_list *list, const char *name);
 // The texts live in the arena of the diagnosis.
 struct diagnosis_text {
     const char *summary; // "partitioned: n1, n2 | n3, n4; n5 is down"; "": no fault
+    const char *writes;  // "9 of 16 shards cannot take writes"; "": every quorum can take them
     struct diagnosis_note {
         const char *label; // "impact", "action" or "warning"
         const char *text;

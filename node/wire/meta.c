@@ -76,6 +76,7 @@ static const struct number load_numbers[] = {
     {"lag", offsetof(struct node_load, lag), UINT64_MAX},
     {"replicas", offsetof(struct node_load, replicas), UINT64_MAX},
     {"cert_end", offsetof(struct node_load, certificate_end_ms), UINT64_MAX},
+    {"full", offsetof(struct node_load, disk_full), UINT64_MAX},
     {NULL, 0, 0},
 };
 

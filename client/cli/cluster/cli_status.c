@@ -105,8 +105,12 @@ static void verdict_text(const struct cluster_report *report, struct output *out
     else if (diagnosis->short_count)
         output_painted(output, COLOUR_RED, "%u of %u shards without a quorum of owners",
                        report->diagnosis.short_count, report->topology->shards);
-    else
+    else if (!*text.writes)
         output_format(output, "every shard has a quorum");
+    if (*text.writes)
+        output_painted(output, COLOUR_RED, "%s%s",
+                       diagnosis->side_count > 1 || diagnosis->short_count ? "; " : "",
+                       text.writes);
     if (*text.slow)
         output_painted(output, COLOUR_YELLOW, "%s", text.slow);
     output_format(output, "\n");
