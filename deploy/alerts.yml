@@ -1,17 +1,38 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# Prometheus alerting rules for nodes that are scraped as the job "quorate". The severity is "critical"
+# Prometheus alerting rules for clusters that are each scraped as their own job. The severity is "critical"
 # if requests fail or data is at risk now, and otherwise "warning". `manual` is a path in the sources,
 # and below /usr/share/doc/quorate.
 groups:
   - name: quorate
     rules:
+      # A job had nodes within the last day and has none now, unless they have all moved to another job.
+      # The job "quorate" needs no such history while it has targets.
+      - alert: QuorateClusterDown
+        expr: >
+          (count by (job) (max_over_time(quorate_members[1d]) unless on (instance) quorate_members)
+          unless on (job) quorate_members)
+          or max by (job) (up{job="quorate"}) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No node of the job {{ $labels.job }} answers, so all requests may be failing."
+          action: Run quorate-members --all. If the nodes are running, check the targets of Prometheus.
+          manual: docs/guide/monitor.md#scrape-with-prometheus
+      - alert: QuorateMemberMissing
+        expr: max by (job) (quorate_members - quorate_members_alive) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "A member of the job {{ $labels.job }} is down or cut off, so its shards have one replica fewer."
+          action: Run quorate cluster status, which names the fault.
+          manual: docs/guide/members.md#faults
       - alert: QuorateNodeAway
-        expr: up{job="quorate"} == 0
+        expr: up{job="quorate"} == 0 or (up == 0 and on (job, instance) max_over_time(quorate_members[1d]))
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} does not answer, so requests for its shards fail if one more owner is lost."
+          summary: "{{ $labels.instance }} does not answer, so its shards may have one replica fewer."
           action: Run quorate cluster status, which names the fault.
           manual: docs/guide/members.md#faults
       - alert: QuorateProcessDown
@@ -26,17 +47,17 @@ groups:
         expr: max by (job, member) (quorate_member_failures) >= 3
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.member }} keeps crashing or losing the network, and each failure delays or fails some requests."
-          action: Check its log and its cable, and stop no other node meanwhile.
+          summary: "{{ $labels.member }} keeps crashing, stalling or losing the network, and each failure delays or fails some requests."
+          action: Check its log, its cable, its CPU limits and swap, and stop no other node meanwhile.
           manual: docs/guide/members.md#warnings
       - alert: QuorateFails
         expr: >
-          sum(rate(quorate_request_errors_total{code=~"UNAVAILABLE|TIMEOUT|OVERLOADED|DISK_FULL"}[5m]))
-          > 0.01 * sum(rate(quorate_request_duration_seconds_count[5m]))
+          sum by (job) (rate(quorate_request_errors_total{code=~"UNAVAILABLE|TIMEOUT|OVERLOADED|DISK_FULL"}[5m]))
+          > 0.01 * sum by (job) (rate(quorate_request_duration_seconds_count[5m]))
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: More than 1% of requests fail.
+          summary: "More than 1% of the requests of the job {{ $labels.job }} fail."
           action: Run quorate cluster status, and then quorate slow.
           manual: docs/guide/monitor.md#find-out-why-it-is-slow
       - alert: QuorateCopiesDiffer
@@ -129,7 +150,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: No backup has completed for 26 hours, so a restore would lose more than a day of writes.
-          action: Read the log of the daily quorate backup, which must have --metrics-file.
+          action: Read the log of the daily quorate backup, and check that Prometheus scrapes its --metrics-file through a node exporter.
           manual: docs/guide/backup.md#schedule-backups
       - alert: QuorateCertificateEnds
         expr: quorate_certificate_end_seconds - time() < 30 * 86400

@@ -45,7 +45,7 @@ nginx libnginx-mod-stream haproxy python3-gevent python3-eventlet python3-redis 
 release='libinih-dev uthash-dev debhelper lintian debootstrap serf nftables lmdb-utils
 gcc-aarch64-linux-gnu libc6-dev-arm64-cross qemu-user
 golang-github-hashicorp-memberlist-dev python3-django-redis python3-flask-limiter
-php-cli php-redis default-jdk-headless maven'
+php-cli php-redis default-jdk-headless maven prometheus-node-exporter'
 # Debian lacks these, or has versions that are too old. They come from conda-forge.
 release_tools='minio-server seaweedfs terraform terraform-provider-aws go actionlint'
 

@@ -5,5 +5,5 @@
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/need.sh
 . tests/lib/need.sh
-need prometheus promtool
+need prometheus promtool prometheus-node-exporter
 SCRAPE=yes exec tests/system/packaging/deploy_test.sh

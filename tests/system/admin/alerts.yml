@@ -140,3 +140,105 @@ tests:
       - expr: &alert 'count by (severity) (ALERTS{alertname="QuorateCertificateEnds", alertstate="firing"})'
         eval_time: 20m
       - {expr: *alert, eval_time: 21m, exp_samples: [{labels: '{severity="warning"}', value: 1}]}
+  # All nodes of one cluster are killed and return, beside a healthy cluster and an unrelated job.
+  - interval: 1m
+    input_series:
+      - &backup {series: quorate_backup_complete_timestamp_seconds, values: 0+60x1500}
+      - {series: 'up{job="shop", instance="a"}', values: 1x9 0x9 1x9}
+      - {series: 'quorate_members{job="shop", instance="a"}', values: 2x9 stale _x9 2x9}
+      - {series: 'up{job="shop", instance="b"}', values: 1x9 0x9 1x9}
+      - {series: 'quorate_members{job="shop", instance="b"}', values: 2x9 stale _x9 2x9}
+      - {series: 'up{job="quorate", instance="c"}', values: 1x30}
+      - {series: 'quorate_members{job="quorate", instance="c"}', values: 1x30}
+      - {series: 'up{job="web", instance="d"}', values: 0x30}
+    promql_expr_test:
+      - expr: &firing 'count by (alertname, job, severity) (ALERTS{alertstate="firing"})'
+        eval_time: 9m
+      - expr: *firing
+        eval_time: 11m
+        exp_samples:
+          - {labels: '{alertname="QuorateClusterDown", job="shop", severity="critical"}', value: 1}
+          - {labels: '{alertname="QuorateNodeAway", job="shop", severity="warning"}', value: 2}
+      - expr: *firing
+        eval_time: 20m
+  # The nodes were already down when Prometheus started.
+  - interval: 1m
+    input_series:
+      - *backup
+      - {series: 'up{job="quorate", instance="a"}', values: 0x9}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 1m
+        exp_samples:
+          - {labels: '{alertname="QuorateClusterDown", job="quorate", severity="critical"}', value: 1}
+          - {labels: '{alertname="QuorateNodeAway", job="quorate", severity="warning"}', value: 1}
+  # One target vanishes from service discovery, and then the other. The alert lasts for a day.
+  - interval: 1m
+    input_series:
+      - *backup
+      - {series: 'up{job="shop", instance="a"}', values: 1x4 stale}
+      - {series: 'quorate_members{job="shop", instance="a"}', values: 2x4 stale}
+      - {series: 'up{job="shop", instance="b"}', values: 1x9 stale}
+      - {series: 'quorate_members{job="shop", instance="b"}', values: 2x9 stale}
+      - {series: 'quorate_members_alive{job="shop", instance="b"}', values: 2x4 1x4 stale}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 4m
+      - expr: *firing
+        eval_time: 7m
+        exp_samples:
+          - {labels: '{alertname="QuorateMemberMissing", job="shop", severity="warning"}', value: 1}
+      - expr: *firing
+        eval_time: 11m
+        exp_samples:
+          - {labels: '{alertname="QuorateClusterDown", job="shop", severity="critical"}', value: 1}
+      - expr: *firing
+        eval_time: 24h
+        exp_samples:
+          - {labels: '{alertname="QuorateClusterDown", job="shop", severity="critical"}', value: 1}
+      - expr: *firing
+        eval_time: 24h11m
+  # A job is renamed.
+  - interval: 1m
+    input_series:
+      - *backup
+      - {series: 'up{job="quorate", instance="a"}', values: 1x9 stale}
+      - {series: 'quorate_members{job="quorate", instance="a"}', values: 1x9 stale}
+      - {series: 'up{job="shop", instance="a"}', values: _x10 1x20}
+      - {series: 'quorate_members{job="shop", instance="a"}', values: _x10 1x20}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 12m
+      - expr: *firing
+        eval_time: 30m
+  # In a slow rolling restart, the second node returns at another address.
+  - interval: 1m
+    input_series:
+      - *backup
+      - {series: 'up{job="quorate", instance="a"}', values: 1x4 0x2 1x20}
+      - {series: 'quorate_members{job="quorate", instance="a"}', values: 2x4 stale _x2 2x20}
+      - {series: 'up{job="quorate", instance="b"}', values: 1x9 stale}
+      - {series: 'quorate_members{job="quorate", instance="b"}', values: 2x9 stale}
+      - {series: 'up{job="quorate", instance="c"}', values: _x13 1x20}
+      - {series: 'quorate_members{job="quorate", instance="c"}', values: _x13 2x20}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 7m
+        exp_samples:
+          - {labels: '{alertname="QuorateNodeAway", job="quorate", severity="warning"}', value: 1}
+      - expr: *firing
+        eval_time: 12m
+      - expr: *firing
+        eval_time: 20m
+  # A large cluster does not hide the failures of a small one.
+  - interval: 1m
+    input_series:
+      - *backup
+      - {series: 'quorate_request_errors_total{job="shop", code="TIMEOUT"}', values: 0+10x20}
+      - {series: 'quorate_request_duration_seconds_count{job="shop"}', values: 0+10x20}
+      - {series: 'quorate_request_duration_seconds_count{job="quorate"}', values: 0+100000x20}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="QuorateFails", job="shop", severity="critical"}', value: 1}
