@@ -67,7 +67,7 @@ SIZED    := $(addprefix build/release/tests/,system/kv/kill_test system/repair/d
             unit/node/store/store_history_test unit/node/store/wal/store_sync_test unit/node/core/node_fault_test \
             unit/node/core/repair/node_repair_seeds_test unit/sim/faults/check/sim_check_test \
             unit/node/core/quorum/node_guest_seeds_test unit/sim/faults/checker/checker_order_test) \
-            tests/system/client/client_node_test.sh tests/system/sim/sim_swarm_test.sh \
+            tests/system/client/client_node_test.sh tests/system/sim/sim_swarm_test.sh tests/system/frontend/give_up_test.sh \
             tests/system/kv/partition_test.sh $(patsubst %,tests/campaign/sim_%_test.sh,asserts campaign dynamo redis) \
             $(patsubst %,tests/check/%.sh,format lint scripts)
 units    = $(strip $(call programs,$1,unit) $(call programs,$1,scenario) \

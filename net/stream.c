@@ -41,7 +41,8 @@ void hub_done(struct hub *hub)
 void stream_account(struct stream *stream)
 {
     size_t now = stream->input.capacity + stream->output.capacity + stream->flying.capacity +
-                 stream->late.capacity + (stream->tls ? stream->tls->sealed.capacity : 0);
+                 stream->late.capacity +
+                 (stream->tls ? stream->tls->sealed.capacity + stream->tls->peeked.capacity : 0);
 
     if (now != stream->accounted && stream->account)
         account_update(stream->account, &stream->accounted, now);
@@ -92,8 +93,10 @@ static void on_close(uv_handle_t *handle)
     buffer_done(&stream->flying);
     buffer_done(&stream->late);
     buffer_done(&stream->wait.marks);
-    if (tls)
+    if (tls) {
         buffer_done(&tls->sealed);
+        buffer_done(&tls->peeked);
+    }
     stream_account(stream);
     stream->calls->closed(stream); // may ask for stream_why
     tls_free(tls);

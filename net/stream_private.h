@@ -5,7 +5,7 @@
 
 #include "net/stream.h"
 
-enum { TLS_CLOSE_SIZE = 31 }; // bytes of the longest close_notify record
+enum { TLS_CLOSE_SIZE = 31 }; // bytes of the longest close_notify record without padding
 
 // Schedules a flush for the end of the loop iteration, but not of a closed stream, which its owner
 // may free before then.

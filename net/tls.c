@@ -133,6 +133,7 @@ void tls_free(struct tls *tls)
     SSL_free(tls->ssl);
     tls_context_release(tls->context);
     buffer_done(&tls->sealed);
+    buffer_done(&tls->peeked);
     free(tls);
 }
 
@@ -180,7 +181,8 @@ static int judge(struct tls *tls, int result)
     return 0;
 }
 
-int tls_open(struct tls *tls, struct slice arrived, struct buffer *plain)
+// Returns OpenSSL's last result.
+static int decrypt(struct tls *tls, struct slice arrived, struct buffer *plain)
 {
     int result = 1;
 
@@ -196,9 +198,48 @@ int tls_open(struct tls *tls, struct slice arrived, struct buffer *plain)
         result = SSL_read(tls->ssl, room, TLS_RECORD);
         plain->size += result > 0 ? (size_t)result : 0;
         if (result > 0 && tls->arrived.size == 0 && !SSL_has_pending(tls->ssl))
-            return 0; // that was all: to ask once more is not free
+            break; // that was all: to ask once more is not free
     }
-    return judge(tls, result);
+    return result;
+}
+
+struct peek {
+    size_t sealed_size, plain_size;
+};
+
+// OpenSSL decrypts a record only once, but repeats a close or an error at every later read.
+bool tls_peek(struct tls *tls, struct slice unread)
+{
+    struct buffer plain = {0};
+    struct peek peek;
+
+    (void)decrypt(tls, unread, &plain);
+    peek = (struct peek){unread.size, plain.size};
+    buffer_add(&tls->peeked, &peek, sizeof peek);
+    buffer_add_slice(&tls->peeked, buffer_slice(&plain));
+    buffer_done(&plain);
+    tls->arrived.size = 0;
+    return peek.plain_size > 0;
+}
+
+int tls_open(struct tls *tls, struct slice arrived, struct buffer *plain)
+{
+    struct peek peek;
+    size_t known;
+    int result;
+
+    for (; tls->peeked.size && tls->skipped < arrived.size; tls->skipped += peek.sealed_size) {
+        memcpy(&peek, tls->peeked.data, sizeof peek);
+        buffer_add(plain, tls->peeked.data + sizeof peek, peek.plain_size);
+        buffer_drop(&tls->peeked, sizeof peek + peek.plain_size);
+    }
+    known = tls->skipped < arrived.size ? tls->skipped : arrived.size;
+    tls->skipped -= known;
+    if (tls->skipped || tls->peeked.size)
+        return 0;
+    result =
+        decrypt(tls, known ? slice_of(arrived.data + known, arrived.size - known) : arrived, plain);
+    return result > 0 ? 0 : judge(tls, result);
 }
 
 // Whether it has failed does not depend on older complaints, so they are not looked for.

@@ -27,6 +27,8 @@ struct tls {
     char place[TLS_PLACE_SIZE]; // the other side: with tls_connect name and address
     struct slice arrived;       // not yet read by OpenSSL
     struct buffer sealed;       // to be sent
+    struct buffer peeked;       // for each tls_peek, a struct peek and the decrypted data
+    size_t skipped;             // bytes yet to arrive whose data tls_open has already delivered
     struct buffer *into;        // what OpenSSL writes to: `sealed`, but within tls_seal_into
     bool is_open;               // the handshake is done
     bool is_over;               // the other side has said that nothing follows
@@ -46,6 +48,10 @@ void tls_free(struct tls *tls);
 // Takes all that arrived and appends what it says. ERR_PROTOCOL: the connection is of no more use
 // but for sending `sealed`, which tells the other side; `why` is set.
 int tls_open(struct tls *tls, struct slice arrived, struct buffer *plain);
+
+// Whether the next bytes of an open connection hold data. They must still be passed to tls_open,
+// which delivers that data with the first of them, and reports a close or an error after the last.
+bool tls_peek(struct tls *tls, struct slice unread);
 
 // Appends the bytes to `sealed`; only when is_open. ERR_PROTOCOL as above.
 int tls_seal(struct tls *tls, struct slice plain);

@@ -3,10 +3,7 @@
 
 #include "base/check.h"
 
-enum {
-    TIMEOUT_MS_MIN = DELAYED_MS - BATCH_END_MS, // allows for the ticks of the kernel's clock
-    BRIEF_MS = 100                              // a younger connection cannot have timed out
-};
+enum { BRIEF_MS = 100 }; // a younger connection cannot have timed out
 
 static enum delayed_verdict verdict_of(const struct delayed_write *write)
 {
@@ -16,6 +13,10 @@ static enum delayed_verdict verdict_of(const struct delayed_write *write)
     bool has_given_up =
         has_waited || write->unanswered_ms >= (write->is_tls ? BATCH_END_MS : TIMEOUT_MS_MIN);
 
+    // Replies to other requests do not help a write whose key has been held all along.
+    if (write->ended_in_hold && write->waited_ms >= DELAYED_MS &&
+        (write->silent_ms >= TIMEOUT_MS_MIN || write->unanswered_ms >= TIMEOUT_MS_MIN))
+        return DELAYED_IS_REFUSED;
     // After a stall, the kernel knows only when that last byte arrived. A single process reads its
     // sockets in arrival order, so the doubt matters only if others can have overtaken the write.
     if (write->has_stalled && !write->has_advanced) {

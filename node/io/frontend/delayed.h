@@ -8,8 +8,9 @@
 #include <stdint.h>
 
 enum {
-    DELAYED_MS = 250, // a write that is sent just before a close gets this long to start
-    BATCH_END_MS = 20 // a batch ends sooner than this after its last byte
+    DELAYED_MS = 250,  // a write that is sent just before a close gets this long to start
+    BATCH_END_MS = 20, // a batch ends sooner than this after its last byte
+    TIMEOUT_MS_MIN = DELAYED_MS - BATCH_END_MS // allows for the ticks of the kernel's clock
 };
 
 enum delay { DELAY_INPUT, DELAY_LOGIN, DELAY_HOLD };
@@ -24,6 +25,7 @@ struct delayed_write {
     bool has_advanced;      // the pipeline has, since the write arrived
     bool has_stalled;       // the process has, since the write arrived
     bool is_stuck;          // the client ended while a stall or fault held up its pipeline
+    bool ended_in_hold;     // it ended during a hold of the key that was older than the write
     bool is_tls;
     bool is_shared; // other processes serve the same port
     bool is_redis;

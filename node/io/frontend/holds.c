@@ -166,5 +166,6 @@ bool holds_admit(struct port_conn *conn, struct slice keys)
     check(!other || (other != conn && other->has_departed && other->hold_count));
     enqueue(conn, other ? &other->followers : NULL);
     conn->is_following = other;
+    conn->holder_ms = other ? other->end.ms : 0;
     return !other;
 }

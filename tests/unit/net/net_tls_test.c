@@ -136,6 +136,56 @@ static void who_changes_a_byte_is_noticed(void **state)
     talk_done(&talk);
 }
 
+// Sends two requests and a close, each padded to the same size, which it returns.
+static size_t padded_records(struct talk *talk)
+{
+    talk_init(talk, NULL, "n1", "localhost");
+    talk_on(talk, 1 << 20);
+    assert_int_equal(SSL_set_block_padding(talk->a->ssl, 16), 1);
+    assert_int_equal(tls_seal(talk->a, slice_of_text("one ")), 0);
+    assert_int_equal(tls_seal(talk->a, slice_of_text("two")), 0);
+    tls_finish(talk->a);
+    assert_int_equal(talk->a->sealed.size % 3, 0);
+    return talk->a->sealed.size / 3;
+}
+
+static void peeking_finds_a_padded_close_and_loses_no_data(void **state)
+{
+    (void)state;
+    for (size_t split = 1, record = 1; split < 3 * record; split++) {
+        struct talk talk;
+        const uint8_t *bytes;
+
+        record = padded_records(&talk);
+        bytes = talk.a->sealed.data;
+        assert_int_equal(tls_peek(talk.b, slice_of(bytes, split)), split >= record);
+        if (split % 4) // Otherwise, the rest is decrypted when it is read.
+            assert_int_equal(tls_peek(talk.b, slice_of(bytes + split, 3 * record - split)),
+                             split < 2 * record);
+        assert_false(talk.b->is_over);
+        assert_int_equal(tls_seal(talk.b, slice_of_text("reply")), 0);
+        talk_on(&talk, 1 + split * 7 % 120);
+        assert_true(slice_is(buffer_slice(&talk.heard_by_b), "one two"));
+        assert_true(slice_is(buffer_slice(&talk.heard_by_a), "reply"));
+        assert_true(talk.b->is_over && !talk.err_b);
+        talk_done(&talk);
+    }
+}
+
+static void peeking_does_not_hide_a_changed_byte(void **state)
+{
+    struct talk talk;
+    size_t record = padded_records(&talk);
+
+    (void)state;
+    talk.a->sealed.data[2 * record - 1] ^= 1;
+    assert_true(tls_peek(talk.b, buffer_slice(&talk.a->sealed)));
+    talk_on(&talk, 7);
+    assert_int_equal(talk.err_b, ERR_PROTOCOL);
+    assert_true(slice_is(buffer_slice(&talk.heard_by_b), "one "));
+    talk_done(&talk);
+}
+
 // ---- who is there -------------------------------------------------------------------------------
 
 static void a_certificate_has_a_name_and_a_use(void **state)
@@ -340,6 +390,8 @@ int main(void)
         cmocka_unit_test(both_sides_hear_each_other_and_nobody_else_does),
         cmocka_unit_test(what_is_long_comes_whole),
         cmocka_unit_test(who_changes_a_byte_is_noticed),
+        cmocka_unit_test(peeking_finds_a_padded_close_and_loses_no_data),
+        cmocka_unit_test(peeking_does_not_hide_a_changed_byte),
         cmocka_unit_test(a_certificate_has_a_name_and_a_use),
         cmocka_unit_test(wrong_servers_are_refused),
         cmocka_unit_test(wrong_clients_are_refused),

@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 enum { STALL = 1, MOVES = 2, TLS = 4, SHARED = 8, NEW = 16, LOGIN = 32, HOLD = 64, STUCK = 128 };
+enum { IN_HOLD = 256, BLOCKED = HOLD | MOVES | IN_HOLD };
 enum { RUNS = DELAYED_RUNS, SUSPECT = DELAYED_IS_SUSPECT, REFUSED = DELAYED_IS_REFUSED };
 
 static const struct situation {
@@ -34,6 +35,10 @@ static const struct situation {
                   {"ends late in a brief hold", HOLD, 249, 50, 50, RUNS, RUNS},
                   {"a moving pipeline meets a hold", HOLD | MOVES, 900, 50, 50, RUNS, RUNS},
                   {"a stuck one does", HOLD | MOVES | STUCK, 900, 50, 50, REFUSED, RUNS},
+                  {"reads, then times out in a hold", BLOCKED, 250, 230, 100, REFUSED, REFUSED},
+                  {"sends until it does", BLOCKED, 250, 0, 230, REFUSED, REFUSED},
+                  {"a load ends soon in that hold", BLOCKED | TLS, 900, 229, 229, RUNS, RUNS},
+                  {"a load ends before its hold", HOLD | MOVES, 900, 500, 500, RUNS, RUNS},
                   {"a batch behind an abandoned write", HOLD, 1900, 0, 229, RUNS, RUNS},
 
                   {"a batch behind a login", LOGIN, 1000, 0, 229, RUNS, RUNS},
@@ -59,6 +64,7 @@ static int verdict_of(const struct situation *row, bool is_redis)
                                         .has_advanced = row->flags & MOVES,
                                         .has_stalled = row->flags & STALL,
                                         .is_stuck = row->flags & STUCK,
+                                        .ended_in_hold = row->flags & IN_HOLD,
                                         .is_tls = row->flags & TLS,
                                         .is_shared = row->flags & SHARED,
                                         .is_redis = is_redis};
