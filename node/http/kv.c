@@ -372,6 +372,8 @@ static int body_read(struct reading *reading, struct slice body)
     if (looks_numeric(body)) {
         err = amount_read(reading, body, false);
     } else if (body.size <= JSON_SIZE_MAX && json_read(reading->arena, body, &json) == 0) {
+        if (json->type == JSON_NULL || (json->type == JSON_OBJECT && !json->first))
+            return 0; // some clients send these instead of an empty body
         if (!json->first && looks_numeric(json->text)) // a number in quotes
             err = amount_read(reading, json->text, false);
         for (const struct json *field = json->first; field; field = field->next)
