@@ -291,6 +291,7 @@ static struct quorate_lease *lease_new(struct quorate_client *client, struct quo
     struct quorate_lease *lease = memory_new(sizeof *lease);
 
     lease->client = client;
+    lease->arena.starts_small = true;
     lease->key.bucket = bytes_of_slice(arena_copy(&lease->arena, slice_of_bytes(key.bucket)));
     lease->key.key = bytes_of_slice(arena_copy(&lease->arena, slice_of_bytes(key.key)));
     lease->options = *options;

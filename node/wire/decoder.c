@@ -18,12 +18,17 @@ void wire_decoder_reset(struct wire_decoder *decoder)
     buffer_reset(&decoder->scratch, SCRATCH_KEEP);
 }
 
-void wire_decoder_done(struct wire_decoder *decoder)
+void wire_decoder_trim(struct wire_decoder *decoder)
 {
-    wire_decoder_reset(decoder);
     if (decoder->zone)
         msgpack_zone_free(decoder->zone);
     decoder->zone = NULL;
+}
+
+void wire_decoder_done(struct wire_decoder *decoder)
+{
+    wire_decoder_reset(decoder);
+    wire_decoder_trim(decoder);
     arena_done(&decoder->arena);
     buffer_done(&decoder->scratch);
 }

@@ -24,4 +24,7 @@ void wire_decoder_done(struct wire_decoder *decoder);
 // Takes back all that was decoded. Each decoding function calls it first.
 void wire_decoder_reset(struct wire_decoder *decoder);
 
+// Frees the MessagePack trees, which take at least 8 KiB. A decoded reply does not point into them.
+void wire_decoder_trim(struct wire_decoder *decoder);
+
 #endif

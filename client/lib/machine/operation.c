@@ -509,9 +509,13 @@ static int frame_decode(struct operation *operation, struct result_box *box, str
 {
     int err;
 
-    if (operation->box)
-        frame = arena_copy(&box->arena, frame);
+    if (operation->box) {
+        box->frame = memory_grow(box->frame, frame.size);
+        frame.data = memcpy(box->frame, frame.data, frame.size);
+    }
     err = reply_decode(frame, operation->request.method, &box->decoder, out);
+    if (operation->box)
+        wire_decoder_trim(&box->decoder);
     if (!err && operation->wish.is_feed)
         return out->err ? 0 : handle_take(operation, &box->arena, out);
     if (!err && bucket_is_redis(operation->request.bucket) && !operation->is_record)

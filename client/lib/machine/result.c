@@ -55,12 +55,15 @@ void result_box_reset(struct result_box *box)
     box->result = (struct quorate_result){.message = "", .address = ""};
     wire_decoder_reset(&box->decoder);
     arena_reset(&box->arena);
+    box->arena.starts_small = box->decoder.arena.starts_small = true; // a batch has a box per key
 }
 
 void result_box_done(struct result_box *box)
 {
     wire_decoder_done(&box->decoder);
     arena_done(&box->arena);
+    free(box->frame);
+    box->frame = NULL;
 }
 
 void quorate_result_free(struct quorate_result *result)

@@ -15,6 +15,7 @@ struct result_box {
     struct quorate_result result;
     struct wire_decoder decoder;
     struct arena arena;
+    void *frame;       // a blocking call's reply; in the arena, it would inflate the next chunk
     struct reply keys; // as the node sent it: of listings and reports, and with is_record
 };
 
