@@ -402,7 +402,7 @@ export class Counter {
 
 /**
  * A range of names in byte order. Reading it costs what it returns. A key of another type has an
- * empty range. It fails with PRECONDITION until every node runs release 0.3.
+ * empty range.
  */
 export interface RangeOptions extends Pick<ReadOptions, 'r' | 'timeout'> {
     /** The least name, inclusive. */
