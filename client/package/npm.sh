@@ -11,6 +11,8 @@ trap 'rm -r "$stage"' EXIT
 mkdir -p "$folder"
 cp -R --parents package.json LICENSE client/node "$stage"
 cp -R examples/node "$stage/client/node/example"
-sed 's#](index\.d\.ts#](client/node/index.d.ts#g; s#](\.\./\.\./examples/node/#](client/node/example/#g' \
-    client/node/README.md >"$stage/README.md"
+# Links that leave the package lead to this release in the repository.
+root=$(node -p 'const p = require("./package.json"); p.repository + "/blob/v" + p.version')
+sed "s#](\.\./\.\./#]($root/#g; s#](\.\./#]($root/client/#g" client/node/README.md |
+    tee "$stage/client/node/README.md" | sed 's#](index\.d\.ts#](client/node/index.d.ts#g' >"$stage/README.md"
 npm pack --silent --pack-destination "$folder" "$stage"

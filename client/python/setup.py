@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Takes the version from the project's package.json. Everything else is in pyproject.toml."""
+"""Supplies what depends on the project's package.json. Everything else is in pyproject.toml."""
 import email
 import json
 from pathlib import Path
@@ -7,11 +7,17 @@ from pathlib import Path
 from setuptools import setup  # type: ignore
 
 
-def version() -> str:
+def version_and_readme() -> tuple[str, str]:
+    """The README's links that leave the package lead to this release in the repository."""
     here = Path(__file__).resolve().parent
     if (here / "PKG-INFO").exists():  # a source distribution has only this folder
-        return str(email.message_from_bytes((here / "PKG-INFO").read_bytes())["Version"])
-    return str(json.loads((here.parents[1] / "package.json").read_bytes())["version"])
+        info = email.message_from_string((here / "PKG-INFO").read_text("utf-8"))
+        return str(info["Version"]), str(info.get_payload())
+    project = json.loads((here.parents[1] / "package.json").read_bytes())
+    root = f"{project['repository']}/blob/v{project['version']}"
+    text = (here / "README.md").read_text("utf-8").replace("](../../", f"]({root}/")
+    return project["version"], text.replace("](../", f"]({root}/client/")
 
 
-setup(version=version())
+version, readme = version_and_readme()
+setup(version=version, long_description=readme, long_description_content_type="text/markdown")

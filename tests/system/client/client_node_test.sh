@@ -7,6 +7,8 @@ set -u
 cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=tests/lib/says.sh
 . tests/lib/says.sh
+# shellcheck source=tests/lib/links.sh
+. tests/lib/links.sh
 need node npm git
 # shellcheck source=tests/lib/nodes.sh
 . tests/lib/nodes.sh
@@ -23,7 +25,9 @@ install_into() {
 install_client() {
     local packed repository=$PWD
     packed=$(client/package/npm.sh "$TMPDIR") &&
-        install_into app "$TMPDIR/$packed" || return 1
+        install_into app "$TMPDIR/$packed" &&
+        links_work "$TMPDIR/app/node_modules/quorate/README.md" &&
+        links_work "$TMPDIR/app/node_modules/quorate/client/node/README.md" || return 1
     [ -e .git ] || return 0
     # npm takes half a minute for the whole repository, so only `make release-check` uses that.
     if [ "${THOROUGH:-}" != yes ]; then

@@ -21,6 +21,8 @@ if [ -z "$python" ]; then
 fi
 # shellcheck source=tests/lib/cluster.sh
 . tests/lib/cluster.sh
+# shellcheck source=tests/lib/links.sh
+. tests/lib/links.sh
 
 # ends WORDS: the test fails.
 ends() {
@@ -53,6 +55,9 @@ rm log
 [ -f env/lib/python3*/site-packages/quorate/py.typed ] || ends 'it has no types'
 
 cd "$tests/../../.." || exit 1
+for page in "$TMPDIR"/{wheel,env/lib/python3*/site-packages}/quorate-*/METADATA; do
+    links_work "$page" || ends 'the links of the description'
+done
 cluster_begin 3
 endpoints_all
 cd "$TMPDIR" || exit 1
