@@ -19,7 +19,7 @@ jobs:
       options: --privileged --init
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git make
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # The upgrade test builds the previous release.
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
@@ -33,7 +33,7 @@ jobs:
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       # The tests create user namespaces.
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       # The quick start, as a user runs it. The Debian job has the sanitizers and campaigns.
