@@ -5,6 +5,7 @@
 # one, and that release again one by one, while clients read and write at r = w = 2. Nothing wrong is read,
 # nothing fails but what was in flight at the node that stopped, and all copies are equal at the end.
 # In the middle, with nodes of both kinds, a disk is emptied: the others fill it as they ever did.
+# With SECURE=yes, the cluster has TLS, authentication and encrypted gossip.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/says.sh
@@ -70,12 +71,17 @@ b = json.load(open(sys.argv[1]))
 sys.exit(not eval(sys.argv[2]))' "$TMPDIR/load" "$1" || fail "not $1: $(head -c 1500 "$TMPDIR/load")"
 }
 
+if [ "${SECURE:-}" = yes ]; then
+    node_secrets=$TMPDIR/secrets
+    says 0 secrets "$node_secrets" n{1,2,3}=127.0.0.1
+    export QUORATE_SECRETS=$node_secrets/admin
+fi
 for n in 1 2 3; do
     node_start "$n" "$old"
 done
 node_ready 1 2 3 || exit 1
 for ((tries = 0; tries < 100; tries++)); do # gossip must have seen all
-    "$QUORATE_BIN/quorate" cluster init --nodes 3 --shards 16 --replicas 3 >"$TMPDIR/init" 2>&1 && break
+    "$QUORATE_BIN/quorate" cluster init --nodes 3 --shards 16 --replicas 3 --if-absent >"$TMPDIR/init" 2>&1 && break
     sleep 0.1
 done
 all_serve 'at first'
@@ -93,8 +99,12 @@ http=$("$QUORATE_BIN/../tests/system/free_port_main")
 node_start 1 "$new" --http "127.0.0.1:$http"
 node_ready 1 || exit 1
 all_serve 'n1 with an empty disk beside old nodes'
-dynamo_connect "$http"
-dynamo_ask CreateTable "$dynamo_links" 200 byOwner
+if [ "${SECURE:-}" = yes ]; then
+    soon 0 access check
+else
+    dynamo_connect "$http"
+    dynamo_ask CreateTable "$dynamo_links" 200 byOwner
+fi
 says 0 cluster finalize # it is already, so the downgrade stays possible
 becomes "$new" 2 3
 becomes "$old" 1 2 3

@@ -3,7 +3,8 @@
 #
 # Three nodes, each of a program of its own, for scripts, to be sourced after says.sh: they keep their
 # ports and their data (folders n1 n2 n3 of TMPDIR) when another program takes over. They end with the
-# script. node_count=4 reserves ports for a fourth.
+# script. node_count=4 reserves ports for a fourth. With node_secrets, a folder of `quorate secrets`, the
+# nodes form a secure cluster by themselves.
 
 node_pids=() node_clients=() node_peers=() node_gossips=()
 
@@ -14,6 +15,7 @@ node_start() {
     for other in 1 2 3; do
         [ "$other" = "$n" ] || join+=(--join "127.0.0.1:${node_gossips[other]}")
     done
+    [ -z "${node_secrets:-}" ] || set -- --secrets "$node_secrets/n$n" --bootstrap n1,n2,n3 --bootstrap-shards 16 "$@"
     rm -f "$TMPDIR/ports$n"
     "$program" --data "$TMPDIR/n$n" --name "n$n" --listen "127.0.0.1:${node_clients[n]}" \
         --peer "127.0.0.1:${node_peers[n]}" --gossip "127.0.0.1:${node_gossips[n]}" "${join[@]}" \
