@@ -6,7 +6,7 @@
 # says which charts are not those of docs/reference/study. The tables of costs are measured, so they
 # differ from run to run. $QUORATE_SIM is the program, build/release/bin/quorate-sim if unset.
 #
-# It takes 530 s of processor time here, on all cores. The same seed gives the same bytes anywhere.
+# It takes about ten minutes of processor time, on all cores. The same seed gives the same bytes anywhere.
 set -eu
 
 usage='usage: sim/study/study.sh FOLDER'
@@ -17,14 +17,14 @@ sim=${QUORATE_SIM:-$here/../../build/release/bin/quorate-sim}
 mkdir -p "$out"
 : >"$out/tables.md"
 
-# run NAME OPTION...: an experiment, into NAME.csv and charts in the folder NAME.
+# run NAME OPTION...: an experiment, into NAME.csv, with charts and each.csv in the folder NAME.
 run() {
     local name=$1
     shift
     mkdir -p "$out/$name"
     echo "$name"
-    "$sim" placement "$@" --seed 1 --no-progress --format csv --charts "$out/$name" |
-        tr -d '\r' >"$out/$name.csv"
+    "$sim" placement "$@" --seed 1 --no-progress --format csv --charts "$out/$name" \
+        --each "$out/$name/each.csv" | tr -d '\r' >"$out/$name.csv"
 }
 
 # chart NAME CHART: one of its charts, for the study.
@@ -35,13 +35,14 @@ chart() {
 # table GLOB COLUMN FILTER...: a table of Markdown from the experiments of these names: a row for
 # each scheme, a column for each value of COLUMN (or COLUMN,COLUMN), and "mean [p5-p95]" of the rows
 # that have all FILTERs (metric=moved). With scale=100, the values are percentages. With merge=1,
-# all shard counts of a scheme share a row.
+# all shard counts of a scheme share a row. A latency also shows its median and its overloaded
+# repetitions.
 table() {
     local names=$1 columns=$2 name
     shift 2
     printf '\n%s: %s\n\n' "$names" "$*${scale:+, times $scale}" >>"$out/tables.md"
     for name in "$out"/$names.csv; do
-        sed 's/"[^"]*"//g' "$name"
+        sed 's/"[^"]*"//g' "${name%.csv}/each.csv" "$name"
     done | awk -F, -v by="$columns" -v filter="$*" -v scale="${scale:-1}" -v merge="${merge:-0}" '
         function number(x) { return sprintf(x < 9.995 ? "%.3f" : x < 99.95 ? "%.1f" : "%.0f", x) }
         function short(x) { return sprintf(x < 9.995 ? "%.2f" : x < 99.95 ? "%.1f" : "%.0f", x) }
@@ -71,6 +72,12 @@ table() {
                 at[$i] = i
             wanted = split(filter, filters, " ")
             by_count = split(by, by_list, ",")
+            is_each = /,repetition,/
+            next
+        }
+        is_each {
+            if ($at["metric"] == "busiest" && $at["value"] >= 1)
+                overloaded[label(), heading()]++
             next
         }
         {
@@ -88,6 +95,9 @@ table() {
                 columns[++column_count] = column
             column_seen[column] = 1
             cells[row, column] = cell($at["mean"], $at["p5"], $at["p95"])
+            if ($at["unit"] == "ms")
+                cells[row, column] = sprintf("%s, median %s, %d of %d overloaded",
+                    cells[row, column], short($at["p50"]), overloaded[row, column], $at["repetitions"])
         }
         END {
             printf "| |"
@@ -162,10 +172,15 @@ throughput() {
 }
 
 # In short: what the first lines of the study say.
+run short-peaks --scheme static,ring,static-balanced --theta 0,0.8,0.99,1.2
+run short-join movement --scheme static,ring,modulo --keys 100k --theta 0.99 --event add \
+    --repetitions 120
 run short-even --keys inf
 run short-few --keys inf --nodes 100 --shards 64
 run short-hot --theta 0.99 --nodes 10,100
 run short-doubling movement --theta 0 --event double,to:20
+table short-peaks theta subject=load metric=peak/average copies=all
+scale=100 table short-join event subject=keys metric=moved copies=all
 table 'short-[ef]*' nodes subject=keys metric=peak/average copies=1
 table short-hot nodes subject=load metric=peak/average copies=1
 table short-doubling event subject=keys metric=moved copies=all
@@ -182,8 +197,12 @@ run noise --scheme static,ring --theta 0.99 --repetitions 400
 for copies in 1 all; do
     table noise theta subject=load metric=peak/average copies=$copies
 done
+run fewer-keys --scheme static --theta 0.99 --keys 10k,100k --repetitions 400
+table fewer-keys keys subject=load metric=peak/average copies=all
 
 # 2. The relatives.
+run allocated --scheme ring-allocated --vnodes 16 --keys inf --replicas 1,3 --repetitions 80
+table allocated replicas subject=keys metric=peak/average copies=all
 for replicas in 1 3; do
     for load in uniform zipf; do
         run relatives-$replicas-$load --replicas $replicas --workload $load --repetitions 60 \
@@ -216,6 +235,7 @@ chart growth movement-moved
 table growth event subject=keys metric=moved copies=all
 table growth event subject=keys metric=moved copies=1
 table growth event subject=keys metric=peak/average copies=all
+table growth event subject=keys metric=peak/average copies=1
 run join movement --scheme static,ring --shards 64,256,1024 --vnodes 128 --keys inf \
     --nodes 5,10,20,50,100 --event add --repetitions 100
 for metric in moved minimum peak/average; do
@@ -236,6 +256,8 @@ run queues latency --scheme static,ring --shards 64,256 --vnodes 16,128 --replic
 chart queues latency-reads
 table queues at subject=reads metric=p99
 table queues theta metric=max-load
+run tail latency --scheme ring --replicas 1 --theta 0 --load 0.8 --requests 500k --repetitions 400
+table tail at subject=reads metric=p99
 for replicas in 1 3; do
     run queues-hot-$replicas latency --scheme static,ring,bounded,split --replicas $replicas \
         --r 1 --theta 0.99 --load 0.3,0.4,0.5,0.6,0.7,0.8 --requests 500k --repetitions 10
@@ -274,6 +296,9 @@ for subject in load keys; do
 done
 run drift growth --scheme $aware --keys 100k --theta 1.2 --repetitions 20 \
     --steps 'nodes 10; drift 10%; drift 100%; add'
+run replan growth --scheme static-balanced,split --keys 100k --theta 0.99,1.2 --repetitions 20 \
+    --steps 'nodes 10; drift 100%'
+scale=100 table replan theta subject=keys metric=moved at=2
 
 # 10. Hot keys that drift.
 run timer drift --repetitions 10
@@ -287,7 +312,7 @@ done
 
 # 11. Copysets, with about 20 shards per node. An outage fails 1% of the nodes, and at least three.
 for size in 0012:256 0048:1024 0200:4096 1000:16384; do
-    shape=(--nodes "${size%:*}" --shards "${size#*:}" --partners '0,8' --repetitions 5)
+    shape=(--nodes "${size%:*}" --shards "${size#*:}" --partners '0,8' --repetitions 20)
     run "copysets-loss-${size%:*}" loss "${shape[@]}"
     run "copysets-join-${size%:*}" movement "${shape[@]}" --keys inf --event add
 done
@@ -297,6 +322,9 @@ done
 for metric in moved minimum; do
     merge=1 scale=100 table 'copysets-join-*' nodes subject=keys metric=$metric copies=all
 done
+run copysets-growth growth --scheme static --partners 8 --theta 0 --keys 100k --repetitions 20 \
+    --steps 'nodes 12; add 1 x 36'
+table copysets-growth at subject=keys metric=peak/average
 
 for figure in "$here"/../../docs/reference/study/*.svg; do
     cmp -s "$figure" "$out/${figure##*/}" || echo "${figure##*/} is not as in docs/reference/study"
