@@ -135,12 +135,12 @@ const diagnosisNotes = (isWarning) => cluster.diagnosis.notes
 function judgeFaults(ill) {
     const {diagnosis: {summary, writes}, short, shards} = cluster;
     const notes = [...diagnosisNotes(false), ...troubleNotes(ill)];
-    const title = [plain(summary),
+    const title = [summary && plain(summary),
         short.length && `${number(short.length)} of ${plural(shards, 'shard')} without a quorum`,
         writes].filter(Boolean).join('; ');
 
     if (!short.length)
-        return [writes ? 'bad' : 'warn', title, notes];
+        return [writes?.includes('cannot') ? 'bad' : 'warn', title, notes];
     return ['bad', title, [...notes, `Shards without a quorum: ${ranges(short)}`]];
 }
 

@@ -198,16 +198,16 @@ static void note_add(struct diagnosis_text *text, const char *label, const char 
 
 // Extends the text if writes fail on more shards than lack a quorum. Each count includes the last.
 static const char *writes_append(const struct diagnosis *diagnosis, const uint32_t *quorums,
-                                 const char *text)
+                                 const char *where, const char *text)
 {
     uint32_t shards = diagnosis->shards;
 
     if (quorums[OWNER_WRITES] < quorums[OWNER_ANSWERS])
-        text = arena_text(diagnosis->arena, "%s%s%u of %u shards cannot take writes", text,
-                          *text ? "; " : "", shards - quorums[OWNER_WRITES], shards);
+        text = arena_text(diagnosis->arena, "%s%s%u of %u shards cannot take writes%s", text,
+                          *text ? "; " : "", shards - quorums[OWNER_WRITES], shards, where);
     if (quorums[OWNER_COMPLETE] < quorums[OWNER_WRITES])
-        text = arena_text(diagnosis->arena, "%s%swrites may fail on %u of %u shards", text,
-                          *text ? "; " : "", shards - quorums[OWNER_COMPLETE], shards);
+        text = arena_text(diagnosis->arena, "%s%swrites may fail on %u of %u shards%s", text,
+                          *text ? "; " : "", shards - quorums[OWNER_COMPLETE], shards, where);
     return text;
 }
 
@@ -225,7 +225,7 @@ static void quorums_describe(const struct diagnosis *diagnosis, struct diagnosis
         if (first->short_shards)
             impact = arena_text(arena, "%u of %u shards without a quorum", first->short_shards,
                                 diagnosis->shards);
-        impact = writes_append(diagnosis, first->quorums, impact);
+        impact = writes_append(diagnosis, first->quorums, "", impact);
         note_add(text, "impact",
                  arena_text(arena, "clients of %s: %s",
                             names_of(diagnosis, ON_SIDE, first->side).text,
@@ -235,12 +235,6 @@ static void quorums_describe(const struct diagnosis *diagnosis, struct diagnosis
         note_add(text, "impact",
                  "on those shards, compare-and-set and strict quorum requests fail, and other "
                  "requests may fail or miss writes");
-    if (diagnosis->quorums[OWNER_WRITES] < diagnosis->quorums[OWNER_ANSWERS])
-        note_add(text, "impact",
-                 arena_text(arena,
-                            "%s: the disk is full or stalled, so compare-and-set and strict writes "
-                            "that need it fail, and other requests may fail",
-                            names_of(diagnosis, CANNOT_WRITE, 0).text));
 }
 
 // A member that lacks enough links may miss a quorum that the rest of its side has.
@@ -365,7 +359,10 @@ const char *diagnosis_flapping(const struct diagnosis *diagnosis)
 
 struct diagnosis_text diagnosis_describe(const struct diagnosis *diagnosis)
 {
-    struct diagnosis_text text = {.writes = writes_append(diagnosis, diagnosis->quorums, "")};
+    const char *where = diagnosis->side_count > 1 ? " on any side" : "";
+    struct diagnosis_text text = {.writes =
+                                      writes_append(diagnosis, diagnosis->quorums, where, "")};
+    struct name_list disks = names_of(diagnosis, CANNOT_WRITE, 0);
     const char *flapping = diagnosis_flapping(diagnosis);
     struct buffer summary = {0};
     bool is_unsettled = false;
@@ -374,6 +371,12 @@ struct diagnosis_text diagnosis_describe(const struct diagnosis *diagnosis)
         quorums_describe(diagnosis, &text);
         weak_links_describe(diagnosis, &text);
     }
+    if (disks.count)
+        note_add(&text, "impact",
+                 arena_text(diagnosis->arena,
+                            "%s: the disk is full or stalled, so compare-and-set and strict writes "
+                            "that need it fail, and other requests may fail",
+                            disks.text));
     if (faults_include(diagnosis->faults, FAULT_CERTIFICATE))
         note_add(&text, "impact", "new TLS connections to a node with an expired certificate fail");
     for (enum fault_kind kind = 0; kind < FAULT_KINDS; kind++) {

@@ -108,7 +108,7 @@ static void verdict_text(const struct cluster_report *report, struct output *out
     else if (!*text.writes)
         output_format(output, "every shard has a quorum");
     if (*text.writes)
-        output_painted(output, COLOUR_RED, "%s%s",
+        output_painted(output, strstr(text.writes, "cannot") ? COLOUR_RED : COLOUR_YELLOW, "%s%s",
                        diagnosis->side_count > 1 || diagnosis->short_count ? "; " : "",
                        text.writes);
     if (*text.slow)

@@ -36,13 +36,14 @@ crash() {
     node_pids[$1]=
 }
 
+# page_says WORDS [EXPRESSION]
 page_says() {
-    timeout 100 node - "http://$http/" "$1" <<'END' || fail "the page never says '$1'"
+    timeout 100 node - "http://$http/" "$1" "${2:-document.body.innerText}" <<'END' || fail "the page never says '$1'"
 const browser = new (require('./tests/lib/browser.js').Browser)('chromium');
 
 browser.open().then(async () => {
     await browser.go(process.argv[2]);
-    while (!(await browser.evaluate('document.body.innerText')).includes(process.argv[3]))
+    while (!(await browser.evaluate(process.argv[4])).includes(process.argv[3]))
         await new Promise((resolve) => setTimeout(resolve, 200));
 }).finally(() => browser.close());
 END
@@ -75,14 +76,20 @@ for ((i = 0; i < 1000; i++)); do
 done
 writes_fail 'n2 stopped gracefully; n3 is unhealthy'
 members_agree
-rm "$TMPDIR/n3/filler"
 start 2
+SOON_HAS='n3: the disk is full or stalled' soon 0 members --all
+rm "$TMPDIR/n3/filler"
 soon 0 cluster status
 
 hang 2
 hang 3
 writes_fail 'n2, n3 are unhealthy'
-page_says "$verdict"
+SOON_HAS='n2, n3: the disk is full or stalled' soon 3 members --all
+# Incomplete replicas are too brief to wait for, so the page is given their verdict.
+page_says "bad,$verdict,warn,writes may fail" "!cluster ? '' : [cluster.diagnosis.writes, 'writes may fail'].map((writes) => {
+    cluster.diagnosis.writes = writes;
+    return judge().slice(0, 2);
+}).join()"
 crash 2
 writes_fail 'n2 is down; n3 is unhealthy'
 members_agree

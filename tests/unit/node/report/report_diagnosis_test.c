@@ -382,6 +382,24 @@ static void the_impact_depends_on_the_node_of_the_client(void **state)
     arena_done(&arena);
 }
 
+// n3 has a stalled disk. Only the first shard has its quorum on that side.
+static void a_count_for_all_sides_says_so(void **state)
+{
+    struct truth truth = {.count = 4, .part = {0, 0, 1, 1}};
+    struct arena arena = {0};
+    struct diagnosis diagnosis;
+
+    (void)state;
+    for (uint32_t i = 0; i < SHARDS * REPLICAS; i++)
+        truth.owners[i] = (uint16_t)(i < REPLICAS ? 1 + i : i % REPLICAS);
+    diagnosis = observe(&truth, UINT64_MAX, &arena);
+    diagnosis.members[2].cannot_write = true;
+    diagnose(&diagnosis);
+    assert_string_equal(diagnosis_describe(&diagnosis).writes,
+                        "1 of 32 shards cannot take writes on any side");
+    arena_done(&arena);
+}
+
 static void long_lists_are_shortened(void **state)
 {
     struct truth truth = {.count = NODES_MAX, .part = {[19] = 1, 2, 3, 4, 5}};
@@ -426,6 +444,7 @@ int main(void)
         cmocka_unit_test(a_flapping_member_gets_a_warning),
         cmocka_unit_test(a_list_never_hides_a_single_name),
         cmocka_unit_test(the_other_end_of_a_link_is_not_blamed),
+        cmocka_unit_test(a_count_for_all_sides_says_so),
         cmocka_unit_test(long_lists_are_shortened),
         cmocka_unit_test(certificates_warn_for_thirty_days_and_then_fail),
     };
