@@ -6,18 +6,18 @@
 groups:
   - name: quorate
     rules:
-      # A job had nodes within the last day and has none now, unless they have all moved to another job.
-      # The job "quorate" needs no such history while it has targets.
+      # A job had members within the last day and has none now, unless their cluster has moved to another job.
+      # A node on an empty volume has no cluster. The job "quorate" needs no such history while it has targets.
       - alert: QuorateClusterDown
         expr: >
-          (count by (job) (max_over_time(quorate_members[1d]) unless on (instance) quorate_members)
-          unless on (job) quorate_members)
+          (count by (job) (max_over_time(quorate_node_info{cluster!=""}[1d]) unless on (cluster) quorate_node_info)
+          unless on (job) quorate_node_info{cluster!=""})
           or max by (job) (up{job="quorate"}) == 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "No node of the job {{ $labels.job }} answers, so all requests may be failing."
-          action: Run quorate-members --all. If the nodes are running, check the targets of Prometheus.
+          summary: "No member of the job {{ $labels.job }} answers, so all requests may be failing."
+          action: Run quorate-members --all. If the nodes are running, check their volumes and the targets of Prometheus.
           manual: docs/guide/monitor.md#scrape-with-prometheus
       - alert: QuorateMemberMissing
         expr: max by (job) (quorate_members - quorate_members_alive) > 0

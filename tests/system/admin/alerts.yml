@@ -146,10 +146,13 @@ tests:
       - &backup {series: quorate_backup_complete_timestamp_seconds, values: 0+60x1500}
       - {series: 'up{job="shop", instance="a"}', values: 1x9 0x9 1x9}
       - {series: 'quorate_members{job="shop", instance="a"}', values: 2x9 stale _x9 2x9}
+      - {series: 'quorate_node_info{job="shop", instance="a", cluster="1"}', values: 1x9 stale _x9 1x9}
       - {series: 'up{job="shop", instance="b"}', values: 1x9 0x9 1x9}
       - {series: 'quorate_members{job="shop", instance="b"}', values: 2x9 stale _x9 2x9}
+      - {series: 'quorate_node_info{job="shop", instance="b", cluster="1"}', values: 1x9 stale _x9 1x9}
       - {series: 'up{job="quorate", instance="c"}', values: 1x30}
       - {series: 'quorate_members{job="quorate", instance="c"}', values: 1x30}
+      - {series: 'quorate_node_info{job="quorate", instance="c", cluster="2"}', values: 1x30}
       - {series: 'up{job="web", instance="d"}', values: 0x30}
     promql_expr_test:
       - expr: &firing 'count by (alertname, job, severity) (ALERTS{alertstate="firing"})'
@@ -178,8 +181,10 @@ tests:
       - *backup
       - {series: 'up{job="shop", instance="a"}', values: 1x4 stale}
       - {series: 'quorate_members{job="shop", instance="a"}', values: 2x4 stale}
+      - {series: 'quorate_node_info{job="shop", instance="a", cluster="1"}', values: 1x4 stale}
       - {series: 'up{job="shop", instance="b"}', values: 1x9 stale}
       - {series: 'quorate_members{job="shop", instance="b"}', values: 2x9 stale}
+      - {series: 'quorate_node_info{job="shop", instance="b", cluster="1"}', values: 1x9 stale}
       - {series: 'quorate_members_alive{job="shop", instance="b"}', values: 2x4 1x4 stale}
     promql_expr_test:
       - expr: *firing
@@ -204,23 +209,48 @@ tests:
       - *backup
       - {series: 'up{job="quorate", instance="a"}', values: 1x9 stale}
       - {series: 'quorate_members{job="quorate", instance="a"}', values: 1x9 stale}
+      - {series: 'quorate_node_info{job="quorate", instance="a", cluster="1"}', values: 1x9 stale}
       - {series: 'up{job="shop", instance="a"}', values: _x10 1x20}
       - {series: 'quorate_members{job="shop", instance="a"}', values: _x10 1x20}
+      - {series: 'quorate_node_info{job="shop", instance="a", cluster="1"}', values: _x10 1x20}
     promql_expr_test:
       - expr: *firing
         eval_time: 12m
       - expr: *firing
         eval_time: 30m
+  # Three clusters use the same pod name. One dies, and one returns on an empty volume and is later created again.
+  - interval: 1m
+    input_series:
+      - *backup
+      - {series: 'quorate_node_info{job="stage", instance="a", cluster="1"}', values: 1x30}
+      - {series: 'quorate_node_info{job="shop", instance="a", cluster="2"}', values: 1x9 stale _x9 1x9}
+      - {series: 'quorate_node_info{job="empty", instance="a", cluster="3"}', values: 1x9 stale}
+      - {series: 'quorate_node_info{job="empty", instance="a"}', values: _x10 1x9 stale}
+      - {series: 'quorate_node_info{job="empty", instance="a", cluster="4"}', values: _x20 1x9}
+      - {series: 'quorate_node_info{job="new", instance="a"}', values: 1x30}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 9m
+      - expr: *firing
+        eval_time: 11m
+        exp_samples:
+          - {labels: '{alertname="QuorateClusterDown", job="shop", severity="critical"}', value: 1}
+          - {labels: '{alertname="QuorateClusterDown", job="empty", severity="critical"}', value: 1}
+      - expr: *firing
+        eval_time: 20m
   # In a slow rolling restart, the second node returns at another address.
   - interval: 1m
     input_series:
       - *backup
       - {series: 'up{job="quorate", instance="a"}', values: 1x4 0x2 1x20}
       - {series: 'quorate_members{job="quorate", instance="a"}', values: 2x4 stale _x2 2x20}
+      - {series: 'quorate_node_info{job="quorate", instance="a", cluster="1"}', values: 1x4 stale _x2 1x20}
       - {series: 'up{job="quorate", instance="b"}', values: 1x9 stale}
       - {series: 'quorate_members{job="quorate", instance="b"}', values: 2x9 stale}
+      - {series: 'quorate_node_info{job="quorate", instance="b", cluster="1"}', values: 1x9 stale}
       - {series: 'up{job="quorate", instance="c"}', values: _x13 1x20}
       - {series: 'quorate_members{job="quorate", instance="c"}', values: _x13 2x20}
+      - {series: 'quorate_node_info{job="quorate", instance="c", cluster="1"}', values: _x13 1x20}
     promql_expr_test:
       - expr: *firing
         eval_time: 7m
