@@ -38,7 +38,7 @@ cjson_release='https://kyne.au/~mark/software/download/lua-cjson-2.1.0.tar.gz
 browser='chromium nodejs'
 linters='clang clang-format clang-tidy shellcheck eslint node-typescript flake8 mypy
 golang-go checkstyle'
-extra='libclang-rt-dev xz-utils curl openssl valgrind iproute2 libfaketime npm prometheus
+extra='libclang-rt-dev xz-utils curl openssl valgrind iproute2 libfaketime npm prometheus jq
 redis-server rclone git python3-pip python3-yaml python3-venv python3-setuptools python3-wheel python3-build
 nginx libnginx-mod-stream haproxy python3-gevent python3-eventlet python3-redis python3-boto3'
 # Release 0.1 is built with the first two.

@@ -386,7 +386,7 @@ fallback nodes during an outage.
 	the plan's ID, and the moves that are _blocked_ by a member that is down. *--dry-run* stages nothing.
 
 	*join* NAME...: add nodes that were started with *--join*.++
-*leave* NAME...: move a node's replicas to the others. It can be stopped once *commit --wait* returns.++
+*leave* NAME...: move a node's replicas to the others. It can be stopped once *cluster status* marks it _not in the topology_.++
 *replace* NAME BY: give a node's replicas and weight to the node BY.++
 *remove* NAME *--dead*: remove a permanently lost node. Writes that only it had are lost.++
 *weight* NAME NUMBER: set a node's share. The default is 100, and 0 owns nothing.++
