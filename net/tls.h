@@ -51,6 +51,7 @@ int tls_open(struct tls *tls, struct slice arrived, struct buffer *plain);
 
 // Whether the next bytes of an open connection hold data. They must still be passed to tls_open,
 // which delivers that data with the first of them, and reports a close or an error after the last.
+// After a corrupt record, tls_seal fails at once.
 bool tls_peek(struct tls *tls, struct slice unread);
 
 // Appends the bytes to `sealed`; only when is_open. ERR_PROTOCOL as above.

@@ -15,7 +15,7 @@ static enum delayed_verdict verdict_of(const struct delayed_write *write)
 
     // Replies to other requests do not help a write whose key has been held all along.
     if (write->ended_in_hold && write->waited_ms >= DELAYED_MS &&
-        (write->silent_ms >= TIMEOUT_MS_MIN || write->unanswered_ms >= TIMEOUT_MS_MIN))
+        write->silent_ms >= TIMEOUT_MS_MIN)
         return DELAYED_IS_REFUSED;
     // After a stall, the kernel knows only when that last byte arrived. A single process reads its
     // sockets in arrival order, so the doubt matters only if others can have overtaken the write.

@@ -96,6 +96,8 @@ LOADERS = (
     ("stall", "redis", "shared", ["plain"], RUNS, RELEASE),
     ("stall", "redis", "shared", TRANSPORTS[1:], OPEN, RELEASE),  # Each TLS close holds the key.
     ("stall", "redis", "separate", TRANSPORTS, RUNS, CI),
+    ("hold", "http", "separate", TRANSPORTS, RUNS, CI),  # They read first, and find the key held.
+    ("hold", "redis", "separate", TRANSPORTS, OPEN, RELEASE),  # Its later writes have had no reply.
     ("kill", "redis", "separate", TRANSPORTS, RUNS, CI))
 SLOW_SCRIPT = "for i = 1, 4000000 do end return redis.call('sadd', KEYS[1], ARGV[1])"
 
@@ -124,10 +126,10 @@ def paused():
         os.kill(PIDS[1], signal.SIGCONT)
 
 
-def hold_keys(api, cells):
-    links = [Link(1, api) for _ in cells]
-    for link, cell in zip(links, cells):
-        link.send(write(api, cell.key, "holder"))
+def hold_keys(api, writes):
+    links = [Link(1, api) for _ in writes]
+    for link, request in zip(links, writes):
+        link.send(request)
     time.sleep(0.1)
     for link in links:
         link.end("close")
@@ -152,7 +154,7 @@ def give_up(delay, api, precedes, timeout, cells):
         if delay != "pause":
             fault.enter_context(slow_syncs())
         if delay == "hold":
-            hold_keys(api, cells)
+            hold_keys(api, [write(api, cell.key, "holder") for cell in cells])
         for cell in cells:
             *earlier, last = packets_of(delay, api, precedes, cell.key)
             if precedes == "read":
@@ -239,11 +241,16 @@ def load_at_once(cause, api, loaders):
 
 def stream(cause, api, loaders):
     """The gaps between requests are so long that none must be mistaken for a part of the close."""
-    began, sending = time.monotonic(), list(loaders)
     with contextlib.ExitStack() as stall:
+        if cause == "hold":
+            stall.enter_context(slow_syncs())
+            hold_keys(api, [addition(cause, api, loader) for loader in loaders])
+            for loader in loaders:
+                loader.link.send(read(api, "other") + addition(cause, api, loader))
+        began, sending = time.monotonic(), list(loaders)
         for turn in itertools.takewhile(lambda _: sending, itertools.count()):
             sleep_until(began + turn * 0.03)
-            if turn == 1:
+            if turn == 1 and cause != "hold":
                 stall.enter_context(slow_syncs())
             if turn == 2 and cause == "kill" and 3 in PIDS:
                 os.kill(PIDS.pop(3), signal.SIGKILL)
@@ -265,7 +272,7 @@ def loader_row(cause, api, sets, transports, promise):
                                transport=transport, seconds=seconds,
                                link=Link(1, api, transport), members=[])
                for seconds in LOADER_ENDS for transport in transports]
-    results = (stream if cause in ("stall", "kill") else load_at_once)(cause, api, loaders)
+    results = (load_at_once if cause in ("syncs", "scripts") else stream)(cause, api, loaders)
     wrong = []
     for loader, replies in zip(loaders, results):
         missing = len(loader.members) - stored(api, loader)

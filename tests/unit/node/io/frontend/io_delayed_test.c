@@ -36,7 +36,7 @@ static const struct situation {
                   {"a moving pipeline meets a hold", HOLD | MOVES, 900, 50, 50, RUNS, RUNS},
                   {"a stuck one does", HOLD | MOVES | STUCK, 900, 50, 50, REFUSED, RUNS},
                   {"reads, then times out in a hold", BLOCKED, 250, 230, 100, REFUSED, REFUSED},
-                  {"sends until it does", BLOCKED, 250, 0, 230, REFUSED, REFUSED},
+                  {"a load streams into that hold", BLOCKED | TLS, 900, 0, 500, RUNS, RUNS},
                   {"a load ends soon in that hold", BLOCKED | TLS, 900, 229, 229, RUNS, RUNS},
                   {"a load ends before its hold", HOLD | MOVES, 900, 500, 500, RUNS, RUNS},
                   {"a batch behind an abandoned write", HOLD, 1900, 0, 229, RUNS, RUNS},
