@@ -16,6 +16,7 @@ repository=$(sed -E 's#^https://##; s#^git@github\.com:#github.com/#; s#(\.git)?
 [[ $repository =~ ^github\.com/[A-Za-z0-9_-]+/[A-Za-z0-9._-]+$ ]] || refuse "'$1' is not of the form github.com/OWNER/NAME"
 mailbox='^[^<>[:cntrl:]]+ <[^<>@[:space:]]+@[^<>@[:space:]]+>$'
 [[ $2 =~ $mailbox ]] || refuse "'$2' is not of the form 'MAINTAINER <ADDRESS>'"
+[[ $repository != */OWNER/* && $2 != *YOUR@ADDRESS* ]] || refuse 'replace OWNER and YOUR@ADDRESS with your own'
 command -v gofmt >/dev/null || refuse 'gofmt is not installed (make deps-extra)'
 { [ -e .git ] && git diff --quiet HEAD; } || refuse 'run this in a git checkout without uncommitted changes'
 

@@ -26,6 +26,7 @@ mkdir "${TMPDIR:?}/my copy" && all_files | tar -c -T - | tar -x -C "$TMPDIR/my c
 
 maintainer="R&D / Acme's #1 team <team@example.com>"
 refuses github.com/acme/store
+refuses github.com/OWNER/quorate "$maintainer"
 refuses acme "$maintainer"
 refuses github.com/acme/store team@example.com
 # This owner sorts before the other imports of the Go files.
