@@ -37,11 +37,9 @@ static uint32_t width(const struct source *source)
 
 static bool is_name(struct slice field, const char *name)
 {
-    struct slice wanted = trimmed(slice_of_text(name));
-
     field = trimmed(field);
-    return field.size == wanted.size &&
-           strncasecmp((const char *)field.data, (const char *)wanted.data, field.size) == 0;
+    return field.size == strlen(name) &&
+           strncasecmp((const char *)field.data, name, field.size) == 0;
 }
 
 // The column of this name, and COLUMN_NONE when there is none.

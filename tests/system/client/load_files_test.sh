@@ -40,7 +40,7 @@ check_tables() {
     loads 'id;city\r\n1;2,50\r\n\r\n;\r\n' 1 2,50 file.csv
     loads 'sep=;\nid;city\n1;a\n' 1 a file.csv
     loads '\xef\xbb\xbf"id","city"\n"1","a\nb"\n' 1 $'a\nb' file.csv
-    loads 'id,n,city \n1,2,Graz\n' 1 Graz file.csv --key id --value 'city '
+    refuses 'id,v,v \n1,a,b\n' 'no line has the columns' file.csv --key id --value 'v '
     loads 'id, city\n1, Graz\n' 1 Graz file.csv
     loads 'ada,London\nalan,Wilmslow\n' ada London file.csv --header no
     loads '1,Graz\n2,Linz\n' 1 Graz file --format csv
