@@ -923,7 +923,7 @@ or tabs separate.
 - Quotes inside a word, as in O'Brien D'Arcy, are removed with a warning. There is none for --option="a b" or {tag}:"a b".
 - As on the command line, an argument that begins with - must follow *--*, and a value that begins with @ needs *--literal*.
 
-On a terminal, an open quote continues on the next line, and Ctrl-C or Ctrl-D discards the command. A pasted tab is inserted, and does not complete.
+On a terminal, an open quote continues on the next line. Ctrl-C discards the command, and Ctrl-D also exits the shell. A pasted tab is inserted, and does not complete.
 _~/.editrc_ can bind any key but Tab.
 Other control characters are keys of the line editor, so put such values into a file. All other bytes are kept, whatever their encoding.
 

@@ -250,6 +250,9 @@ class Prompt(Case):
             for line, word in {'del tmp; get orders': 'tmp;', 'del tmp&&get orders': 'tmp&&get',
                                'put doc <file.json': '<file.json'}.items():
                 self.assertIn(f"write '{word}'", terminal.enter(line))
+            self.assertRegex(terminal.enter("put k alert('x');"),
+                             r"(?s)quotes inside a word are removed.*write 'alert\(x\);' if")
+            self.assertIn('not its exact spelling', terminal.enter('put k ' + 'x' * 200 + ';'))
             self.assertIn("gives 'OBrien'", terminal.enter("put name 'O''Brien'"))
         self.assertEqual(stored('second'), {b'orders': b'1', b'name': b'OBrien'})
 
