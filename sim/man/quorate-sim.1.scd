@@ -41,7 +41,7 @@ Each combination of the given values is one experiment, which is repeated with
 different seeds. Repetition k has the same seed in every experiment, so all schemes
 see the same keys. The output is the answer: a small table of means with their standard
 errors, and a sentence. A ~ marks a percentile with fewer than ten samples above it in a repetition.
-A \* marks a latency that includes a repetition with an overloaded node, except in CSV and JSON.
+A \* marks a latency that includes a repetition with an overloaded node. In *cluster*, that is a node that is busy for 99% of the whole run, so an overload after *--kill* can be missed. There is no mark with *--clients* or *--script*, or in CSV and JSON.
 *--details* adds the other metrics, with the 5th and 95th percentiles over the
 repetitions. *--format* csv or json gives all results.
 
@@ -380,7 +380,7 @@ lines consistently. Fields may be quoted, and blanks outside the quotes are drop
 Blank lines, a spreadsheet's empty rows, leading comments, a title and
 Excel's sep= line are skipped. Binary data and bare carriage returns are refused. So
 is a table whose key column is unknown, because whole lines would look like uniform
-load. Lines whose columns could be one key get a warning instead. *--layout lines* turns these rules off.
+load. If the lines have several fields but are not clearly a table, each line is one key, and a warning says so. *--layout lines* turns these rules off.
 
 Keys over 2048 bytes are skipped and counted. The limits are 50 million keys, 4 GiB of
 key text, 2^32 - 1 requests and 1000 windows. For a longer trace, pipe in a prefix.

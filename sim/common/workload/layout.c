@@ -9,6 +9,7 @@
 #include "sim/common/workload/record.h"
 
 #define WHOLE_LINES "lines"
+#define SEPARATORS  "\t,;| "
 
 enum { SAMPLE_LINES = 16 }; // that must agree on a layout
 
@@ -216,7 +217,7 @@ static unsigned columns_of(const struct sample *sample, char separator)
 // The first separator by which all lines have as many columns, at least so many; 0: none.
 static char separator_of(const struct sample *sample, unsigned least)
 {
-    for (const char *separator = "\t,;| "; *separator; separator++) {
+    for (const char *separator = SEPARATORS; *separator; separator++) {
         if (columns_of(sample, *separator) >= least)
             return *separator;
     }
@@ -362,6 +363,26 @@ static bool is_json(const struct sample *sample)
     return all;
 }
 
+// The fewest non-empty fields of any line, by the first separator that gives several; else 0.
+static unsigned columns_filled(const struct sample *sample)
+{
+    struct fields fields = {0};
+    unsigned fewest = 0;
+
+    for (const char *separator = SEPARATORS; *separator && fewest < 2; separator++) {
+        for (unsigned i = 0; i < sample->count; i++) {
+            unsigned filled = 0;
+
+            fields_split(&fields, sample->lines[i], *separator);
+            for (unsigned at = 0; at < fields.count && at < LAYOUT_COLUMNS_MAX; at++)
+                filled += fields.list[at].size > 0;
+            fewest = i == 0 || filled < fewest ? filled : fewest;
+        }
+    }
+    fields_done(&fields);
+    return fewest > 1 ? fewest : 0;
+}
+
 // Lines that are no keys but have one: a table would be made of them that looks right. Two columns
 // may well be a key, and so may three words.
 static int lines_find(const struct sample *sample, struct layout *out, struct buffer *why)
@@ -383,7 +404,7 @@ static int lines_find(const struct sample *sample, struct layout *out, struct bu
                              "use --layout " WHOLE_LINES " to treat each whole line as a key",
                              columns);
     out->name = WHOLE_LINES;
-    out->seen = columns;
+    out->seen = separator && separator != ' ' ? columns : columns_filled(sample);
     return 0;
 }
 

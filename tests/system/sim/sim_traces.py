@@ -420,6 +420,16 @@ class Warnings(unittest.TestCase):
             self.assertIn("with --columns", run(command, log, wants_notes=True))
             self.assertNotIn("--columns", run(command + " --layout lines", log, wants_notes=True))
 
+    def test_uneven_columns(self):
+        def notes(*forms):
+            log = "".join(forms[i % len(forms)].format(f"k{i % 13}", i) + "\n" for i in range(99))
+            return run("placement --trace - --repetitions 1", log, wants_notes=True)
+
+        for forms in [("GET {:12} {:5}",), ("GET {} {} ",), ("GET {} {}", "SET {} {} 60"),
+                      ("GET,{},{}", "SET,{},{},60"), ("{},,", "{},a,b")]:
+            self.assertIn("have 3 columns", notes(*forms))
+        self.assertNotIn("--columns", notes("{}   ") + notes("{}", "New York"))
+
     def test_one_overloaded_repetition_marks_a_latency(self):
         text = run(self.RINGS + "--load 0.3,0.7 --details --each each.csv --csv all.csv "
                    "--table-csv table.csv --report page.html --charts .")
@@ -454,6 +464,8 @@ class Warnings(unittest.TestCase):
         self.assertRegex((FOLDER / "cluster-reads.svg").read_text(), r">\*[\d.]+ ms</text>")
         self.assertNotIn("*", run(command + "--rate 100") + run(command + "--clients 50"))
         self.assertNotIn("*-", run(command + "--rate 5000"))  # every request fails
+        # As the manual says, an overload during a part of the run has no mark.
+        self.assertNotIn("*", run(command + "--rate 800 --kill 3@0.5 --seconds 2"))
 
 
 unittest.main()
