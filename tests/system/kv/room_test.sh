@@ -66,14 +66,29 @@ until_ok() {
     fail "quorate $*: $(cat until)"
 }
 
+# pause_with_reserve NAME PID: pauses the node while it has its reserve or a spare log segment.
+# A checkpoint releases both, and the node takes the space back a second later. If another file
+# takes it first, deletes may not help (see the known bugs).
+pause_with_reserve() {
+    for _ in $(seq 300); do
+        kill -STOP "$2"
+        [ -n "$(find "$1/log" -name ballast -o -name 'spare-*')" ] && return
+        kill -CONT "$2"
+        rm -f "$1/rest" # the checkpoint may have left too little for a new reserve
+        sleep 0.1
+    done
+    fail "$1 does not restore its reserve: $(ls "$1/log")"
+}
+
 # ---- deletes make room, and a start needs none --------------------------------------------------
 
-disk alone 48m
+disk alone 52m
 client=$("$free_port")
 gossip=$("$free_port")
 export QUORATE_ENDPOINTS=127.0.0.1:$client
 node alone "$client" "$gossip"
 says 0 cluster init --nodes 1 --replicas 1
+head -c 4M /dev/zero >alone/rest
 records f 500 | "$quorate" load --continue-on-error - >load 2>&1
 stored=$(sed -n 's/^\([0-9]*\) written.*/\1/p' load)
 [ "${stored:-0}" -gt 100 ] && [ "$stored" -lt 500 ] || fail "not full: $(tail -n 1 load)"
@@ -87,7 +102,8 @@ grep -q 'the disk is full' put || fail "not refused for a full disk: $(cat put)"
 "$quorate" dump --format tsv >held 2>&1 || fail "dump: $(tail -n 1 held)"
 cut -f 1 held >keys
 [ "$(wc -l <keys)" -ge "$stored" ] || fail "of $stored values $(wc -l <keys) are there"
-head -c 100000000 /dev/zero >alone/rest 2>/dev/null # whatever was left
+pause_with_reserve alone "${pids[0]}"
+head -c 100000000 /dev/zero >>alone/rest 2>/dev/null # whatever was left
 kill -KILL "${pids[0]}"
 wait "${pids[0]}" 2>/dev/null
 pids=()
