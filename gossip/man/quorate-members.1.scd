@@ -38,7 +38,7 @@ members disagree, or a member that some of them do not know; a terminal omits it
 topology keeps its row for as long as it is down.
 
 An _impact_ line counts the shards _without a quorum_ of running owners. If full or stalled disks affect more shards, it also
-counts all those that _cannot take writes_. Another line names each such disk, even if the summary says _healthy_.
+counts all those that _cannot take writes_. Another line names each such disk, even if the summary says _healthy_. A full disk may show only with *--all*.
 
 # COLUMNS
 
