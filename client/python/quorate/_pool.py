@@ -27,6 +27,7 @@ class Pool:
         self.misses = 0
         self.open_at = 0.0  # no connection is opened before this time
         self.heard = 0.0  # when one last received something
+        self.served = 0.0  # when one last received a result from several replicas
         self.is_used = False  # a read has asked for a connection
         self.is_closed = False
 
