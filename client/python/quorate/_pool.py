@@ -27,8 +27,6 @@ class Pool:
         self.misses = 0
         self.open_at = 0.0  # no connection is opened before this time
         self.heard = 0.0  # when one last received something
-        self.served = 0.0  # when one last received a result from several replicas
-        self.is_used = False  # a read has asked for a connection
         self.is_closed = False
 
     def take(self, dial: Callable[[], socket.socket]) -> socket.socket | None:
@@ -37,7 +35,6 @@ class Pool:
             return self.idle.pop()[1]
         except IndexError:
             self.misses += 1
-            self.is_used = True
         with self.lock, contextlib.suppress(RuntimeError):  # no thread can be started
             now = time.monotonic()
             if self.misses >= MISSES and len(self.all) < SOCKETS_MAX and now >= self.open_at:

@@ -109,34 +109,6 @@ class Shortcuts(unittest.TestCase):
             self.assertTrue(link.is_left)
             until(lambda: not link.pool.all and not self.cluster().shortcuts)
 
-    def write_after_reads_beside(self, first_write):
-        """Returns the nodes of two writes. Between them, reads outlast the limit of silence."""
-        self.start()
-        self.handlers["put"] = first_write
-        self.enterContext(patch.object(_link, "SILENCE", 1))
-        self.enterContext(patch.object(_cluster.Cluster, "refresh_if_due"))
-        asyncio.run_coroutine_threadsafe(self.db._calls.put("k", "1"), self.link().loop)
-        until(lambda: self.link().waiting and "put" not in self.handlers)
-        end = time.monotonic() + 1.2
-        until(lambda: self.db.get("other") and time.monotonic() > end)
-        self.db.put("k", "2", timeout=10)
-        return [node for node, _, _ in self.seen]
-
-    def test_node_that_answers_reads_keeps_its_writes(self):
-        self.assertEqual(self.write_after_reads_beside(lambda *_: self.handlers.clear()), [0, 0])
-
-    def test_reads_of_one_replica_do_not_show_that_a_node_can_write(self):
-        self.enterContext(patch.dict(FOUND, replies=1, r=1))
-        self.assertEqual(self.write_after_reads_beside(lambda *_: self.handlers.clear()), [0, 1])
-
-    def test_writes_avoid_a_dead_main_connection_although_reads_succeed(self):
-        def discard_input(_fake, guest, *_):
-            self.handlers.clear()
-            while guest.recv(1 << 16):
-                pass
-
-        self.assertEqual(self.write_after_reads_beside(discard_input), [0, 1])
-
     def test_only_node_has_the_whole_timeout_once(self):
         self.start(1, patience=0.05)
         self.handlers["get"] = say_nothing
