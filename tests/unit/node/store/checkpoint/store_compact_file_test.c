@@ -484,6 +484,9 @@ static void test_packing_leaves_free_space(void **state)
 static bool packs_under_writes(struct site *site, int stride)
 {
     for (int i = 0; i < 400; i++) {
+        // Another thread prepares the log's next segment, and virtual time must not outrun it.
+        while (site->store->disk->calls->wait(site->store->disk))
+            assert_int_equal(store_poll(site->store), 0);
         assert_int_equal(write_number(site, KEYS + i * stride, "more"), 0);
         site->now_ms += 50;
         step(site);
