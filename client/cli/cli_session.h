@@ -8,6 +8,7 @@
 #include "net/secret.h"
 
 enum { SESSION_TEXT = 288, SESSION_SPARES = 8, SESSION_CHAINS = 1 << 16 };
+enum { SESSION_OPTIONS = 1 << 15 };
 
 // For commands on keys. Zero and "" select the default.
 struct session_settings {
@@ -24,6 +25,8 @@ struct session {
     unsigned text_commands; // OPTIONS_* of the commands whose default format is text
     bool is_script;         // commands have no standard input
     bool hints_last;        // the hint under siblings recommends --context last
+    // The shell's own connection options, for the commands that its commands suggest.
+    char endpoint_options[SESSION_OPTIONS], credential_options[SESSION_OPTIONS];
     char user[SESSION_TEXT];
     uint8_t password[PASSWORD_MAX];
     size_t password_size;

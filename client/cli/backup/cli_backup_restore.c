@@ -9,6 +9,7 @@
 #include "client/cli/cli_rules.h"
 #include "client/cli/cli_session.h"
 #include "client/cli/cli_sizes.h"
+#include "client/cli/cli_suggest.h"
 #include "client/cli/transfer/cli_definition.h"
 #include "client/cli/transfer/cli_load.h"
 #include "client/cli/transfer/cli_order.h"
@@ -264,7 +265,8 @@ static int target_open(struct restoration *restoration)
     if (code)
         return code;
     if (!client_topology(restoration->client)) {
-        complain("restore: %s: run quorate cluster init first", err_text(ERR_NO_CLUSTER));
+        complain("restore: %s: see %s", err_text(ERR_NO_CLUSTER),
+                 suggest_command("cluster status"));
         return err_exit(ERR_NO_CLUSTER);
     }
     restoration->state.seed = client_topology(restoration->client)->seed;
@@ -435,9 +437,12 @@ static int restoration_run(struct restoration *restoration)
         code = load_supplied(cli, &restoration->supply);
     if (!code && restores_users)
         code = mark_set(cli, QUORATE_BUCKET_RESET);
+    // An age, or a backup that has grown, would select a later point the next time.
     if (code && !options.dry_run)
-        complain("restore: the restore is incomplete; fix the cause and repeat it%s",
-                 is_full() && !options.overwrite ? " with --overwrite" : "");
+        complain("restore: the restore is incomplete; fix the cause and repeat it with %s--point "
+                 "%" PRIu64 "%s%s",
+                 is_full() && !options.overwrite ? "--overwrite " : "", restoration->label.number,
+                 options.at_ms ? ", without --at" : "", options.atomic ? ", without --atomic" : "");
     if (code || !restores_users || users->saved.seals <= users->target.seals)
         return code;
     restoration->client = cli_open(cli);

@@ -10,6 +10,7 @@
 #include "client/cli/cli_json.h"
 #include "client/cli/cli_reports.h"
 #include "client/cli/cli_rules.h"
+#include "client/cli/cli_suggest.h"
 #include "client/cli/cluster/cli_links.h"
 #include "client/cli/cluster/cli_moves.h"
 #include "client/cli/cluster/cli_nodes.h"
@@ -124,21 +125,17 @@ static void verdict_text(const struct cluster_report *report, struct output *out
 
 static void no_cluster_text(const struct cluster_report *report, struct output *output)
 {
-    enum { INIT_REPLICAS = 3 }; // the default of cluster init
-    uint32_t nodes = 0;
-
     for (uint32_t i = 0; i < report->count; i++) {
         if (report->members[i].view.epoch) {
             output_format(output, "no cluster yet: this node is waiting for the topology\n");
             return;
         }
-        nodes += report->members[i].first == &report->members[i] &&
-                 report->members[i].view.state == MEMBER_ALIVE;
     }
-    output_format(output, "no cluster yet: quorate cluster init --nodes %u", nodes);
-    if (nodes < INIT_REPLICAS)
-        output_format(output, " --replicas %u", nodes);
-    output_format(output, "\n");
+    // The nodes in view may be only a part of a cluster, so the operator must supply their number.
+    output_format(output,
+                  "no cluster yet: if this node was a member, start the others and check its "
+                  "volume; to form a new cluster, start all its nodes and run: %s\n",
+                  suggest_command("cluster init --nodes COUNT"));
 }
 
 // ---- the table ----------------------------------------------------------------------------------
@@ -505,8 +502,8 @@ static void moves_text(struct cli *cli, const struct survey *survey)
     if (cluster_status_options.moves && !moves.count)
         output_format(output, "no replicas are moving\n");
     else if (!cluster_status_options.moves && moving)
-        output_format(output, "%zu replica%s moving: quorate cluster status --moves\n", moving,
-                      moving == 1 ? " is" : "s are");
+        output_format(output, "%zu replica%s moving: %s\n", moving, moving == 1 ? " is" : "s are",
+                      suggest_command("cluster status --moves"));
 }
 
 static void moves_json(const struct moves *moves, struct buffer *out)

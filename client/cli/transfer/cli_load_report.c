@@ -397,8 +397,8 @@ void load_report_end(struct load *load)
     progress_clear(load);
     if (load->lacking.count)
         complain("%zu existing sets or hashes lack members or fields. If an interrupted run wrote "
-                 "them, delete them and repeat the command, or repeat it %s",
-                 load->lacking.count, load->supply ? "with --overwrite" : "without --if-absent");
+                 "them, delete them and repeat the command",
+                 load->lacking.count);
     if (load->supply)
         return;
     if (load->source.redis && load->writer.counts.replaced)
