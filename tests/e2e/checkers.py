@@ -122,12 +122,14 @@ def late_write(history, key, early, last):
     is_ordered &= history.cluster["processes"] == 1 or last.client not in CLOSING_CLIENTS
     if last.command == "remove":
         rule = "an unknown write outlived a later delete"
-        # "Partial results" in redis-limits.md: a partition, or a crash of several nodes at once,
-        # can leave the commit with a minority that the delete does not read.
+        # "Partial results" in redis-limits.md: a partition, packet loss, or a crash of several
+        # nodes at once can leave the commit with a minority that the delete does not read.
         # A history lacks the votes, so the scenarios recovered-after-* check the majority case.
         is_cut_off = any(
             (fault.kind == "partition" or fault.kind == "kill" and len(fault.nodes) > 1)
             and early.start < fault.start < early.end for fault in faults)
+        is_cut_off |= any(fault.kind == "loss" and fault.start < early.end
+                          and early.start < fault.end for fault in faults)
         is_ordered &= early.style not in ("block", "script") or (
             key.level in ("default", "strict") and not is_cut_off)
         is_ordered &= not any(fault.kind == "kill" for fault in own)

@@ -88,6 +88,11 @@ for style, kind, n in ("block", "partition", 0), ("block", "kill", 1), ("plain",
 for style, start, n in ("block", 0.2, 0), ("block", -0.2, 1), ("plain", 0.2, 1):
     outlived = f"register strict {style}", outlived[1]
     assert len(broken(history_of(*outlived, [Fault("kill", [2, 3], start, 9)]))) == n
+for style, start, end, n in (("block", -1, 9, 0), ("script", 0.2, 9, 0), ("plain", -1, 9, 1),
+                             ("block", -1, -0.1, 1), ("block", 1.1, 9, 1)):
+    outlived = f"register strict {style}", outlived[1]
+    rules = broken(history_of(*outlived, [Fault("loss", [2], start, end, 30)]))
+    assert rules.count("an unknown write outlived a later delete") == n, (style, start)
 
 
 def moved(fault, attempts, **changes):
