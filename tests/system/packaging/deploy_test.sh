@@ -100,6 +100,23 @@ for host in 10.0.0.{1..6}; do machine_add "$host" || exit 1; done
 count=$(steps deploy.md 'Start a secure cluster' | grep -vc ' scp ')
 ((count > 0 && count <= 6)) || stop "a secure cluster takes $count commands"
 follow deploy.md
+
+# recover.md and change.md show these steps without secrets, and on one machine.
+# starts NAME HOST [OPTION...]
+starts() {
+    run "$2" "quorate-node --name $1 --secrets $1 --data data --listen $2 --gossip $2 --http $2 \
+        --join 10.0.0.1 ${*:3} 2>>log &"
+}
+run you 'lose 10.0.0.2'
+run you 'quorate secrets secrets n2=10.0.0.4 && scp -r secrets/n2 10.0.0.4:'
+starts n2 10.0.0.4 --replace n2
+export QUORATE_ENDPOINTS=10.0.0.1,10.0.0.3,10.0.0.4
+run you 'quorate cluster status    # repeat until it succeeds'
+run you 'quorate verify --wait 1m && quorate get greeting --r all'
+printed hello
+starts n4 10.0.0.5
+run you 'quorate cluster plan join n4    # repeat until it succeeds'
+run you 'quorate cluster plan commit --wait'
 run you 'quorate-members --format plain 10.0.0.1    # repeat until it succeeds'
 [ "$(cut -f 1 "$output" | xargs)" = 'n1 n2 n3 n4' ] || stop 'wrong members after the replacement'
 ! grep -rlF "$(sed -n 2p secrets/ca/ca.key)" "$TMPDIR"/10.*/n? || stop "a node has the CA's key"
