@@ -121,6 +121,9 @@ struct quorate_status {
     uint64_t retained_strings;  /* expired Redis strings kept for an absent member, estimated */
     uint64_t disk_free_bytes;   /* on the data directory's disk; 0: not known */
     const char *gossip_address; /* "host:port", for quorate-members; "": not known */
+    /* Releases before 1.1 report 0 and an empty list. */
+    uint32_t shards_lost;    /* shards of this node that have no complete replica anywhere */
+    const char *lost_shards; /* the first 4,096 of those shards, as in "3,8-11" */
 };
 
 #endif

@@ -82,6 +82,13 @@ groups:
           summary: "Compare-and-set and strict requests through {{ $labels.instance }} fail on some shards, and other reads can miss writes."
           action: Run quorate-members --all, which tells a crash from a partition.
           manual: docs/guide/members.md#faults
+      - alert: QuorateShardsLost
+        expr: max by (job) (quorate_shards_lost) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Some shards of the job {{ $labels.job }} have no complete replica, so their keys cannot be read."
+          action: Check that all volumes are mounted. Then run quorate cluster accept-loss, which lists the shards and changes nothing.
+          manual: docs/guide/recover.md#recover-lost-shards
       - alert: QuorateKeysDamaged
         expr: quorate_damaged_keys > 0
         for: 10m

@@ -36,6 +36,7 @@ static void answer_take(const struct report *report, const struct teller *teller
             diagnosed_report(member, (size_t)(row - report->rows), symptoms);
     }
     member->contact = CONTACT_ANSWERED;
+    member->lost_shards = teller->load.lost_shards;
     member->has_links = teller->load.links.size > 0;
     member->certificate_end_ms = teller->load.certificate_end_ms;
     for (size_t i = 0; i < teller->view_count; i++) {

@@ -22,7 +22,7 @@
     X(REPLICAS, "replicas", NULL, SHARD, LIST, REPLICAS, ALL, READ, M_RELAYED)                     \
     X(HELD, "held", NULL, SHARD, LIST, KEYS, ALL, READ, M_RELAYED | M_SCANS)                       \
     X(COMPACT, "compact", NULL, NONE, COMPACT, COMPACTION, ALL, ADMIN, M_INSTANT)                  \
-    X(PLAN, "plan", "cluster plan", NONE, PLAN, CLUSTER, ALL, ADMIN, M_WRITES)                     \
+    X(PLAN, "plan", "cluster plan", NONE, PLAN, CLUSTER, ALL, ADMIN, M_WRITES | M_RELAYED)         \
     X(EXPIRE, "expire", NULL, KEY, WRITE, KV, KEY, WRITE, M_WRITES | M_COUNTS)                     \
     X(KEYS, "keys", NULL, BUCKET, LIST, KEYS, LIST, READ, M_RELAYED | M_SCANS)                     \
     X(ADD, "add", NULL, KEY, WRITE, KV, KEY, WRITE, M_WRITES)                                      \

@@ -110,7 +110,9 @@
     X(retained_strings, U64, "", NONE,                                                             \
       "expired Redis strings kept for an absent member, estimated")                                \
     X(disk_free_bytes, U64, "bytes", NODE, "free on the data directory's disk; 0: not known")      \
-    X(gossip_address, TEXT, "", NONE, "HOST:PORT that the node advertises for gossip")
+    X(gossip_address, TEXT, "", NONE, "HOST:PORT that the node advertises for gossip")             \
+    X(shards_lost, U32, "", REPAIR, "shards of this node that have no complete replica anywhere")  \
+    X(lost_shards, TEXT, "", REPAIR, "the first 4,096 of those shards, as in 3,8-11")
 
 enum { STATUS_PING = 7 };
 

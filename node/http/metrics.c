@@ -36,6 +36,7 @@ static const bool left_out[STATUS_ROWS] = {
     [STATUS_ROW_link_symptoms] = true,      // a line for each faulty link
     [STATUS_ROW_disk_free_bytes] = true,    // with the disk's size: metrics_write_process
     [STATUS_ROW_gossip_address] = true,     // a new label would start a new series
+    [STATUS_ROW_lost_shards] = true,        // the same; shards_lost is the number
 };
 
 // ---- parts of a line ----------------------------------------------------------------------------

@@ -111,6 +111,7 @@ const TROUBLES = {
     'answers': 'answers, but gossip does not report it as alive',
     'disk stalled': 'has a disk that is hung or very slow',
     'stalled': 'makes no progress with repair or a move; quorate cluster status says why',
+    'lost shards': 'cannot copy some replicas, because no member has a complete one',
     'filling': 'is receiving its replicas',
     'waits': 'has new replicas that are waiting for their other owners',
     'rebuilding': 'is rebuilding corrupt keys',
@@ -133,14 +134,14 @@ const diagnosisNotes = (isWarning) => cluster.diagnosis.notes
     .map(({label, text}) => `${label[0].toUpperCase()}${label.slice(1)}: ${plain(text)}`);
 
 function judgeFaults(ill) {
-    const {diagnosis: {summary, writes}, short, shards} = cluster;
+    const {diagnosis: {summary, writes, lost_shards: lost}, short, shards} = cluster;
     const notes = [...diagnosisNotes(false), ...troubleNotes(ill)];
     const title = [summary && plain(summary),
         short.length && `${number(short.length)} of ${plural(shards, 'shard')} without a quorum`,
         writes].filter(Boolean).join('; ');
 
     if (!short.length)
-        return [writes?.includes('cannot') ? 'bad' : 'warn', title, notes];
+        return [lost || writes?.includes('cannot') ? 'bad' : 'warn', title, notes];
     return ['bad', title, [...notes, `Shards without a quorum: ${ranges(short)}`]];
 }
 

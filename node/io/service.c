@@ -233,6 +233,7 @@ static const struct topology *on_load(void *data, struct node_load *load)
     load->symptoms = buffer_slice(&service->links.symptoms);
     load->certificate_end_ms = service->loop.hub.tls ? service->loop.hub.tls->end_ms : 0;
     load->lag = node_region_lag(service->loop.turn.node);
+    load->lost_shards = node_lost_shards(service->loop.turn.node);
     load->in_flight = node_in_flight(service->loop.turn.node);
     return node_topology(service->loop.turn.node);
 }

@@ -6,6 +6,7 @@
 #include "node/data/planner/labels.h"
 #include "node/data/process.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 // Gossip reports what a node was started with, but the topology decides where replicas go.
@@ -99,7 +100,7 @@ static const char *trouble_of(const struct cluster_member *member, uint64_t epoc
     if (status->shards_stalled && !status->refusal && !status->unknown)
         return "stalled";
     if (status->shards_born + status->shards_waiting < status->shards_owned)
-        return "filling";
+        return status->shards_lost ? "lost shards" : "filling";
     if (status->shards_waiting)
         return "waits";
     if (status->refusal)
@@ -231,6 +232,7 @@ static void statuses_diagnose(struct cluster_report *report)
         input->has_links = !member->err;
         input->cannot_write =
             member->status.disk_stalled || member->status.refusal == ERR_DISK_FULL;
+        input->lost_shards = member->status.lost_shards;
         input->uptime_ms = member->status.uptime_ms;
         input->certificate_end_ms = member->status.certificate_end_ms;
         for (uint32_t reason = SLOW_BY_CPU; reason < SLOW_REASONS; reason++) {
@@ -280,7 +282,7 @@ void cluster_report_evaluate(struct cluster_report *report)
 
     statuses_diagnose(report);
     links_attribute(report->members, &report->diagnosis);
-    report->is_degraded = !topology->epoch;
+    report->is_degraded = !topology->epoch || report->diagnosis.lost;
     report->moves_are_stalled = moves_have_stalled(report);
     for (uint32_t i = 0; i < report->count; i++) {
         struct cluster_member *member = &report->members[i];
@@ -310,6 +312,15 @@ struct cluster_member *cluster_report_find(const struct cluster_report *report, 
     for (uint32_t i = report->topology->member_count; index < 0 && i < report->count; i++)
         index = report->members[i].view.member.id == id ? (int)i : -1;
     return index < 0 ? NULL : &report->members[index];
+}
+
+bool cluster_member_is_before(const struct cluster_member *member, const char *release)
+{
+    struct slice build = member->status.build;
+    char text[32];
+
+    (void)snprintf(text, sizeof text, "%.*s", (int)build.size, (const char *)build.data);
+    return !member->err && strverscmp(text, release) < 0;
 }
 
 struct region_report cluster_report_regions(const struct cluster_report *report)

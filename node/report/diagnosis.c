@@ -290,6 +290,20 @@ static void quorums_count(struct diagnosis *diagnosis)
     }
 }
 
+static void lost_collect(struct diagnosis *diagnosis)
+{
+    for (uint32_t i = 0; i < diagnosis->sorted_count; i++) {
+        struct diagnosed_member *member = &diagnosis->members[diagnosis->sorted[i]];
+
+        if (!member->lost_shards.size)
+            continue;
+        if (!diagnosis->lost)
+            diagnosis->lost = arena_new(diagnosis->arena, sizeof *diagnosis->lost);
+        (void)shard_set_read(diagnosis->lost, member->lost_shards);
+        member->faults |= 1U << FAULT_LOST_SHARDS;
+    }
+}
+
 void diagnose(struct diagnosis *diagnosis)
 {
     struct diagnosed_member *members = diagnosis->members;
@@ -315,6 +329,7 @@ void diagnose(struct diagnosis *diagnosis)
     }
     network_diagnose(diagnosis);
     quorums_count(diagnosis);
+    lost_collect(diagnosis);
     for (uint32_t i = 0; i < diagnosis->count; i++)
         diagnosis->faults |= members[i].faults;
 }

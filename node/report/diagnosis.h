@@ -6,6 +6,7 @@
 #define NODE_REPORT_DIAGNOSIS_H
 
 #include "base/arena.h"
+#include "node/data/shard_set.h"
 #include "node/data/standing.h"
 
 // The result of asking a member.
@@ -13,6 +14,7 @@ enum contact { CONTACT_UNASKED, CONTACT_ANSWERED, CONTACT_SILENT, CONTACT_REFUSE
 
 // In the order in which they are reported.
 enum fault_kind {
+    FAULT_LOST_SHARDS, // it owns or is to own shards of which no member has a complete replica
     FAULT_PARTITION,
     FAULT_DOWN,        // its machine refuses connections
     FAULT_SILENT,      // it answers neither its peers nor the caller
@@ -62,6 +64,7 @@ struct diagnosed_member {
     bool is_on_loopback;         // it advertises such an address to other machines
     bool has_namesake;           // a running node outside the topology has its name
     bool cannot_write;           // its disk is full or stalled
+    struct slice lost_shards;    // as in its status
     // diagnose fills in the rest.
     uint32_t node;   // the index of its node's first process
     unsigned recent; // the loss, timeouts and resets of enum symptom that its node causes
@@ -95,6 +98,7 @@ struct diagnosis {
     uint32_t *short_shards; // without a quorum on the side that has the fewest of them
     uint32_t short_count;
     uint32_t quorums[OWNER_NEEDS]; // the shards with a quorum of such owners on any side
+    struct shard_set *lost;        // of all members; NULL: no shard is lost
 };
 
 // Starts a diagnosis in which nothing is known about any member.

@@ -4,10 +4,14 @@
 #include "base/check.h"
 #include "base/json.h"
 #include "base/plural.h"
+#include "node/data/loss.h"
 #include "node/data/message.h"
 #include "node/data/status.h"
 
 enum { ITEMS_SHOWN = 4, DAY_MS = 86400000, WARNING_DAYS = 30 };
+
+// These faults have their own impact, which a count of the running owners would understate.
+enum { FAULTS_BESIDE_QUORUMS = 1 << FAULT_CERTIFICATE | 1 << FAULT_LOST_SHARDS };
 
 #define RENEW "renew with quorate secrets or your CA, install the files and send SIGHUP"
 
@@ -17,6 +21,9 @@ static const struct {
     const char *one, *many; // after the names
     const char *action;
 } words[FAULT_KINDS] = {
+    [FAULT_LOST_SHARDS] = {"lost_shards", "lost: no complete replica of ", "", "",
+                           "bring back a disk that had those shards, and check that all volumes "
+                           "are mounted; to give up their data, see quorate cluster accept-loss"},
     [FAULT_PARTITION] = {"partition", "partitioned: ", "", "",
                          "repair the network between the sides; their nodes are running, so do "
                          "not replace them"},
@@ -367,7 +374,11 @@ struct diagnosis_text diagnosis_describe(const struct diagnosis *diagnosis)
     struct buffer summary = {0};
     bool is_unsettled = false;
 
-    if (*text.writes || (diagnosis->shards && diagnosis->faults & ~(1U << FAULT_CERTIFICATE))) {
+    if (diagnosis->lost)
+        note_add(&text, "impact",
+                 "the keys of lost shards cannot be read, even if their writes are acknowledged");
+    if (*text.writes ||
+        (diagnosis->shards && diagnosis->faults & ~(unsigned)FAULTS_BESIDE_QUORUMS)) {
         quorums_describe(diagnosis, &text);
         weak_links_describe(diagnosis, &text);
     }
@@ -385,7 +396,11 @@ struct diagnosis_text diagnosis_describe(const struct diagnosis *diagnosis)
         if (!names.count)
             continue;
         buffer_add_format(&summary, "%s%s", summary.size ? "; " : "", words[kind].before);
-        if (kind == FAULT_PARTITION)
+        if (kind == FAULT_LOST_SHARDS)
+            buffer_add_format(&summary, "%s%s",
+                              diagnosis->lost->count < LOSS_SHARDS_LISTED ? "" : "at least ",
+                              shard_set_phrase(diagnosis->lost, diagnosis->arena));
+        else if (kind == FAULT_PARTITION)
             parts_add(diagnosis, &summary);
         else if (kind == FAULT_LOST_LINK || kind == FAULT_ONE_WAY)
             is_unsettled |= links_add(diagnosis, kind, &summary);
@@ -393,7 +408,7 @@ struct diagnosis_text diagnosis_describe(const struct diagnosis *diagnosis)
             buffer_add_format(&summary, "%s%s", names.text,
                               names.count == 1 ? words[kind].one : words[kind].many);
         note_add(&text, "action",
-                 kind == FAULT_PARTITION
+                 kind == FAULT_PARTITION || kind == FAULT_LOST_SHARDS
                      ? words[kind].action
                      : arena_text(diagnosis->arena, "%s: %s", names.text, words[kind].action));
     }
@@ -452,5 +467,8 @@ void diagnosis_json(const struct diagnosis *diagnosis, struct buffer *out)
     json_close(out, ']');
     if (*text.writes)
         json_text(out, "writes", text.writes);
+    if (diagnosis->lost)
+        json_text(out, "lost_shards",
+                  shard_set_text(diagnosis->lost, SHARDS_MAX, diagnosis->arena));
     json_close(out, '}');
 }

@@ -5,7 +5,7 @@
 
 #include "node/report/diagnosis.h"
 
-enum { NAME_LIST_SHOWN = 5, NAME_LIST_NAME_MAX = 128, DIAGNOSIS_NOTES_MAX = 38 };
+enum { NAME_LIST_SHOWN = 5, NAME_LIST_NAME_MAX = 128, DIAGNOSIS_NOTES_MAX = 40 };
 
 // "n1, n2, n3, n4, n5 and 12 more", but never "and 1 more". A zeroed list is empty and ready.
 struct name_list {

@@ -229,6 +229,7 @@ void meta_encode_report(const struct node_load *load, const struct node_view *vi
     encode_slice("links", load->links, &body, &fields);
     encode_slice("owners", load->owners, &body, &fields);
     encode_slice("symptoms", load->symptoms, &body, &fields);
+    encode_slice("lost", load->lost_shards, &body, &fields);
     pack_map(out, fields + 1);
     buffer_add_slice(out, buffer_slice(&body));
     buffer_done(&body);
@@ -275,6 +276,7 @@ int meta_decode_report(struct slice bytes, struct node_load *load, struct node_v
     own.links = pack_field_raw(&fields, "links", bytes.size);
     own.owners = pack_field_raw(&fields, "owners", bytes.size);
     own.symptoms = pack_field_raw(&fields, "symptoms", bytes.size);
+    own.lost_shards = pack_field_raw(&fields, "lost", bytes.size);
     err = decode_views(&fields, views, room, count);
     pack_value_done(&value);
     if (!err)

@@ -91,6 +91,7 @@ struct node_load {
     uint64_t certificate_end_ms; // since 1970; 0: no TLS
     struct slice symptoms;       // like status.link_symptoms; since 0.8
     uint64_t disk_full;          // 1: it refuses puts for lack of space; since 1.0.1
+    struct slice lost_shards;    // like status.lost_shards; since 1.1
 };
 
 struct node_view {
@@ -102,7 +103,7 @@ struct node_view {
 };
 
 // Appends {"v":1,"id":,"keys":,"bytes":,"debt":,"in_flight":,"absent":,"short":,"lag":,
-// "replicas":,"cert_end":,"full":,"forgotten":,"links":,"owners":,"symptoms":,
+// "replicas":,"cert_end":,"full":,"forgotten":,"links":,"owners":,"symptoms":,"lost":,
 // "members":[{"id":,"age_ms":,"ack_ms":,"rtt_ms":,"accusers":},...]}; zeros are not
 // written. count is at most META_VIEWS_MAX.
 void meta_encode_report(const struct node_load *load, const struct node_view *views, size_t count,

@@ -9,6 +9,7 @@
 #include "node/core/admin/plan.h"
 
 #include "base/text.h"
+#include "node/core/admin/loss.h"
 #include "node/core/admin/state.h"
 #include "node/core/prepare/prepare.h"
 #include "node/core/read/internal.h"
@@ -21,6 +22,7 @@
 #include "node/core/runtime/reply.h"
 #include "node/core/shard/copies.h"
 #include "node/core/topology/api.h"
+#include "node/data/loss.h"
 #include "node/data/planner/next.h"
 #include "node/data/planner/step.h"
 #include "node/data/region.h"
@@ -420,6 +422,10 @@ void plan_request(struct node *node, const struct origin *origin, const struct r
 
     if (!node->topology) {
         reply_error(node, origin, METHOD_PLAN, ERR_NO_CLUSTER, reply_no_cluster(node));
+        return;
+    }
+    if (loss_step_is(request->plan.steps)) {
+        loss_request(node, origin, request);
         return;
     }
     check(plan_key(node, &key) == 0);

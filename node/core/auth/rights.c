@@ -8,6 +8,7 @@
 #include "node/core/auth/users.h"
 #include "node/core/runtime/action.h"
 #include "node/data/group.h"
+#include "node/data/loss.h"
 #include "node/data/security/access_key.h"
 
 // What only shows is for all users; and everybody may change his own password.
@@ -15,7 +16,8 @@ static struct permission rule_of(const struct identity *who, const struct reques
 {
     static const struct permission user = {SCOPE_USER, 0};
     static const struct permission listed = {SCOPE_BUCKET, ACCESS_READ};
-    bool shows = (request->method == METHOD_PLAN && request->plan.action == PLAN_SHOW) ||
+    bool shows = (request->method == METHOD_PLAN && request->plan.action == PLAN_SHOW &&
+                  !loss_step_is(request->plan.steps)) ||
                  (request->method == METHOD_COMPACT && !request->compact.start);
     bool own = request->method == METHOD_ACCESS && request->access.action == ACCESS_PASSWORD &&
                who->user.size && slice_equal(request->access.user, who->user);

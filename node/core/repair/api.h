@@ -4,6 +4,8 @@
 #define NODE_CORE_REPAIR_API_H
 
 #include "node/core/runtime/machine.h"
+#include "node/data/loss.h"
+#include "node/data/shard_set.h"
 
 // `status` has the store's totals already.
 void repair_status(struct node *node, struct status *status);
@@ -17,6 +19,18 @@ uint64_t repair_fetch(struct node *node, uint64_t from, const struct message *me
 // Whether periodic walks over all shards may be left out for now. A node with many shards rests for
 // up to 3.5 s at a time, while nothing has happened for ten seconds.
 bool repair_is_resting(const struct node *node);
+
+// ---- shards of which no member has a complete replica (lost.c) ----------------------------------
+
+// The lost shards that this node owns or is to own, as a list in the node's arena.
+struct slice lost_list(struct node *node, uint32_t *out_count);
+
+// Returns false if this node has no replica that matters for the shard's recovery.
+bool lost_describe(struct node *node, uint32_t shard, struct loss_line *out);
+
+// Starts to make these replicas complete with what they have. ERR_PRECONDITION: one of them is not
+// lost, and nothing was done.
+int lost_accept(struct node *node, const struct shard_set *shards);
 
 // ---- for corruption/, which also fetches pages --------------------------------------------------
 

@@ -177,6 +177,11 @@ uint64_t node_region_lag(struct node *node)
                : 0;
 }
 
+struct slice node_lost_shards(struct node *node)
+{
+    return lost_list(node, &(uint32_t){0});
+}
+
 // The first thing that keeps a difference from going away.
 static const char *reason(const struct node *node, const struct status *status)
 {
@@ -219,6 +224,7 @@ void repair_status(struct node *node, struct status *status)
     (void)regions_lag(node, &node->scratch);
     status->region_lags = arena_copy(&node->arena, buffer_slice(&node->scratch));
     stall_status(node, status);
+    status->lost_shards = lost_list(node, &status->shards_lost);
     takeover_look(node, &takeover);
     status->shards_waiting = takeover.shards;
     if (takeover.away)

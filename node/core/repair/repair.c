@@ -6,6 +6,7 @@
 #include "node/core/repair/anti_entropy.h"
 #include "node/core/repair/api.h"
 #include "node/core/repair/fill.h"
+#include "node/core/repair/lost.h"
 #include "node/core/repair/offer.h"
 #include "node/core/repair/state.h"
 #include "node/core/repair/sync.h"
@@ -166,6 +167,7 @@ bool repair_turn_begin(struct node *node)
         return false;
     if (table->offers_due || node->now_us >= table->next_offer_us)
         offers_turn(node);
+    lost_turn(node);
     anti_entropy_continue(node);
     anti_entropy_begin(node);
     return true;

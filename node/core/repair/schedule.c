@@ -45,7 +45,9 @@ static uint32_t uses_of(const struct node *node, const struct own_copy *own,
 static struct pull_facts facts_of(const struct node *node, const struct own_copy *own,
                                   struct pull_candidate room[MEMBERS_MAX])
 {
-    struct pull_facts facts = {.is_complete = replica_born(node, own->shard),
+    // A replica whose loss was accepted expects no transfer, and syncs like a complete one.
+    struct pull_facts facts = {.is_complete = replica_born(node, own->shard) ||
+                                              own->repair->recovery == RECOVERY_FETCHING_HINTS,
                                .is_transferring = replica_is_transferring(node, own->shard),
                                .is_urgent = shard_is_urgent(node, own->shard),
                                .may_compare =

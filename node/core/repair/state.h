@@ -52,12 +52,24 @@ struct stall {
     uint8_t reached[TREE_KEY_SIZE]; // the furthest cursor of a transfer that had to begin again
 };
 
+// The search for a complete replica to copy (lost.c).
+struct search {
+    uint64_t epoch;    // in which none was offered for the first time; 0: one may exist
+    uint64_t since_us; // since when all members have answered
+    bool is_lost;
+};
+
+// How far an incomplete replica has come since an operator accepted the loss of its shard.
+enum recovery { RECOVERY_NONE, RECOVERY_FETCHING_HINTS, RECOVERY_COMPLETING };
+
 struct replica_repair {
     bool may_be_behind; // there may be something to pull
     bool renew;         // nobody can go on with our fill: begin another one
     bool gaps;          // nobody can name all that is gone: the fill goes on, with gaps
     bool differs;       // equal clocks, unequal digests
     struct stall stall;
+    struct search search;
+    enum recovery recovery;
     uint64_t compared_us; // when the last comparison began
     uint64_t unready_us;  // since when the status has found it incomplete; 0: it is complete
 };
@@ -76,7 +88,9 @@ struct repair {
     bool taking_due;            // at once: a page has come while places are taken over
     uint64_t fetch_reported_us; // see offers_report_fetch
     uint64_t progress_us;       // when a page last helped, or the topology changed
-    uint64_t stall_warned_us, key_warned_us;
+    uint64_t stall_warned_us, key_warned_us, lost_alarm_us;
+    uint64_t searched_us; // when lost.c last looked at the members
+    bool is_searching;    // some incomplete replica has no source
     // since start
     uint64_t pulled_items, pulled_bytes, alarms;
 };

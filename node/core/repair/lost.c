@@ -1,0 +1,350 @@
+// SPDX-License-Identifier: Apache-2.0
+// A shard is lost once every member that is not removed has answered for ten seconds, and none has
+// offered a complete replica. Only the shard's owners and pending replicas can tell.
+//
+// An unmounted volume looks the same, so only an operator can accept the loss. One replica then
+// becomes complete with what it has. The rest is ordinary repair: the others copy that replica, it
+// fetches their writes, and its handoff watermarks keep it from serving reads before it has them.
+// No topology is decided, because a new disk cannot vote until all its replicas are complete.
+//
+// A replica with an unfinished transfer holds versions whose dots are only in the fill clock. They
+// must join the shard clock together, because one at a time they would fragment it. But that clock
+// also has the writes after the cursor, which would count as deleted on any node that has them:
+//
+//   who has such writes          what protects them
+//   this replica                 it finishes the transfer from its own records
+//   a fallback node              a sync fetches them first, because that node's dot log is whole
+//   another incomplete replica   up to SPARED_MAX stay out of the clock; more are reported at risk
+#include "node/core/repair/lost.h"
+
+#include "node/core/repair/api.h"
+#include "node/core/repair/state.h"
+#include "node/core/runtime/action.h"
+#include "node/core/runtime/disk_watch.h"
+#include "node/core/runtime/owners.h"
+#include "node/core/runtime/peers.h"
+#include "node/core/shard/reports.h"
+#include "node/core/shard/table.h"
+
+#include <inttypes.h>
+
+enum {
+    LOST_US = 10000000,   // longer than AGAIN_US_MAX, after which a former owner offers again
+    SILENCE_US = 5000000, // after its last report, a member counts as not answering
+    // Each dot that stays out can split the clock, and a transfer gives up at 8,192 ranges.
+    SPARED_MAX = 4096,
+    SPARED_HINTS_MAX = 1024,
+    PAGE_ITEMS = 2048,
+    PAGES_PER_TURN = 4
+};
+
+// ---- finding lost shards ------------------------------------------------------------------------
+
+static bool has_source(const struct node *node, const struct own_copy *own)
+{
+    for (uint32_t i = 0; i < own->other_count; i++) {
+        if (own->others[i]->offer.flags & OFFER_SERVES &&
+            !member_is_lost(node, own->others[i]->node))
+            return true;
+    }
+    return false;
+}
+
+static bool owners_have_offered(const struct own_copy *own)
+{
+    for (uint32_t i = 0; i < own->other_count; i++) {
+        if (own->others[i]->owner && !own->others[i]->actor)
+            return false;
+    }
+    return true;
+}
+
+// Any member may be a former owner that still has its replica, or a fallback node. It offers that
+// only if it knows the shard's owners, and its disk works. Returns the oldest epoch that a member
+// follows, or 0 if one does not answer or has just restarted.
+static uint64_t answered_epoch(const struct node *node)
+{
+    uint64_t oldest = node->topology->epoch;
+
+    for (uint32_t i = 0; i < members_count(node); i++) {
+        const struct member_report *report = report_at(node, i);
+        uint64_t id = member_at(node, i), epoch = report->epoch ? report->epoch : 1;
+
+        if ((int)i == node->self || member_is_lost(node, id))
+            continue;
+        if (!node_reachable(node, id) || !report->actor || disk_is_stalled(node, id) ||
+            node->now_us > report->received_us + SILENCE_US ||
+            report->actor_us >= node->repair->searched_us)
+            return 0;
+        oldest = epoch < oldest ? epoch : oldest;
+    }
+    return oldest;
+}
+
+// Later epochs do not restart the wait, because other shards may be moving all the time.
+static void search_update(struct node *node, struct own_copy *own, uint64_t epoch)
+{
+    struct search *search = &own->repair->search;
+
+    if (has_source(node, own) || !owners_have_offered(own)) {
+        *search = (struct search){0};
+        return;
+    }
+    if (!search->epoch)
+        search->epoch = node->topology->epoch;
+    if (epoch < search->epoch || !search->since_us)
+        search->since_us = node->now_us;
+    search->is_lost = node->now_us >= search->since_us + LOST_US;
+}
+
+static bool is_incomplete(const struct node *node, const struct own_copy *own)
+{
+    return own && own->owned && !replica_born(node, own->shard);
+}
+
+static bool is_lost(const struct node *node, const struct own_copy *own)
+{
+    return is_incomplete(node, own) && own->repair->search.is_lost && !has_source(node, own);
+}
+
+// Returns NULL if no shard is lost.
+static const struct shard_set *lost_collect(struct node *node)
+{
+    struct shard_set *lost = NULL;
+
+    for (uint32_t shard = 0; node->repair->is_searching && shard < node->replicas->shards;
+         shard++) {
+        if (!is_lost(node, own_copy_find(node, shard)))
+            continue;
+        lost = lost ? lost : arena_new(&node->arena, sizeof *lost);
+        shard_set_add(lost, shard);
+    }
+    return lost;
+}
+
+struct slice lost_list(struct node *node, uint32_t *out_count)
+{
+    const struct shard_set *lost = lost_collect(node);
+
+    *out_count = lost ? lost->count : 0;
+    return slice_of_text(lost ? shard_set_text(lost, LOSS_SHARDS_LISTED, &node->arena) : "");
+}
+
+// ---- what a replica has -------------------------------------------------------------------------
+
+// Returns the index of the transfer that came furthest, or UINT32_MAX if none has passed a key.
+static uint32_t furthest_find(const struct node *node, uint32_t shard, struct store_fill *out)
+{
+    uint32_t index = UINT32_MAX;
+    struct store_fill fill;
+
+    for (uint32_t i = 0; store_fill_at(node->store, shard, i, &fill); i++) {
+        if (fill.cursor &&
+            (index == UINT32_MAX || memcmp(fill.cursor, out->cursor, TREE_KEY_SIZE) >= 0)) {
+            index = i;
+            *out = fill;
+        }
+    }
+    return index;
+}
+
+// The dots that the unfinished transfers would add to the shard clock, and those of them whose
+// writes may exist only on other nodes.
+struct remains {
+    struct clock dots, hinted, elsewhere;
+};
+
+static struct remains remains_of(struct node *node, const struct own_copy *own)
+{
+    struct arena *arena = &node->arena;
+    struct remains remains = {clock_in(arena), clock_in(arena), clock_in(arena)};
+    const struct clock *ours = store_clock(node->store, own->shard);
+    struct clock newer = clock_in(arena);
+    struct store_fill fill;
+
+    if (furthest_find(node, own->shard, &fill) == UINT32_MAX)
+        return remains;
+    clock_copy(&newer, fill.start);
+    for (uint32_t i = 0; store_fill_at(node->store, own->shard, i, &fill); i++) {
+        if (fill.cursor)
+            clock_join(&remains.dots, fill.start);
+    }
+    // Another replica's transfer may have brought it writes that the furthest one here lacks.
+    clock_copy(&remains.elsewhere, &remains.dots);
+    clock_subtract(&remains.elsewhere, &newer);
+    clock_copy(&newer, &remains.elsewhere);
+    remains.elsewhere.count = 0;
+    for (uint32_t i = 0; i < own->other_count; i++) {
+        const struct peer_copy *other = own->others[i];
+
+        if (member_is_lost(node, other->node))
+            continue;
+        clock_join(other->owner ? &remains.elsewhere : &remains.hinted, &other->offer.clock);
+        if (other->owner && other->offer.flags & OFFER_RESTS)
+            clock_join(&remains.elsewhere, &newer);
+    }
+    clock_intersect(&remains.hinted, &remains.dots);
+    clock_subtract(&remains.hinted, ours);
+    clock_intersect(&remains.elsewhere, &remains.dots);
+    clock_subtract(&remains.elsewhere, ours);
+    clock_subtract(&remains.elsewhere, &remains.hinted);
+    return remains;
+}
+
+static uint64_t remains_at_risk(const struct remains *remains)
+{
+    uint64_t count = clock_size(&remains->elsewhere);
+
+    return count > SPARED_MAX ? count : 0;
+}
+
+bool lost_describe(struct node *node, uint32_t shard, struct loss_line *out)
+{
+    const struct own_copy *own = own_copy_find(node, shard);
+    struct store_shard replica;
+    struct store_fill fill;
+
+    store_shard(node->store, shard, &replica);
+    *out = (struct loss_line){.shard = shard, .state = LOSS_INCOMPLETE};
+    if (replica.born) {
+        bool is_durable = own && own->ours.flags & OFFER_SERVES;
+
+        out->state = is_durable && node_serves(node, shard) ? LOSS_SERVING : LOSS_COMPLETE;
+    } else if (!own || !own->owned) {
+        *out = (struct loss_line){shard, LOSS_LEFTOVER, .at_risk = replica.keys};
+        return replica.fills > 0;
+    } else if (own->repair->recovery != RECOVERY_NONE) {
+        out->state = LOSS_ACCEPTED;
+    } else if (is_lost(node, own)) {
+        struct remains remains = remains_of(node, own);
+
+        out->state = LOSS_LOST;
+        out->at_risk = remains_at_risk(&remains);
+    }
+    if (!replica.born && furthest_find(node, shard, &fill) != UINT32_MAX)
+        out->progress = bytes_u64_big(fill.cursor) | 1;
+    return true;
+}
+
+// ---- accepting the loss -------------------------------------------------------------------------
+
+int lost_accept(struct node *node, const struct shard_set *shards)
+{
+    for (uint32_t shard = 0; shard < shards->end; shard++) {
+        if (shard_set_has(shards, shard) && !is_lost(node, own_copy_find(node, shard)))
+            return ERR_PRECONDITION;
+    }
+    for (uint32_t shard = 0; shard < shards->end; shard++) {
+        struct own_copy *own = shard_set_has(shards, shard) ? own_copy_find(node, shard) : NULL;
+
+        if (own && own->repair->recovery == RECOVERY_NONE) {
+            own->repair->recovery = RECOVERY_FETCHING_HINTS;
+            own->repair->may_be_behind = true;
+        }
+    }
+    node->replicas->next_us = node->now_us;
+    node_log(node, LOG_ALARM,
+             "data loss: an operator has accepted the loss of %s; only the writes that running "
+             "nodes have are kept",
+             shard_set_phrase(shards, &node->arena));
+    return 0;
+}
+
+// Returns ERR_AGAIN while anti-entropy has yet to fetch the writes of fallback nodes.
+static int recovery_begin(struct node *node, const struct own_copy *own)
+{
+    struct remains remains = remains_of(node, own);
+    uint64_t position;
+
+    if (!replica_is_part(node, own->shard))
+        return store_set_born(node->store, own->shard, &position);
+    if (clock_size(&remains.hinted) > SPARED_HINTS_MAX)
+        return ERR_AGAIN;
+    clock_subtract(&remains.dots, &remains.hinted);
+    if (!remains_at_risk(&remains))
+        clock_subtract(&remains.dots, &remains.elsewhere);
+    return store_fill_begin(node->store, own->shard, &remains.dots, &position);
+}
+
+// The replica is its own source. Merely ending the transfer would delete its keys after the cursor.
+static int recovery_continue(struct node *node, uint32_t shard)
+{
+    struct store_scan scan = {.shard = shard, .items_max = PAGE_ITEMS, .bytes_max = PAGE_BYTES};
+    struct clock start = clock_in(&node->arena), none = {0};
+    struct store_page page;
+    struct store_fill fill;
+    uint64_t position;
+    int err;
+
+    check(store_fill(node->store, shard, &fill));
+    clock_copy(&start, fill.start);
+    scan.after = fill.cursor;
+    err = store_scan(node->store, &scan, &node->arena, &page);
+    for (uint32_t i = 0; !err && i < page.count; i++)
+        err = store_fill_item(
+            node->store, &(struct store_filled){shard, &start, &page.items[i], &none}, &position);
+    if (err)
+        return err;
+    return page.more ? store_fill_pass(node->store, shard, page.reached, &start, &position)
+                     : store_fill_end(node->store, shard, &start, &position);
+}
+
+// A recovery begins only while all members answer, because it must know their writes. After that it
+// stops only for a complete replica. The next turn repeats a step that has failed.
+static void recovery_advance(struct node *node, struct own_copy *own, uint32_t *pages_left)
+{
+    enum recovery *recovery = &own->repair->recovery;
+    int err = 0;
+
+    if (*recovery == RECOVERY_COMPLETING ? has_source(node, own) : !is_lost(node, own))
+        *recovery = RECOVERY_NONE;
+    if (*recovery == RECOVERY_FETCHING_HINTS && !(err = recovery_begin(node, own))) {
+        *recovery = RECOVERY_COMPLETING;
+    } else if (*recovery == RECOVERY_COMPLETING && *pages_left) {
+        *pages_left -= 1;
+        err = recovery_continue(node, own->shard);
+    }
+    if (err && err != ERR_AGAIN && err != ERR_OVERLOADED &&
+        node_once_in(node, &node->repair->stall_warned_us, ALARM_US))
+        node_log(node, LOG_WARNING, "shard %" PRIu32 " cannot be made complete: %s", own->shard,
+                 err_text(err));
+    if (replica_born(node, own->shard)) {
+        *recovery = RECOVERY_NONE;
+        node->replicas->offers_due = true;
+    }
+}
+
+// ---- the turn -----------------------------------------------------------------------------------
+
+void lost_turn(struct node *node)
+{
+    struct repair *repair = node->repair;
+    uint32_t pages_left = PAGES_PER_TURN;
+    bool has_lost = false;
+    uint64_t epoch;
+
+    // Only an owner with an incomplete replica, or a pending replica, has to look.
+    if (!repair->is_searching && !repair->incomplete && !node->topology->handover_count &&
+        !node->topology->rows)
+        return;
+    epoch = answered_epoch(node);
+    repair->searched_us = node->now_us;
+    repair->is_searching = false;
+    for (uint32_t shard = 0; shard < node->replicas->shards; shard++) {
+        struct own_copy *own = node->replicas->copies[shard];
+
+        if (!is_incomplete(node, own))
+            continue;
+        search_update(node, own, epoch);
+        recovery_advance(node, own, &pages_left);
+        repair->is_searching |= own->repair->search.epoch > 0;
+        has_lost |= is_lost(node, own) && own->repair->recovery == RECOVERY_NONE;
+    }
+    if (repair->is_searching)
+        repair_ask_all(node);
+    if (has_lost && node_once_in(node, &repair->lost_alarm_us, ALARM_US))
+        node_log(node, LOG_ALARM,
+                 "no member has a complete replica of %s: bring back a disk that had one, or see "
+                 "quorate cluster accept-loss",
+                 shard_set_phrase(lost_collect(node), &node->arena));
+}
