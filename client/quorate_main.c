@@ -172,6 +172,12 @@ static const struct command commands[] = {
      "with the reasons if not. Requires read permission for all buckets.",
      OPTIONS_SHOW, 0, INT32_MAX, command_cluster_can_stop, &cluster_can_stop_table,
      .examples = "quorate cluster can-stop n3 --wait 1m"},
+    {"cluster accept-loss", "",
+     "List or give up the shards that have no complete replica\v"
+     "Without --confirm, nothing changes. With it, those shards work again, and keep only the "
+     "writes that running nodes still have. Requires admin permission for all buckets.",
+     OPTIONS_SHOW, 0, 0, command_cluster_accept_loss, &cluster_accept_loss_table,
+     .examples = "quorate cluster accept-loss"},
     {"cluster finalize", "",
      "Complete an upgrade, which rules out a downgrade\v"
      "This release needs no such step: a new cluster starts finalized, and older data is "

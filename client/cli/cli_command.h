@@ -17,6 +17,7 @@ int command_bucket_set(struct cli *cli);
 int command_bucket_show(struct cli *cli);
 int command_bucket_list(struct cli *cli);
 int command_bucket_drop(struct cli *cli);
+int command_cluster_accept_loss(struct cli *cli);
 int command_cluster_can_stop(struct cli *cli);
 int command_cluster_finalize(struct cli *cli);
 int command_cluster_init(struct cli *cli);
@@ -30,7 +31,7 @@ int command_ping(struct cli *cli);
 extern const struct option_table watch_table, keys_table, load_table, dump_table, verify_table;
 extern const struct option_table bucket_list_table, bucket_drop_table, cluster_init_table;
 extern const struct option_table cluster_plan_table, cluster_can_stop_table, cluster_status_table;
-extern const struct option_table members_table;
+extern const struct option_table cluster_accept_loss_table, members_table;
 
 // ---- cli_types.c ----
 

@@ -19,7 +19,7 @@ _quorate() {
         case $command:$word in
         :get | :put | :del | :expire | :load | :dump | :backup | :restore | :keys | :watch | :counter | :set | :hash | :bucket | :cluster | :verify | :cert | :secrets | :user | :access | :bench | :demo | :shell | :members | :ping) command=$word ;;
         backup:list | backup:verify | backup:prune | counter:add | counter:get | counter:del | set:add | set:remove | set:has | set:members | \
-            hash:put | hash:get | hash:add | hash:remove | bucket:set | bucket:show | bucket:list | bucket:drop | cluster:init | cluster:finalize | cluster:status | cluster:can-stop | cluster:plan | cluster:export | cert:init | cert:node | cert:client | cert:revoke | user:list | user:add | user:password | user:remove | user:grant | user:revoke | user:key | user:keys | user:remove-key) sub=$word ;;
+            hash:put | hash:get | hash:add | hash:remove | bucket:set | bucket:show | bucket:list | bucket:drop | cluster:init | cluster:finalize | cluster:status | cluster:can-stop | cluster:accept-loss | cluster:plan | cluster:export | cert:init | cert:node | cert:client | cert:revoke | user:list | user:add | user:password | user:remove | user:grant | user:revoke | user:key | user:keys | user:remove-key) sub=$word ;;
         esac
     done
     case $previous in
@@ -118,13 +118,14 @@ _quorate() {
             [[ $previous == --strict ]] && words='yes no'
             ;;
         bucket:show) words="--default $common" ;;
-        cluster:) words='init status can-stop finalize plan export' ;;
+        cluster:) words='init status can-stop accept-loss finalize plan export' ;;
         cluster:plan)
             words="$plan $common"
             [[ $previous == plan ]] || words="--dead --zone --host --wait --plan --dry-run $common"
             ;;
         cluster:finalize) words=$common ;;
         cluster:can-stop) words="--zone --wait $common" ;;
+        cluster:accept-loss) words="--confirm $common" ;;
         cluster:export) words=$common ;;
         cluster:status) words="--moves $common" ;;
         verify:) words="--shard --wait --keys $common" ;;

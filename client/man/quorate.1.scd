@@ -39,6 +39,7 @@ quorate - read and write keys of a quorate cluster, and administer it
 *quorate* *cluster plan* STEP [OPTION...]++
 *quorate* *cluster export* [OPTION...]++
 *quorate* *cluster can-stop* [OPTION...] [NODE...]++
+*quorate* *cluster accept-loss* [OPTION...]++
 *quorate* *cluster finalize* [OPTION...]++
 *quorate* *verify* [OPTION...]++
 *quorate* *members* [OPTION...]++
@@ -378,6 +379,15 @@ fallback nodes during an outage.
 	any reachable member had a few seconds ago. *--wait* keeps trying for that long. The command reserves
 	nothing, and needs read permission for all buckets. An unreliable network causes only a warning, as long
 	as the node's links are up and it has caught up. So does a node that has failed repeatedly in the last five minutes.
+
+*cluster accept-loss* [*--confirm*=ID]
+	Lists the lost shards, of which no member has had a complete replica for ten seconds. It also names the buckets whose
+	properties may be lost, prints an ID, and changes nothing. *--confirm* makes those shards work again with the writes that running
+	nodes still have. It succeeds once their replicas are complete, and prints the remaining steps. It fails with 3
+	after a minute without progress, and can be repeated. An ID is refused with 7 once a member has restarted or was removed.
+
+	Both forms need admin permission for all buckets. They fail with 3 while a member that is not removed is down or has a stalled
+	disk, and with 7 while a member runs a release before 1.1 or a removed member still answers.
 
 *cluster plan* STEP [*--dry-run*]
 	Changes the membership and the assignment of shards. Steps are staged one at a time, are visible to
@@ -891,6 +901,11 @@ _field_encoding_ for buckets and fields.
 
 *cluster can-stop*
 	_can_stop_, _short_shards_ and _reasons_ (sentences).
+
+*cluster accept-loss*
+	_lost_shards_ (a list such as 3,8-11), _shards_lost_ (their number), _id_ (if there are any), _accepted_, _continued_ (an earlier run
+	recovered further shards), _writes_at_risk_, _buckets_ (each with _bucket_), _buckets_approximate_ (small buckets may be missing),
+	_defaults_ and _tables_ (whether the default properties and the DynamoDB table definitions are lost), and _steps_ (each with _text_ and _command_).
 
 *cluster status --moves*
 	Adds _moves_, each with _from_ (empty for added replicas), _to_ (empty for removed replicas), _copies_,
