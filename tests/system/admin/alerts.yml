@@ -58,6 +58,14 @@ tests:
       - {expr: *alert, eval_time: 21m, exp_samples: [{labels: '{severity="warning"}', value: 1}]}
   - interval: 1m
     input_series:
+      - {series: 'quorate_shards_lost{instance="a"}', values: 0x20 3x20}
+      - {series: 'quorate_shards_lost{instance="b"}', values: 0x20 2x20}
+    promql_expr_test:
+      - expr: &alert 'count by (severity) (ALERTS{alertname="QuorateShardsLost", alertstate="firing"})'
+        eval_time: 20m
+      - {expr: *alert, eval_time: 21m, exp_samples: [{labels: '{severity="critical"}', value: 1}]}
+  - interval: 1m
+    input_series:
       - {series: 'quorate_shards_without_quorum', values: 0x20 9x20}
     promql_expr_test:
       - expr: &alert 'count by (severity) (ALERTS{alertname="QuorateShardsWithoutQuorum", alertstate="firing"})'
