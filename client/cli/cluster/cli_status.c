@@ -304,6 +304,9 @@ static const char *repair_note(const struct cluster_report *report,
     if (status->repair_age_ms < BACKLOG_AGE_MS && !member->is_catching_up &&
         !status->shards_filling && !status->guest_shards && !status->digest_alarms)
         return NULL;
+    if (status->shards_lost && !slice_is(status->repair_state, "pulling") &&
+        !slice_is(status->repair_state, "budget"))
+        return "waiting for a complete replica of the lost shards";
     for (size_t i = 0; i < sizeof states / sizeof *states; i++) {
         if (slice_is(status->repair_state, states[i][0]))
             return states[i][1];
