@@ -24,7 +24,7 @@ For a table on a terminal, it also queries every other member, including those t
 reported dead. It does so for a table in a pipe only if the given addresses disagree or report a flaky link. A member
 that answers is alive. One that does not is no fault as long as the other members reach it.
 
-The first line starts with _healthy_ or _degraded_, and names any fault: a member that is down
+The first line starts with _healthy_ or _degraded_, and names any fault: lost shards, a member that is down
 or has stopped, a partition, a lost or one-way link, packet loss, links that keep timing out, a blocked peer or
 gossip port, an advertised loopback address, a release that is too old, or an expired certificate.
 The summary ends with a warning if a node is much slower than its peers, which changes no exit status.
@@ -153,12 +153,13 @@ _members_
 	_region_, _lag_, _disk_stalled_ and _slow_cause_ (_disk_, _cpu_ or _network_). If queried directly, it adds _keys_, _bytes_, _repair_debt_ and _in_flight_.
 
 _diagnosis_
-	The _summary_, which is empty without a fault. _faults_, each with its _members_ and a _kind_: partition,
+	The _summary_, which is empty without a fault. _faults_, each with its _members_ and a _kind_: lost_shards, partition,
 	down, silent (down or cut off), unreachable, stopped, starting, loopback, old_release, packet_loss, link_timeouts,
 	other_directory, gossip_port, peer_port, lost_link, one_way_link, certificate or,
 	in *quorate cluster status*, no_answer. During a fault, the _sides_ that can serve requests
 	separately, each with its _members_ that answered and its number of shards _without_quorum_, if known. _notes_, each with a _label_ and a _text_.
 	_writes_ is present if disks or incomplete replicas keep further shards from taking writes, and says so in words.
+	_lost_shards_ is present if the members that were asked report shards without any complete replica, as a list such as 3,8-11.
 
 _differences_
 	With *--diff*: _id_, _member_, _cell_ and _values_, each with a _value_ or null, and its _tellers_.

@@ -36,7 +36,7 @@ until_dead() {
 
 node_start() {
     quorate-node --data "n$1" --name "n$1" --listen "127.0.0.1:741$1" --gossip "127.0.0.1:742$1" \
-        --join 127.0.0.1:7421 2>>"n$1.log" &
+        --join 127.0.0.1:7421 "${@:2}" 2>>"n$1.log" &
 }
 
 # The cluster of the tutorial, as jobs 1 to 3.
@@ -47,6 +47,18 @@ cluster_start() {
     export QUORATE_ENDPOINTS=127.0.0.1:7411,127.0.0.1:7412,127.0.0.1:7413
     quorate-members --wait 3 --timeout 1m 127.0.0.1:742{1,2,3} &&
         quorate cluster init --nodes 3 && eventually quorate cluster status
+}
+
+# Leaves one replica of each shard, backs up some keys, and replaces n4, which was started last.
+shards_lose() {
+    quorate cluster plan remove n3 --dead && quorate cluster plan copies 1 &&
+        quorate cluster plan commit --wait && seq -f $'%g\tvalue' 99 | quorate load - &&
+        quorate backup backups || return
+    kill -KILL $!
+    wait $!
+    rm -r n4 && until_dead n4 || return
+    node_start 4 --replace n4
+    eventually "quorate cluster status | grep 'lost:'"
 }
 
 # ---- one page --------------------------------------------------------------------------------------
@@ -82,11 +94,14 @@ stop() {
 }
 
 # The tools print more on a terminal than in a pipe, so they get one. A token that the page quotes
-# stands for the one that the last get printed.
+# stands for the one that the last get printed, and the options of a recovery for those that
+# accept-loss printed.
 command_run() {
     local command=$1 wanted=0 code
     [[ $command =~ \#\ exit\ code\ ([0-9]+)$ ]] && wanted=${BASH_REMATCH[1]}
     [[ $command =~ --(context|if)\ ([A-Za-z0-9_-]+) ]] && command=${command/"${BASH_REMATCH[2]}"/$token}
+    [[ $command =~ --(confirm|shards\ [-,0-9]+\ --at)\ .* ]] &&
+        command=${command/"${BASH_REMATCH[0]}"/$(tr -d '\r' <output | grep -oEe "${BASH_REMATCH[0]%% *} .*")}
     if [[ $command == quorate* && $command != *'&' ]]; then
         script --quiet --return --command "$command" /dev/null >output 2>&1
     else
