@@ -2,8 +2,8 @@
 // cluster accept-loss: lists the shards that have no complete replica, and gives up their data.
 //
 // The command asks every member about its replicas, and asks the one that has most of a lost shard
-// to make it complete (node/core/repair/lost.c). The same look decides whether that is safe, whether
-// the operator's ID is still valid, and when the recovery has ended.
+// to make it complete (node/core/repair/lost.c). The same look decides whether that is safe,
+// whether the operator's ID is still valid, and when the recovery has ended.
 #include "base/err.h"
 #include "base/text.h"
 #include "client/cli/cli_command.h"
