@@ -172,6 +172,24 @@ static struct access_entry key_entry_of(struct node *node, const struct request 
     return entry;
 }
 
+// A node that missed a removal may still change the user's password, which brings the user back.
+// Every release then drops the grants and keys from before `since`, so a removal must be later than
+// all of them, even if they were stamped by a clock that is ahead.
+static uint64_t removal_stamp(const struct access *access, const struct access_entry *removal)
+{
+    uint64_t stamp = removal->stamp;
+
+    for (uint32_t i = 0; i < access->count; i++) {
+        const struct access_entry *entry = &access->entries[i];
+        struct access_key key;
+
+        if (entry->stamp >= stamp &&
+            slice_equal(access_key_read(entry, &key) ? key.user : entry->user, removal->user))
+            stamp = entry->stamp + 1;
+    }
+    return stamp;
+}
+
 static struct access_entry entry_of(struct node *node, const struct request *request,
                                     const struct access_entry *person)
 {
@@ -194,8 +212,10 @@ static struct access_entry entry_of(struct node *node, const struct request *req
         entry.is_gone = action == ACCESS_REMOVE;
     }
     entry.stamp = change_stamp(node, &entry, person);
+    if (entry.is_gone)
+        entry.stamp = removal_stamp(&node->auth->access, &entry);
     if (entry.kind == ACCESS_PERSON)
-        entry.since = person ? person->since : entry.stamp;
+        entry.since = person && !entry.is_gone ? person->since : entry.stamp;
     return entry;
 }
 

@@ -376,6 +376,34 @@ static void keys_are_made_and_removed_on_all_nodes(void **state)
     world_free(world);
 }
 
+// The permission and the key are stamped by a clock that is ahead of the removal's.
+static void a_removed_user_regains_nothing(void **state)
+{
+    static const char id[] = "QAAAAAAAAAAAAAAAAAAA";
+    struct world *world = people_world(11);
+    struct request get = query_get("k");
+
+    (void)state;
+    people_add(world);
+    world_set_wall_ahead(world, 60000);
+    assert_int_equal(people_give(world, "eve", ACCESS_READ, "b"), 0);
+    assert_int_equal(key(world, ACCESS_KEY, "eve", id), 0);
+    assert_int_equal(refusal(world, "eve", &get), 0);
+    world_set_wall_ahead(world, 0);
+    world_set_mute(world, MESSAGE_ACCESS, true);
+    assert_int_equal(people_change(world, 1, ACCESS_REMOVE, "eve"), 0);
+    world_set_wall_ahead(world, 120000);
+    assert_int_equal(people_change(world, 2, ACCESS_PASSWORD, "eve"), 0);
+    world_set_mute(world, MESSAGE_ACCESS, false);
+    world_run(world, 10000000);
+    for (uint32_t node = 0; node < 3; node++)
+        assert_int_equal(people_refusal(world, node, "eve", &get), ERR_DENIED);
+    assert_false(knows_key(world, id));
+    assert_int_equal(people_give(world, "eve", ACCESS_READ, "b"), 0); // the name has returned
+    assert_int_equal(refusal(world, "eve", &get), 0);
+    world_free(world);
+}
+
 static int refusal_in(struct world *world, const char *name, unsigned rights, const char *bucket)
 {
     struct identity who = *name ? people_user(name) : nobody;
@@ -488,6 +516,7 @@ int main(void)
         cmocka_unit_test(contexts_need_a_seal_once_that_is_switched_on),
         cmocka_unit_test(replies_name_the_key_of_their_context),
         cmocka_unit_test(keys_are_made_and_removed_on_all_nodes),
+        cmocka_unit_test(a_removed_user_regains_nothing),
         cmocka_unit_test(rights_are_told_to_other_doors),
         cmocka_unit_test(somebody_can_always_change_it),
         cmocka_unit_test(access_needs_all_members),
