@@ -175,6 +175,8 @@ _differences_
    differ, or an address does not answer
 |  5
 :< no address answers
+|  8
+:< standard output cannot be written
 
 # EXAMPLE
 
