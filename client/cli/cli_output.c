@@ -142,12 +142,15 @@ void complain(const char *format, ...)
 
 static struct speaker {
     const char *command;
-    bool on_keys, is_typed_write;
+    bool on_keys;
+    char quorum_options[64];
 } speaker;
 
-void complain_as(const char *command, bool on_keys, bool is_typed_write)
+void complain_as(const char *command, bool on_keys, const char *quorum_options)
 {
-    speaker = (struct speaker){command, on_keys, is_typed_write};
+    speaker = (struct speaker){command, on_keys, ""};
+    (void)snprintf(speaker.quorum_options, sizeof speaker.quorum_options, "--latest %s",
+                   quorum_options);
 }
 
 // The size of the method's name that begins the message, or 0.
@@ -164,25 +167,40 @@ static size_t title_size(const char *message)
     return 0;
 }
 
+// Whether the option that a piece of advice names has that meaning for the running command.
+static bool advice_applies(const char *advice)
+{
+    const char *option = strstr(advice, "--");
+    char word[16];
+
+    (void)snprintf(word, sizeof word, "%.*s ", (int)strcspn(option, " )"), option);
+    return strstr(speaker.quorum_options, word);
+}
+
 const char *failure_text(const struct quorate_result *result)
 {
     static struct buffer text;
     const char *message = result->message[0] ? result->message : err_text(result->err);
-    const char *token = speaker.is_typed_write ? strstr(message, ADVICE_TOKEN) : NULL;
-    size_t title = title_size(message);
+    size_t title = title_size(message), size;
 
     text.size = 0;
     buffer_add_format(&text, "%s", title ? speaker.command : "");
-    buffer_add(&text, message + title,
-               (token ? (size_t)(token - message) : strlen(message)) - title);
-    if (token)
-        buffer_add_format(&text, "; retry%s", token + strlen(ADVICE_TOKEN));
+    message += title;
+    size = advice_strip(slice_of_text(message)).size;
+    buffer_add(&text, message, size);
+    for (const char *advice = message + size; *advice; advice += size) {
+        size = 1 + strcspn(advice + 1, ",;");
+        if (strncmp(advice, ADVICE_TOKEN, size) == 0) // no command has such an option
+            buffer_add_format(&text, "; retry");
+        else if (strstr(advice, "--") && advice_applies(advice))
+            buffer_add(&text, advice, size);
+    }
     buffer_add_u8(&text, 0);
     return (const char *)text.data;
 }
 
 // What to do, where the sentence of the library or the node cannot know it.
-static const char *advice(int err)
+static const char *next_step(int err)
 {
     switch (err) {
     case ERR_CONNECT:
@@ -197,7 +215,7 @@ static const char *advice(int err)
 int complain_result(const struct quorate_result *result)
 {
     const char *message = failure_text(result);
-    const char *todo = advice(result->err);
+    const char *todo = next_step(result->err);
 
     // Some sentences say it already.
     if (strstr(message, "cluster init") || strstr(message, "use another node"))

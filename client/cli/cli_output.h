@@ -56,8 +56,9 @@ bool output_good(const struct output *output);
 void complain(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 // Names the running command. In messages, it replaces the protocol method of a request without a
-// key, and of any request if the command is `on_keys`. A typed write has no token to retry with.
-void complain_as(const char *command, bool on_keys, bool is_typed_write);
+// key, and of any request if the command is `on_keys`. Advice on quorums is kept only for
+// `quorum_options`, such as "--r --strict ", in which a blank follows each option.
+void complain_as(const char *command, bool on_keys, const char *quorum_options);
 
 // The message of a failed request, in terms of that command. It is valid until the next call.
 const char *failure_text(const struct quorate_result *result);

@@ -3,6 +3,7 @@
 
 #include "base/err.h"
 #include "base/text_file.h"
+#include "client/cli/cli_suggest.h"
 #include "net/secret.h"
 
 #include <errno.h>
@@ -110,8 +111,9 @@ static void read_file(const struct cli *cli, const struct slice *hash, struct bu
         password_try(cli, hash, line.text) == ERR_DENIED &&
         password_try(cli, hash, line.legacy) == 0) {
         complain("warning: %s: only the first %zu undecoded bytes match, which is how quorate 0.3 "
-                 "read this file; set the password again with: quorate user password %s",
-                 cli->password_file, line.legacy.size, cli->user);
+                 "read this file; set the password again with: %s",
+                 cli->password_file, line.legacy.size,
+                 suggest_command("user password %s", cli->user));
         line.text.size = 0;
         buffer_add_slice(&line.text, buffer_slice(&line.legacy));
     }

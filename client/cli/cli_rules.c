@@ -260,6 +260,18 @@ static int item_set(const struct rules_list *list, struct bucket_rules rules,
     return code;
 }
 
+static void difference_report(const struct rules_item *item, struct quorate_bytes bucket)
+{
+    struct buffer text = {0};
+
+    buffer_add_format(&text, "differ from those in the file and were not changed; bucket set can "
+                             "apply the saved ones: {");
+    rules_add_json(&text, &item->rules);
+    buffer_add(&text, "}", 2);
+    item_report(bucket, "the properties of", (const char *)text.data);
+    buffer_done(&text);
+}
+
 static int item_apply(const struct rules_list *list, const struct rules_item *item,
                       struct quorate_client *client, struct quorate_bytes bucket)
 {
@@ -273,8 +285,7 @@ static int item_apply(const struct rules_list *list, const struct rules_item *it
         complain(
             "the cluster's bucket defaults differ from those in the file and were not changed");
     else if (differs)
-        item_report(bucket, "the properties of",
-                    "differ from those in the file and were not changed");
+        difference_report(item, bucket);
     quorate_result_free(result);
     return code;
 }

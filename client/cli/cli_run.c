@@ -76,14 +76,32 @@ static void client_release(struct cli *cli, int code)
     }
 }
 
+// For bucket set, --w and its like change the bucket, and not the quorum of the request.
+static void speaker_set(const struct command *command)
+{
+    static const char *const names[] = {"r", "w", "pr", "pw", "strict"};
+    const struct option_row *row;
+    struct buffer options = {0};
+
+    for (int i = 0; !(command->options & OPTIONS_BUCKET) && (row = command_option(command, i));
+         i++) {
+        for (size_t k = 0; row->name && k < sizeof names / sizeof *names; k++) {
+            if (strcmp(row->name, names[k]) == 0)
+                buffer_add_format(&options, "--%s ", row->name);
+        }
+    }
+    buffer_add_u8(&options, 0);
+    complain_as(command->name, command->options & OPTIONS_ON_KEYS, (const char *)options.data);
+    buffer_done(&options);
+}
+
 int cli_run(struct cli *cli, const struct command *command, int argc, char **argv)
 {
     uint64_t started_us = turn_now_us();
     int code, written;
 
     cli_read(cli, command, argc, argv);
-    complain_as(command->name, command->options & OPTIONS_ON_KEYS,
-                command->options & OPTIONS_FIELD_WRITE);
+    speaker_set(command);
     code = command->run(cli);
     written = output_done(&cli->output);
     if (cli->is_timed)

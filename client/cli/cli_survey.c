@@ -2,6 +2,7 @@
 #include "client/cli/cli_survey.h"
 
 #include "base/err.h"
+#include "client/cli/cli_suggest.h"
 #include "client/lib/api.h"
 
 // Each node makes a slow hash of a password before it answers for the first time.
@@ -31,15 +32,15 @@ const struct reply *survey_reply(const struct survey *survey, uint32_t member)
     return result_reply_of(survey->results[member]);
 }
 
-// Returns the exit code if a member refuses this user or belongs to another cluster.
-static int members_ask(struct quorate_client *client, enum method method, bool reset,
-                       struct survey *survey)
+// Returns the first result of a member that refuses this user or is in another cluster, or NULL.
+static const struct quorate_result *members_ask(struct quorate_client *client, enum method method,
+                                                bool reset, struct survey *survey)
 {
     struct cluster_report *report = &survey->report;
     size_t size = report->count * sizeof(void *), count = 0;
     struct asking asking = {ask_of(method, 0), arena_new(&survey->arena, size)};
     struct quorate_result **results = arena_new(&survey->arena, size);
-    int code = 0;
+    const struct quorate_result *refusal = NULL;
 
     if (method == METHOD_SLOW)
         asking.ask.request.slow.reset = reset;
@@ -57,17 +58,19 @@ static int members_ask(struct quorate_client *client, enum method method, bool r
         survey->results[index] = results[i];
         if (!err && method == METHOD_STATUS)
             report->members[index].status = *result_reply_of(results[i])->status;
-        if (!code && (err == ERR_DENIED || err == ERR_WRONG_CLUSTER))
-            code = complain_result(results[i]);
+        if (!refusal && (err == ERR_DENIED || err == ERR_WRONG_CLUSTER))
+            refusal = results[i];
     }
-    return code;
+    return refusal;
 }
 
-int survey_members(struct quorate_client *client, enum method method, bool reset,
-                   struct survey *out)
+// Returns the result that has made the survey fail, or NULL. cli_survey_done follows either way.
+static const struct quorate_result *survey_take(struct quorate_client *client, enum method method,
+                                                bool reset, struct survey *out)
 {
+    const struct quorate_result *failure;
     const struct reply *reply;
-    int code, tries = 0;
+    int tries = 0;
 
     *out = (struct survey){0};
     // After a timeout, the client prefers another endpoint.
@@ -77,12 +80,21 @@ int survey_members(struct quorate_client *client, enum method method, bool reset
     if (reply)
         out->report = cluster_report_begin(reply->cluster.topology, reply->cluster.members,
                                            reply->cluster.member_count, &out->arena);
-    code = reply ? members_ask(client, method, reset, out) : complain_result(out->topology);
+    failure = reply ? members_ask(client, method, reset, out) : out->topology;
     out->report.wall_ms = cli_wall_ms();
-    if (code)
-        cli_survey_done(out);
-    else if (method == METHOD_STATUS)
+    if (!failure && method == METHOD_STATUS)
         cluster_report_evaluate(&out->report);
+    return failure;
+}
+
+int survey_members(struct quorate_client *client, enum method method, bool reset,
+                   struct survey *out)
+{
+    const struct quorate_result *failure = survey_take(client, method, reset, out);
+    int code = failure ? complain_result(failure) : 0;
+
+    if (failure)
+        cli_survey_done(out);
     return code;
 }
 
@@ -105,6 +117,22 @@ int cli_survey(struct cli *cli, struct survey *out)
 
     quorate_close(client);
     return code;
+}
+
+void survey_warn_if_behind(struct cli *cli, const char *command)
+{
+    struct quorate_client *client = survey_client_open(cli);
+    struct survey survey;
+    bool has_failed = survey_take(client, METHOD_STATUS, false, &survey), is_behind = false;
+
+    for (uint32_t i = 0; !has_failed && i < survey.report.count; i++)
+        is_behind |= survey.report.members[i].is_catching_up;
+    if (is_behind)
+        complain("warning: members are still fetching missed writes, so %s may miss keys; to be "
+                 "sure, repeat it after: %s",
+                 command, suggest_command("verify --wait 10m"));
+    cli_survey_done(&survey);
+    quorate_close(client);
 }
 
 void cli_survey_done(struct survey *survey)

@@ -26,6 +26,10 @@ struct quorate_client *survey_client_open(struct cli *cli);
 int cli_survey(struct cli *cli, struct survey *out);
 void cli_survey_done(struct survey *survey);
 
+// Warns if members are catching up, because they can form a quorum that lacks a key. Says nothing
+// if the survey fails.
+void survey_warn_if_behind(struct cli *cli, const char *command);
+
 // The reply as the node sent it; NULL after a failure.
 const struct reply *result_reply_of(const struct quorate_result *result);
 const struct reply *survey_reply(const struct survey *survey, uint32_t member);

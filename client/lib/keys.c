@@ -15,6 +15,7 @@
 #include "client/lib/api.h"
 #include "client/lib/loop.h"
 #include "client/lib/machine/operation.h"
+#include "node/data/advice.h"
 #include "node/data/listed.h"
 
 #include <stdlib.h>
@@ -204,7 +205,7 @@ static void short_say(struct keys *keys)
         before = ", ";
     }
     buffer_add_format(&text, "%s: try again when they are back%s", before[0] == ',' ? ")" : "",
-                      keys->wanted > 1 ? ", or use --r one to list what is reachable" : "");
+                      keys->wanted > 1 ? ADVICE_LISTING : "");
     buffer_add_u8(&text, 0);
     keys_fail(keys, ERR_UNAVAILABLE, (const char *)text.data);
     buffer_done(&text);

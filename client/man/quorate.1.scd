@@ -172,7 +172,8 @@ fallback nodes during an outage.
 	Exports all records, or those of one bucket, as JSON lines or with *--format tsv*. *load* reads both
 	formats. Every node lists its keys, and each key is read from a quorum (or *--r* LEVEL). The dump
 	therefore contains what *get* would return, which is one value per key in an _lww_ bucket. It is not
-	a point-in-time snapshot.
+	a point-in-time snapshot. Members that are catching up can form a quorum that lacks a key, so *dump*
+	and *bucket drop* warn of them. Run *verify --wait* first.
 
 	JSON also includes bucket names and properties, the cluster's bucket defaults, expiry times and
 	siblings. After writing all records, *load* applies the properties and defaults that are not yet set
@@ -347,7 +348,7 @@ fallback nodes during an outage.
 	_link_ says which members cannot reach which, and why.
 
 	_config_ names a zone, host or weight that a member was started with but that is not in effect, and
-	the commands that apply it.
+	the plan steps that apply it.
 
 	_disk_ names a member whose disk is hung or very slow.
 

@@ -84,7 +84,7 @@ static void node_find(void *data, const struct quorate_result *result)
         }
     }
     change->err = result->err ? result->err : ERR_INVALID;
-    complain_as("node", false, false);
+    complain_as("node", false, "");
     buffer_add_format(change->why, "%s",
                       result->err ? failure_text(result)
                                   : "node: give a name from cluster status, HOST:PORT or any");

@@ -146,8 +146,9 @@ void region_add_loss(const struct region_report *report, uint32_t at, struct buf
         buffer_add_format(out, row->copies ? "its local requests and all writes at level each"
                                            : "no requests");
     if (row->has_half_of_members)
-        buffer_add_format(out, "; the topology could never change again, not even by remove --dead "
-                               "(it has half of the members or more)");
+        buffer_add_format(out, "; the topology could not change, not even by remove --dead, until "
+                               "its nodes return or are replaced (it has half of the members "
+                               "or more)");
 }
 
 static void links_json(const struct region_report *report, uint32_t at, struct buffer *out)

@@ -6,6 +6,7 @@
 #include "base/json.h"
 #include "base/json_tree.h"
 #include "base/text.h"
+#include "node/data/advice.h"
 #include "node/data/feed/feed_text.h"
 #include "node/data/group.h"
 #include "node/data/typed.h"
@@ -869,7 +870,8 @@ static void reply_response(const struct reply *reply, unsigned form, struct buff
 {
     add_headers(reply, headers);
     if (reply->err) {
-        buffer_add_format(body, "%s %.*s\n", err_code(reply->err), (int)reply->text.size,
+        buffer_add_format(body, "%s %.*s\n", err_code(reply->err),
+                          (int)advice_strip(reply->text).size,
                           reply->text.size ? (const char *)reply->text.data : "");
         out->status = reply->is_over_quota && reply->err == ERR_OVERLOADED
                           ? HTTP_STATUS_TOO_MANY_REQUESTS

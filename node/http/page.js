@@ -154,9 +154,9 @@ function judge() {
     if (!epoch && members.some((one) => one.epoch))
         return ['warn', 'No cluster yet', ['This node is waiting for the topology.']];
     if (!epoch)
-        return ['warn', 'No cluster yet', [`${plural(members.length, 'node')} found. To create a ` +
-            `cluster, run: quorate cluster init --nodes ${members.length}` +
-            (members.length < 3 ? ` --replicas ${members.length}` : '')]];
+        return ['warn', 'No cluster yet', [`${plural(members.length, 'node')} found. If this ` +
+            'node was a member, start the others and check its volume. To form a new cluster, ' +
+            'start all its nodes and use cluster init.']];
     if (cluster.short_shards || cluster.diagnosis.summary || cluster.diagnosis.writes)
         return judgeFaults(ill);
     if (ill.length)

@@ -136,11 +136,12 @@ static void say_cluster(const struct settings *settings, const struct node_meta 
     else if (settings->bootstrap_admin)
         log_info("no cluster yet: waiting to find one; to form a new one, set bootstrap");
     else if (settings->join_count)
-        log_info("no cluster yet: when all nodes are started, run once: "
-                 "quorate -e %s cluster init --nodes COUNT",
+        log_info("no cluster yet: if this node was a member, check its volume; for a new cluster, "
+                 "when all nodes are started, run once: quorate -e %s cluster init --nodes COUNT",
                  places->client.text);
     else
-        log_info("no cluster yet: start the other nodes with --join %s, then run once: "
+        log_info("no cluster yet: if this node was a member, check its volume; for a new cluster, "
+                 "start the other nodes with --join %s, then run once: "
                  "quorate -e %s cluster init --nodes COUNT",
                  places->gossip.text, places->client.text);
 }

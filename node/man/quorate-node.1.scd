@@ -464,7 +464,8 @@ _DIR_/aside-_TIME_
 The node detects a corrupt record by its checksum and rebuilds it from other
 replicas. Corruption in the write-ahead log or in the structure of the data file
 cannot be repaired in place. The node then exits, or refuses to start, with
-status 8. It logs the file, the byte offset and the command to run:
+status 8. It logs the file, the byte offset and the cause. Check the mounts first.
+If other nodes have intact replicas of its shards, run it once as its usual user:
 
 ```
 quorate-node --data DIR --rebuild

@@ -140,17 +140,6 @@ bool advice_doubling(const struct top *top, const struct balance *plain, struct 
     return true;
 }
 
-static void commands_add(const struct top *top, bool doubles, struct buffer *out)
-{
-    static const char step[] = "\n  quorate cluster plan %s\n  quorate cluster plan commit --wait";
-
-    buffer_add_format(out, " Run:%s",
-                      top->topology->finalized ? "" : "\n  quorate cluster finalize");
-    if (doubles)
-        buffer_add_format(out, step, "double");
-    buffer_add_format(out, step, "balance");
-}
-
 static enum advice about_steps(const struct top *top, const struct balance *balance,
                                const struct top_item *key, struct buffer *out)
 {
@@ -168,7 +157,9 @@ static enum advice about_steps(const struct top *top, const struct balance *bala
     buffer_add_slice(out, buffer_slice(&doubling));
     if (!doubles)
         moves_add(top, balance, 1, out);
-    commands_add(top, doubles, out);
+    buffer_add_format(out, " %s the plan step %s.",
+                      top->topology->finalized ? "Stage" : "Finalize the cluster, and stage",
+                      doubles ? "double, and after its commit the step balance" : "balance");
     buffer_done(&doubling);
     return doubles ? ADVICE_DOUBLE : ADVICE_BALANCE;
 }

@@ -20,7 +20,7 @@ extern const char *const advice_names[]; // the same in lower case
 // sentences that compare the two.
 bool advice_doubling(const struct top *top, const struct balance *plain, struct buffer *out);
 
-// Appends a few sentences, and the commands of the advised step on lines of their own.
+// Appends a few sentences. They name the advised step, but only a client can print its command.
 enum advice advice_add(const struct top *top, struct buffer *out);
 
 #endif

@@ -77,10 +77,7 @@ static int fail(struct opening *opening, int err, const char *format, ...)
 // For damage of the data that the other nodes have too.
 static int fail_data(struct opening *opening, int err, const char *what)
 {
-    return fail(
-        opening, err,
-        "%s: to rebuild this node from other replicas, run: quorate-node --data %.256s --rebuild",
-        what, lmdb_fault_node_directory(opening->at->path));
+    return fail(opening, err, "%s: " REBUILD_ADVICE, what);
 }
 
 // For errors of system calls that have no story of their own.

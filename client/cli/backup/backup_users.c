@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "client/cli/cli_password.h"
+#include "client/cli/cli_suggest.h"
 #include "client/lib/api.h"
 #include "client/quorate_access.h"
 #include "net/secret.h"
@@ -247,7 +248,8 @@ int backup_users_seal(const struct backup_users *users, struct quorate_client *c
         if (quorate_access_seal(client, (enum quorate_contexts)step, &result)) {
             code = complain_result(result);
             complain("restore: the data is restored, but causal contexts are not signed as they "
-                     "were; fix the cause and run quorate access seal%s",
+                     "were; fix the cause and run %s%s",
+                     suggest_command("access seal"),
                      users->saved.seals == SEALS_ONLY ? ", then seal-only" : "");
         }
         quorate_result_free(result);

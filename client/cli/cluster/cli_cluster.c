@@ -5,6 +5,7 @@
 #include "client/cli/cli_command.h"
 #include "client/cli/cli_json.h"
 #include "client/cli/cli_password.h"
+#include "client/cli/cli_suggest.h"
 #include "client/cli/cluster/cli_nodes.h"
 #include "client/cli/security/cli_user.h"
 #include "client/lib/api.h"
@@ -65,11 +66,9 @@ static void partners_advise(const struct quorate_topology *topology)
     uint32_t partners = copysets_advice(init.cluster.nodes, topology->replicas);
 
     if (partners && !init.partners && !init.region_counts)
-        complain(
-            "cluster init: at this size, copysets make data loss rarer and writes cheaper, "
-            "but joins move more data; to use them, run: quorate cluster plan partners %" PRIu32
-            " && quorate cluster plan commit",
-            partners);
+        complain("cluster init: at this size, copysets make data loss rarer and writes cheaper, "
+                 "but joins move more data; to use them, run: %s %" PRIu32,
+                 suggest_command("cluster plan partners"), partners);
 }
 
 static void init_shown(struct cli *cli, const struct quorate_topology *topology, bool is_new)

@@ -2,6 +2,8 @@
 #include "client/cli/cluster/cli_moves.h"
 
 #include "base/err.h"
+#include "base/text.h"
+#include "client/cli/cli_suggest.h"
 #include "client/cli/cluster/cli_forecast.h"
 #include "node/report/moves.h"
 
@@ -23,7 +25,8 @@ size_t copies_moving(const struct quorate_record *record)
 const char *lost_advice(const struct cluster_report *report, const char *name)
 {
     uint32_t members = 0, votes = 0, staying = 0;
-    const char *node = name;
+    const char *node = name, *advice;
+    struct buffer text = {0};
 
     for (uint32_t i = 0; i < report->count; i++) {
         const struct cluster_member *member = &report->members[i];
@@ -38,10 +41,15 @@ const char *lost_advice(const struct cluster_report *report, const char *name)
         votes += !member->status.vote_lost;
         staying += member->view.member.role == ROLE_MEMBER && member->view.member.weight;
     }
-    if (votes <= members / 2 || staying < report->topology->replicas ||
-        report->topology->epoch == 1)
-        return arena_text(report->arena, "start a new node with quorate-node --replace %s", node);
-    return arena_text(report->arena, "quorate cluster plan remove %s --dead", name);
+    buffer_add_format(&text, "start a new node with quorate-node --replace ");
+    text_add_quoted(&text, node);
+    if (votes > members / 2 && staying >= report->topology->replicas &&
+        report->topology->epoch != 1)
+        buffer_add_format(&text, ", or run: %s",
+                          suggest_command("cluster plan remove %s --dead", name));
+    advice = arena_text(report->arena, "%.*s", (int)text.size, (const char *)text.data);
+    buffer_done(&text);
+    return advice;
 }
 
 static const char *down_text(const struct cluster_report *report, const struct move *move)
@@ -74,7 +82,7 @@ static const char *obstacle_text(const struct cluster_report *report, const stru
     if ((move->kind == MOVE_MORE || move->kind == MOVE_LESS) && !member->is_expected)
         return arena_text(report->arena,
                           "%s is dead and cannot hand them off: add another node, together "
-                          "with quorate cluster plan copies %u",
+                          "with the plan step copies %u",
                           cluster_member_name(member), report->topology->replicas);
     if (move->down != MEMBER_NONE)
         return down_text(report, move);

@@ -26,7 +26,7 @@ void partners_text(const struct topology *topology, struct buffer *out)
                           ", because of %s\n",
                           most, topology->partners,
                           topology->pin_count
-                              ? "a balance or a move; to undo those: quorate cluster plan unpin all"
+                              ? "a balance or a move; the plan step unpin all undoes those"
                               : "an unfinished plan, or zones or hosts of very different sizes");
 }
 
@@ -62,7 +62,7 @@ void lanes_advise(const struct topology *planned, struct buffer *out)
     aligned = has_processes ? moves_if_replanned(planned, true) : 0;
     if (aligned && aligned > moves_if_replanned(planned, false))
         buffer_add_format(out,
-                          "note: the nodes run equally many processes, so quorate cluster plan "
-                          "align would make replication cheaper; %s would then move\n",
+                          "note: the nodes run equally many processes, so the plan step align "
+                          "would make replication cheaper; %s would then move\n",
                           count_of(aligned, "replica").text);
 }

@@ -476,12 +476,23 @@ static void holders_take(struct verify *verify, const struct quorate_topology *t
     verify->table = memory_new(verify->shards * sizeof *verify->table);
 }
 
+static uint64_t now_ms(void)
+{
+    return uv_hrtime() / 1000000;
+}
+
 static int begin(struct verify *verify)
 {
     struct quorate_result *result;
     int code = 0;
 
-    if (quorate_topology(verify->client, &result)) {
+    // A node that is being rebuilt has no topology at first.
+    while (quorate_topology(verify->client, &result) == 0 && result->topology->epoch == 0 &&
+           now_ms() + PAUSE_MS <= verify->deadline_ms) {
+        quorate_result_free(result);
+        cli_pause(PAUSE_MS);
+    }
+    if (result->err) {
         code = complain_result(result);
     } else if (result->topology->epoch == 0) {
         complain("%s: this node belongs to no cluster yet", verify->command);
@@ -494,11 +505,6 @@ static int begin(struct verify *verify)
     }
     quorate_result_free(result);
     return code;
-}
-
-static uint64_t now_ms(void)
-{
-    return uv_hrtime() / 1000000;
 }
 
 void verify_forget(struct verify *verify)
@@ -529,15 +535,15 @@ int verify_look(struct verify *verify)
 static int compare(struct verify *verify)
 {
     const struct timespec pause = {0, PAUSE_MS * 1000000L};
-    uint64_t deadline_ms = now_ms() + verify_options.wait_ms;
 
+    verify->deadline_ms = now_ms() + verify_options.wait_ms;
     for (;;) {
         int code = verify_look(verify);
 
         if (code)
             return code;
         judge(verify);
-        if (verify->differing + verify->unseen == 0 || now_ms() + PAUSE_MS > deadline_ms)
+        if (verify->differing + verify->unseen == 0 || now_ms() + PAUSE_MS > verify->deadline_ms)
             return 0;
         verify_forget(verify);
         (void)nanosleep(&pause, NULL);

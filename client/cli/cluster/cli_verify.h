@@ -54,6 +54,7 @@ struct verify {
     struct cli *cli;
     const char *command; // for messages
     struct quorate_client *client;
+    uint64_t deadline_ms; // of --wait, on the monotonic clock; 0: none
     struct holder *holders;
     uint32_t holder_count;
     uint64_t epoch;        // of the topology

@@ -8,6 +8,8 @@
 #include "client/cli/cli_reports.h"
 #include "client/cli/cli_rules.h"
 #include "client/cli/cli_sizes.h"
+#include "client/cli/cli_suggest.h"
+#include "client/cli/cli_survey.h"
 #include "client/lib/api.h"
 #include "client/lib/keys.h"
 #include "node/data/key.h"
@@ -363,6 +365,8 @@ static int pages_drop(struct drop *drop)
         if (keys_list(drop->client, quorate_text(drop->bucket), &wanted, &page)) {
             code = complain_result(page);
         } else {
+            if (!last)
+                survey_warn_if_behind(drop->cli, "bucket drop");
             code = page_drop(drop, page->listing);
             wanted.after = page->listing->after;
             more = page->listing->more;
@@ -417,8 +421,8 @@ static int regions_confirm(struct drop *drop)
     region = code ? NULL : region_cut_off(reply_of(result));
     if (region) {
         complain("bucket drop: UNAVAILABLE region %s is unreachable, so keys that were written "
-                 "there may remain; when it is back, run quorate verify --wait 1m",
-                 region);
+                 "there may remain; when it is back, run %s",
+                 region, suggest_command("verify --wait 1m"));
         code = err_exit(ERR_UNAVAILABLE);
     }
     quorate_result_free(result);

@@ -8,9 +8,11 @@
 #include "client/cli/cli_json.h"
 #include "client/cli/cli_record.h"
 #include "client/cli/cli_session.h"
+#include "client/cli/cli_suggest.h"
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 static enum format format_of(const struct cli *cli, const struct shown *shown)
 {
@@ -282,7 +284,7 @@ static void text_get(struct cli *cli, const struct shown *shown,
                        result->value_count,
                        shown->is_read && cli->session && cli->session->hints_last
                            ? "put KEY VALUE --context last"
-                           : "quorate put KEY VALUE --context TOKEN");
+                           : suggest_command("put KEY VALUE --context TOKEN"));
         output_format(output, "\n");
     }
     if (result->explain)
@@ -350,13 +352,16 @@ static void explain_aside(const struct cli *cli, const struct shown *shown,
 static void siblings_aside(const struct shown *shown, const struct quorate_result *result)
 {
     struct output aside = {0};
+    struct slice bytes = slice_of(shown->key.key.data, shown->key.key.size);
+    char *word = text_is_printable(bytes) ? strndup((const char *)bytes.data, bytes.size) : NULL;
     struct buffer key = {0};
 
-    text_add_shown(&key, slice_of(shown->key.key.data, shown->key.key.size));
+    text_add_shown(&key, bytes);
     complain("get %.*s: found %zu siblings, but this format shows only one value: resolve them "
-             "with quorate put %.*s VALUE --context TOKEN, or see them with --format json",
-             (int)key.size, (const char *)key.data, result->value_count, (int)key.size,
-             (const char *)key.data);
+             "with %s, or see them with --format json",
+             (int)key.size, (const char *)key.data, result->value_count,
+             suggest_command("put %s VALUE --context TOKEN", word ? word : "KEY"));
+    free(word);
     for (size_t i = 0; i < result->value_count; i++)
         text_value(&aside, "value", &result->values[i]);
     text_token(&aside, result->context);

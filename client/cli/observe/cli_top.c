@@ -3,6 +3,7 @@
 // is interrupted.
 #include "base/text.h"
 #include "client/cli/cli_reports.h"
+#include "client/cli/cli_suggest.h"
 #include "client/cli/observe/cli_observe.h"
 #include "node/report/advice.h"
 #include "node/report/names.h"
@@ -175,6 +176,7 @@ static void text_show(struct output *output, const struct top *top)
         {{"BUCKET"}, bucket_cells, &top->lists[HOT_BUCKETS], OTHERS_SHOWN},
         {{"CLIENT", "API"}, client_cells, &top->lists[HOT_CLIENTS], OTHERS_SHOWN}};
     struct buffer advice = {0};
+    enum advice kind;
 
     output_format(
         output, "%.0f reads/s and %.0f writes/s (%" PRIu64 " requests in the last %" PRIu64 " s)\n",
@@ -184,8 +186,11 @@ static void text_show(struct output *output, const struct top *top)
     for (size_t i = 0; i < sizeof parts / sizeof *parts; i++)
         part_show(output, top, &parts[i]);
     members_show(output, top);
-    (void)advice_add(top, &advice);
+    kind = advice_add(top, &advice);
     output_format(output, "\n%.*s\n", (int)advice.size, (const char *)advice.data);
+    // Only the step's preview offers a commit, because it shows what else is staged.
+    if (kind == ADVICE_DOUBLE || kind == ADVICE_BALANCE)
+        output_format(output, "  %s\n", suggest_command("cluster plan %s", advice_names[kind]));
     buffer_done(&advice);
 }
 

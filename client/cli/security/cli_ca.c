@@ -9,7 +9,10 @@
 #include "net/secret.h"
 #include "node/data/security/secrets.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 enum { FILE_MAX = 4 << 20 };
@@ -88,9 +91,9 @@ int ca_create(const char *directory, uint32_t days)
     int code;
 
     if (ca_file_exists(directory, SECRETS_CA) || ca_file_exists(directory, CA_KEY)) {
-        complain("cert: a CA already exists, and a new one would not trust the certificates it "
-                 "issued; to replace it, remove %s and %s",
-                 path.text, key_path.text);
+        complain("cert: a CA already exists in %s, and a new one would not trust the certificates "
+                 "it issued; for a new CA, create another directory and give it as --dir",
+                 directory);
         return err_exit(ERR_PRECONDITION);
     }
     certificate_make_ca(&wish, &certificate, &key);
@@ -174,7 +177,11 @@ int ca_revoke(const char *directory, const char *path)
     struct ca_path list = ca_path(directory, SECRETS_CRL);
     struct buffer old = {0}, revoked = {0};
     int code = ca_file_read(path, &revoked);
+    int lock = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
+    // Concurrent revocations must not replace each other's lists. Some file systems have no locks.
+    while (lock >= 0 && flock(lock, LOCK_EX) && errno == EINTR)
+        continue;
     buffer_add_u8(&revoked, '\n'); // an empty file must not mean "revoke nothing"
     if (!code && ca_file_exists(directory, SECRETS_CRL))
         code = ca_file_read(list.text, &old);
@@ -182,6 +189,8 @@ int ca_revoke(const char *directory, const char *path)
         code = sign(directory, NULL,
                     &(struct certificate_revocation){buffer_slice(&old), buffer_slice(&revoked)},
                     list.text);
+    if (lock >= 0)
+        (void)close(lock);
     buffer_done(&old);
     secret_forget(&revoked);
     return code;

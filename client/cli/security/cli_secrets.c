@@ -143,7 +143,7 @@ static int issue(struct cli *cli, const char *ca, const char *directory,
 // ---- one directory for all ----------------------------------------------------------------------
 
 // The copy may contain further CAs or lists that the operator has added, so it is not overwritten.
-static int shared_compare(const char *top, const char *name, bool must_match)
+static int shared_compare(const char *top, const char *name, bool *out_differs)
 {
     struct ca_path from = ca_path(options.shared, name), to = ca_path(top, name);
     struct buffer original = {0}, copy = {0};
@@ -154,14 +154,7 @@ static int shared_compare(const char *top, const char *name, bool must_match)
     code = ca_file_read(from.text, &original);
     if (!code)
         code = ca_file_read(to.text, &copy);
-    if (!code && !strstr((const char *)copy.data, (const char *)original.data)) {
-        if (must_match)
-            code = refuse(ERR_PRECONDITION, from.text, "the cluster does not trust this CA");
-        else
-            complain(
-                "warning: kept %s, which differs from %s; to update it, copy that file over it",
-                to.text, from.text);
-    }
+    *out_differs = !code && !strstr((const char *)copy.data, (const char *)original.data);
     buffer_done(&original);
     buffer_done(&copy);
     return code;
@@ -199,9 +192,13 @@ static int shared_renew(struct cli *cli, const char *top, const struct certifica
     const struct ca_path staged[SHARED_CERTIFICATES] = {ca_path(top, SECRETS_NODE_CERT ".new"),
                                                         ca_path(top, SECRETS_ADMIN_CERT ".new")};
     int code = shared_require_ca();
+    bool is_foreign = false;
 
     if (!code)
-        code = shared_compare(top, SECRETS_CA, true);
+        code = shared_compare(top, SECRETS_CA, &is_foreign);
+    if (is_foreign)
+        code = refuse(ERR_PRECONDITION, ca_path(options.shared, SECRETS_CA).text,
+                      "the cluster does not trust this CA");
     for (size_t i = 0; !code && i < SHARED_CERTIFICATES; i++)
         code = ca_issue(options.shared, &wishes[i], staged[i].text, &(uint32_t){0});
     if (code)
@@ -231,6 +228,23 @@ static void shared_keep(struct cli *cli, const char *top, const struct certifica
     arena_done(&arena);
 }
 
+// The revocation list of another CA must not replace the cluster's.
+static int shared_warn(const char *top)
+{
+    bool is_foreign = false, is_outdated = false;
+    int code = shared_compare(top, SECRETS_CA, &is_foreign);
+
+    if (is_foreign)
+        complain("warning: kept %s, which differs from %s; that is not the cluster's CA",
+                 ca_path(top, SECRETS_CA).text, ca_path(options.shared, SECRETS_CA).text);
+    else if (!code)
+        code = shared_compare(top, SECRETS_CRL, &is_outdated);
+    if (is_outdated)
+        complain("warning: kept %s, which differs from %s; to update it, copy that file over it",
+                 ca_path(top, SECRETS_CRL).text, ca_path(options.shared, SECRETS_CRL).text);
+    return code;
+}
+
 static int shared_run(struct cli *cli, const char *top)
 {
     const struct certificate_wish wishes[] = {{"node", (const char *const *)cli->arguments + 1,
@@ -253,9 +267,7 @@ static int shared_run(struct cli *cli, const char *top)
         else
             shared_keep(cli, top, &wishes[i]);
     }
-    if (!code)
-        code = shared_compare(top, SECRETS_CA, false);
-    return code ? code : shared_compare(top, SECRETS_CRL, false);
+    return code ? code : shared_warn(top);
 }
 
 // ---- a directory for each -----------------------------------------------------------------------

@@ -5,6 +5,7 @@
 #include "client/cli/cli_json.h"
 #include "client/cli/cli_password.h"
 #include "client/cli/cli_session.h"
+#include "client/cli/cli_suggest.h"
 #include "client/cli/security/cli_exposure.h"
 #include "client/quorate_access.h"
 #include "net/secret.h"
@@ -73,8 +74,8 @@ static int access_on(struct cli *cli)
     client = cli_open(cli);
     err = quorate_access_switch(client, true, &result);
     if (!err && warning.size)
-        complain("warning: %.*s; then run quorate access check", (int)warning.size,
-                 (const char *)warning.data);
+        complain("warning: %.*s; then run %s", (int)warning.size, (const char *)warning.data,
+                 suggest_command("access check"));
     buffer_done(&warning);
     return change_end(client, err, result);
 }

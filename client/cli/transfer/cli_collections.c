@@ -3,6 +3,7 @@
 
 #include "base/err.h"
 #include "base/text.h"
+#include "client/cli/cli_output.h"
 #include "client/lib/api.h"
 #include "node/data/hash.h"
 
@@ -21,7 +22,7 @@ static int result_end(struct collections *all, struct quorate_key key,
         text_add_shown(&name, slice_of_bytes(key.key));
         buffer_add_u8(&name, 0);
         (void)snprintf(all->why, sizeof all->why, "%s: %s", (const char *)name.data,
-                       result->message);
+                       failure_text(result));
     }
     buffer_done(&name);
     quorate_result_free(result);

@@ -16,6 +16,8 @@
 #include "client/cli/cli_command.h"
 #include "client/cli/cli_record.h"
 #include "client/cli/cli_rules.h"
+#include "client/cli/cli_suggest.h"
+#include "client/cli/cli_survey.h"
 #include "client/cli/transfer/cli_committed.h"
 #include "client/cli/transfer/cli_listing.h"
 #include "client/cli/transfer/cli_marks.h"
@@ -490,6 +492,8 @@ static int shards_dump(struct dump *dump)
 {
     int code = verify_look(&dump->verify);
 
+    if (!code && dump->names.r != QUORATE_LEVEL_ALL)
+        survey_warn_if_behind(dump->cli, dump->take ? "backup verify" : "dump");
     dump->has_users = !code && users_exist(dump);
     for (uint32_t shard = 0; !code && shard < dump->verify.first_shards; shard++) {
         dump->shard = shard;
@@ -550,8 +554,12 @@ static int summary(const struct dump *dump)
                  dump->corrupt, dump->verify.first_shards);
     if (dump->partial > dump->corrupt)
         complain("dump: too few owners answered for %u of %u shards; the dump may be incomplete. "
-                 "Check quorate cluster status, or use --r one to dump what is reachable",
-                 dump->partial - dump->corrupt, dump->verify.first_shards);
+                 "Check %s%s",
+                 dump->partial - dump->corrupt, dump->verify.first_shards,
+                 suggest_command("cluster status"),
+                 dump->take || dump->names.r == 1 || dump->names.r == QUORATE_LEVEL_ONE
+                     ? ""
+                     : ", or use --r one to dump what is reachable");
     if (dump->parts)
         complain("dump: %" PRIu64
                  " set members and hash fields do not fit in TSV: use --format json",

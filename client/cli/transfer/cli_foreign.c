@@ -51,14 +51,6 @@ static bool is_binary_key(const struct foreign *foreign, struct slice start)
            !memmem(start.data, start.size, start.data[0] == 0xff ? "\n\0" : "\0\n", 2);
 }
 
-static void option_add(struct buffer *out, const char *name, const char *value)
-{
-    if (!value)
-        return;
-    buffer_add_format(out, " --%s ", name);
-    text_add_quoted(out, value);
-}
-
 void foreign_refuse(struct source *source, const char *what, const char *program)
 {
     const struct cli *cli = source->cli;
@@ -66,19 +58,14 @@ void foreign_refuse(struct source *source, const char *what, const char *program
     bool is_csv = cli->format == FORMAT_CSV || strstr(name, ".csv");
     struct buffer cure = {0};
 
-    buffer_add_format(&cure, "%s: %s", what, program);
+    buffer_add_format(&cure, "%s", program);
     if (strcmp(name, LINES_STANDARD_INPUT) != 0) {
         buffer_add_format(&cure, cure.data[cure.size - 1] == '<' ? "" : " ");
         text_add_quoted(&cure, name);
     }
-    buffer_add_format(&cure, " | quorate load");
-    option_add(&cure, "format", is_csv ? "csv" : NULL);
-    option_add(&cure, "bucket", cli->bucket);
-    option_add(&cure, "table", load_options.table);
-    option_add(&cure, "key", load_options.key_column);
-    option_add(&cure, "value", load_options.value_column);
-    (void)snprintf(source->why, sizeof source->why, "%.*s -", (int)cure.size,
-                   (const char *)cure.data);
+    (void)snprintf(source->why, sizeof source->why,
+                   "%s; pipe this into the same load command, with %s- as its file: %.*s", what,
+                   is_csv ? "--format csv and " : "", (int)cure.size, (const char *)cure.data);
     buffer_done(&cure);
 }
 

@@ -86,7 +86,7 @@ static void description_load(struct load *load)
     if (definition_fetch(load->reader, restore_name_of(record), &result) == 0 && result->found)
         live = result->values[result->value_count - 1].value;
     if (result->err) {
-        load_report_failure(load, load->source.input.number, result->err, result->message);
+        load_report_failure(load, load->source.input.number, result->err, failure_text(result));
     } else if (live.size && restore_id_of(live) == id) {
         *(bytes_equal(live, saved) ? &load->writer.counts.skipped : &load->writer.counts.kept) += 1;
         if (!bytes_equal(live, saved))
@@ -244,11 +244,10 @@ static void contradiction_explain(struct source *source)
     struct buffer name = {0};
 
     text_add_quoted(&name, source->cli->session->settings.bucket);
-    (void)snprintf(
-        source->why, sizeof source->why,
-        "the record names no bucket, and load does not use the shell's: give -b %.*s, or "
-        "-b default",
-        (int)name.size, (const char *)name.data);
+    (void)snprintf(source->why, sizeof source->why,
+                   "the record names no bucket, and load does not use the shell's: give -b %.*s or "
+                   "-b default, either of which moves every record of the file into that bucket",
+                   (int)name.size, (const char *)name.data);
     buffer_done(&name);
 }
 
@@ -446,7 +445,7 @@ static void export_prepare(struct load *load)
     struct quorate_result *result;
 
     if (definition_fetch(load->reader, slice_of_text(load_options.table), &result))
-        load_report_failure(load, 0, result->err, result->message);
+        load_report_failure(load, 0, result->err, failure_text(result));
     else if (result->found)
         load->source.definition = definition_new(result->values[result->value_count - 1].value);
     quorate_result_free(result);

@@ -95,7 +95,7 @@ static void record_failed(void *data, uint64_t line, struct quorate_key key,
         key_add(&why, key, ' ', false);
         buffer_add_format(&why, ": ");
     }
-    buffer_add_format(&why, "%s%s", result->message,
+    buffer_add_format(&why, "%s%s", failure_text(result),
                       result->err == ERR_KIND ? "; delete the key first to change its type" : "");
     buffer_add_u8(&why, 0);
     load_failed(data, line, result->unknown ? ERR_TIMEOUT : result->err, (const char *)why.data);
@@ -125,7 +125,7 @@ static void record_waits(void *data, const struct quorate_result *result)
 
     progress_clear(load);
     complain("%s: the load continues and retries failed writes for %d s; for example: %s",
-             load->source.input.name, WRITER_PATIENCE_MS / 1000, result->message);
+             load->source.input.name, WRITER_PATIENCE_MS / 1000, failure_text(result));
 }
 
 void load_report_intent(struct load *load, const char *verb, struct quorate_key key)

@@ -121,8 +121,7 @@ enum source_step table_end(struct source *source);
 // True when the file is packed or not written in UTF-8: source->why names it and the cure.
 bool foreign_is(struct source *source);
 
-// source->why: what is wrong, and "PROGRAM FILE | quorate load -", to load what a program makes of
-// the file.
+// source->why: what is wrong, and "PROGRAM FILE", whose output the user's own command can load.
 void foreign_refuse(struct source *source, const char *what, const char *program);
 
 #endif

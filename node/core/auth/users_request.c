@@ -250,9 +250,9 @@ static const char *member_refusal(struct node *node)
     if (!name)
         return NULL;
     return arena_text(&node->arena,
-                      "access on: %s is down: start it, or "
-                      "if it is permanently lost: quorate cluster plan remove %s --dead",
-                      name, name);
+                      "access on: %s is down: start it, or if it is permanently lost, replace it "
+                      "with quorate-node --replace or remove it with the plan step remove --dead",
+                      name);
 }
 
 // Who seals nothing would give out contexts that the others do not take one day.
@@ -274,13 +274,13 @@ static const char *switch_refusal(struct node *node, enum access_action action)
         return member_refusal(node);
     if (action == ACCESS_UNSEAL && node->auth->access.seals == SEALS_ONLY)
         return "some nodes would still require signed causal contexts while others issue unsigned "
-               "ones: run quorate access seal first";
+               "ones: use access seal first";
     if (action == ACCESS_OFF || action == ACCESS_UNSEAL)
         return NULL;
     if (!node->auth->access.is_on)
-        return "access is off, so any client could undo this: run quorate access on first";
+        return "access is off, so any client could undo this: use access on first";
     if (action == ACCESS_SEAL_ONLY && !node->auth->access.seals)
-        return "clients have no signed causal contexts yet: run quorate access seal first, and "
+        return "clients have no signed causal contexts yet: use access seal first, and "
                "repeat this command once they hold no unsigned ones";
     return sealer_refusal(node);
 }

@@ -112,7 +112,7 @@ static void key_take(struct node *node, const struct damaged *damaged)
     if (is_alone && stall_may_name_key(node))
         node_log(node, LOG_ALARM,
                  "shard %" PRIu32 ": %s is corrupt and has no other replica; check the disk, "
-                 "then delete the key or restore a backup",
+                 "delete the key, then restore it",
                  damaged->shard, corrupt_title(node, damaged->tree_key));
     if ((corruption->damaged_extra || rebuild_is_awaited(node, damaged->shard)) &&
         name_recover(node, damaged->tree_key, &key) && rebuild_start(node, &key) &&

@@ -134,11 +134,10 @@ static void add_unavailable(const struct node *node, const struct poll *poll, bo
     bool strict = guests_allowed(node, poll->sloppy) && !always && !poll->properties.strict;
 
     add_missing(node, poll, out);
-    buffer_add_format(
-        out, ": nothing was %s; %s", writes ? "written" : "read",
-        all_are_corrupt(poll)
-            ? "the data is corrupt on every replica: delete the key or restore a backup"
-            : "try again when the replicas are back");
+    buffer_add_format(out, ": nothing was %s; %s", writes ? "written" : "read",
+                      all_are_corrupt(poll)
+                          ? "the data is corrupt on every replica: delete the key, then restore it"
+                          : "try again when the replicas are back");
     if (strict && !owners)
         buffer_add_format(out, ADVICE_FALLBACK);
 }
@@ -178,17 +177,18 @@ const char *reply_shortfall(struct node *node, const struct poll *poll, int err)
     key_add_shown(&text, &poll->key);
     if (region)
         buffer_add_format(&text, " in region %s", region);
-    buffer_add_format(&text, ": %" PRIu32 " of %" PRIu32 " ", count.had, count.wanted);
     if (err == ERR_UNAVAILABLE) {
-        buffer_add_format(&text, "%s reachable", owners ? "owners" : "replicas");
+        buffer_add_format(&text, ": too few %s: %" PRIu32 " reachable, %" PRIu32 " needed",
+                          owners ? "owners" : "replicas", count.had, count.wanted);
         add_unavailable(node, poll, owners, &text);
     } else {
+        buffer_add_format(&text, ": %" PRIu32 " of %" PRIu32 " ", count.had, count.wanted);
         buffer_add_format(&text, "%s%s in %" PRIu64 " ms", read ? "answers" : "acknowledgements",
                           owners ? " of owners" : "", op_age_us(node, &poll->op) / 1000);
         add_missing(node, poll, &text);
         buffer_add_format(&text, ": %s", read ? "retry" : reply_advice(poll->op.method));
     }
-    if (!poll->quorum.groups[0])
+    if (!poll->quorum.groups[0] && method_has_key(poll->op.method))
         add_knob(poll, owners, &count, &text);
     kept = arena_text(&node->arena, "%.*s", (int)text.size, (const char *)text.data);
     buffer_done(&text);

@@ -145,7 +145,8 @@ const char *reply_no_cluster(const struct node *node)
         if (peer->view.epoch || peer->linked_epoch)
             return "this node has not received the cluster's topology yet: use another node";
     }
-    return "this node belongs to no cluster yet: to form a new one, run quorate cluster init";
+    return "this node belongs to no cluster yet: if it was a member, start the others and check "
+           "its volume; cluster init forms a new cluster";
 }
 
 bool shard_refused(struct node *node, const struct origin *origin, const struct request *request)

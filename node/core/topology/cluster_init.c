@@ -127,11 +127,11 @@ static const char *members_refusal(struct node *node, const struct member *membe
                           partial->name);
     if (nodes != wanted)
         return arena_text(
-            &node->arena,
-            "cluster init: gossip sees %" PRIu32 " of %" PRIu32 " nodes (%s): %s, or use "
-            "--nodes %" PRIu32,
+            &node->arena, "cluster init: gossip sees %" PRIu32 " of %" PRIu32 " nodes (%s): %s",
             nodes, wanted, names_of(node, members, count),
-            nodes < wanted ? "start and join the others" : "stop the extra nodes", nodes);
+            nodes < wanted
+                ? "start and join the others"
+                : arena_text(&node->arena, "stop the extra nodes, or use --nodes %" PRIu32, nodes));
     if (count > MEMBERS_MAX)
         return arena_text(&node->arena, "cluster init: at most %d processes", MEMBERS_MAX);
     for (uint32_t i = 0; i < count; i++) {

@@ -17,7 +17,7 @@ struct labels labels_of(const struct member *member)
 struct explanation {
     const char *name;
     struct buffer values;
-    struct buffer commands;
+    struct buffer steps;
 };
 
 static void difference_add(struct explanation *text, const char *setting, const char *configured,
@@ -29,13 +29,17 @@ static void difference_add(struct explanation *text, const char *setting, const 
         return;
     buffer_add_format(&text->values, "%s %s is configured, but %s is in effect; ", setting,
                       configured, *recorded ? recorded : "none");
-    buffer_add_format(&text->commands, "quorate cluster plan %s ", is_weight ? "weight" : "label");
-    text_add_quoted(&text->commands, text->name);
-    if (!is_weight)
-        buffer_add_format(&text->commands, " --%s", setting);
-    buffer_add_u8(&text->commands, ' ');
-    text_add_quoted(&text->commands, configured);
-    buffer_add_format(&text->commands, " && ");
+    buffer_add_format(&text->steps, "%s%s ", text->steps.size ? ", then: " : "",
+                      is_weight ? "weight" : "label");
+    if (!is_weight) {
+        buffer_add_format(&text->steps, "--%s ", setting);
+        text_add_quoted(&text->steps, configured);
+        buffer_add_u8(&text->steps, ' ');
+    }
+    buffer_add_format(&text->steps, "%s", *text->name == '-' ? "-- " : "");
+    text_add_quoted(&text->steps, text->name);
+    if (is_weight)
+        buffer_add_format(&text->steps, " %s", configured);
 }
 
 bool labels_explain(const struct labels *configured, const struct labels *recorded,
@@ -59,12 +63,11 @@ bool labels_explain(const struct labels *configured, const struct labels *record
         difference_add(&text, "weight", weights[0], weights[1]);
     differs = text.values.size > 0;
     if (differs)
-        buffer_add_format(out,
-                          "%.*sto apply the configuration, run: %.*squorate cluster plan commit",
+        buffer_add_format(out, "%.*sto apply the configuration, stage the plan step: %.*s",
                           (int)text.values.size, (const char *)text.values.data,
-                          (int)text.commands.size, (const char *)text.commands.data);
+                          (int)text.steps.size, (const char *)text.steps.data);
     buffer_done(&text.values);
-    buffer_done(&text.commands);
+    buffer_done(&text.steps);
     return differs;
 }
 

@@ -18,8 +18,8 @@ struct labels {
 struct labels labels_of(const struct member *member); // borrows its texts
 
 // Whether a configured value is not in effect; if so, appends a sentence with both values and the
-// commands that apply the configured one. A setting at its default never differs: a plan may have
-// changed it on purpose.
+// plan steps that apply the configured one. A setting at its default never differs: a plan may
+// have changed it on purpose.
 bool labels_explain(const struct labels *configured, const struct labels *recorded,
                     struct buffer *out);
 

@@ -70,8 +70,8 @@ static const struct failure {
      "again; new writes reuse the space of deleted keys even without compaction"},
     {ERR_SHUTDOWN, "the node is shutting down: start it, then try again"},
     {ERR_DAMAGED,
-     "the data file is corrupt and cannot be copied: stop the node and start it once with "
-     "--rebuild to copy its shards from other replicas"},
+     "the data file is corrupt and cannot be copied: if other nodes have intact replicas of its "
+     "shards, restart the node once with its usual settings and --rebuild"},
     {ERR_READ_ONLY,
      "cannot create the copy beside the data file: give the node's user write permission there"},
     {ERR_PRECONDITION,

@@ -46,19 +46,8 @@ static const char tree_name[] = "/tree/data.mdb"; // also of one that a compacti
 
 static struct sigaction before_segv;
 static struct sigaction before_bus;
-static const char *node_directory;
 
 // ---------------------------------------------------------------- the end
-
-void lmdb_fault_set_node_directory(const char *path)
-{
-    node_directory = path;
-}
-
-const char *lmdb_fault_node_directory(const char *otherwise)
-{
-    return node_directory ? node_directory : otherwise;
-}
 
 // How much of the path is the data directory.
 static size_t directory_size(const char *path)
@@ -94,14 +83,7 @@ _Noreturn void lmdb_fault_end(const char *path, const char *what, uint64_t at)
     struct last_line *line = fault_line_begin(path, " is corrupt", at);
 
     last_line_text(line, what);
-    last_line_text(
-        line,
-        ": stopping now; to rebuild this node from other replicas, run: quorate-node --data ");
-    if (node_directory)
-        last_line_text(line, node_directory);
-    else
-        last_line_some(line, path, directory_size(path));
-    last_line_text(line, " --rebuild");
+    last_line_text(line, ": stopping now; " REBUILD_ADVICE);
     last_line_write(line);
     _exit(err_exit(ERR_DAMAGED));
 }

@@ -16,12 +16,10 @@
 // that it had, a core as a rule.
 void lmdb_fault_catch(void);
 
-// For a node with several processes: the advice to rebuild names this directory instead of the
-// store's own. The text must remain valid.
-void lmdb_fault_set_node_directory(const char *path);
-
-// That directory, or `otherwise` if none was set.
-const char *lmdb_fault_node_directory(const char *otherwise);
+// Only the operator knows the node's user and settings, and whether other replicas exist.
+#define REBUILD_ADVICE                                                                             \
+    "check the mounts; if other nodes have intact replicas of its shards, start this node once "   \
+    "as its usual user, with its usual settings and --rebuild"
 
 // Ends the process. `path`: the environment's directory, DIR/tree. `what`: why, half a sentence.
 // `at`: the byte of its file, or LMDB_FAULT_NOWHERE. May be called in a handler of signals.

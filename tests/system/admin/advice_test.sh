@@ -25,12 +25,14 @@ trap 'kill "$bench"; nodes_end' EXIT
 SOON_HAS='A doubling is permanent' soon 0 top --once
 has '3 of 4 shown (see --limit); the least busy is n'
 has ', with 0.0%'
-said=
-while read -r -u 9 -a words; do
-    SAYS_SECONDS=60 says 0 "${words[@]}"
-    said+=$out
-done 9< <(sed -n 's/^  quorate //p' <<<"$out")
-out=$said
+has 'the plan step double, and after its commit the step balance'
+read -r -a words < <(sed -n 's/^  quorate //p' <<<"$out")
+says 0 "${words[@]}"
+says 0 cluster plan commit --wait
+says 0 cluster plan balance
+said=$out
+says 0 cluster plan commit --wait
+out=$said$out
 has 'for a full sample of the load'
 has '2 of 4 replicas move'
 says 0 top --once --limit 4

@@ -71,7 +71,9 @@ done
 grep -q 'is in effect' n3.log || fail 'the log does not warn'
 SOON_HAS='config  n3: zone new zone is configured, but old is in effect; weight 300' soon 0 cluster status
 grep -q '^n3 *alive *old ' <<<"$out" || fail "not the zone in effect: $out"
-PATH=$QUORATE_BIN:$PATH bash -c "$(sed -n 's/^config .* run: //p' <<<"$out")" >/dev/null ||
-    fail 'the commands do not work'
+steps=$(sed -n 's/^config .* step: //p' <<<"$out")
+PATH=$QUORATE_BIN:$PATH bash -c "quorate cluster plan ${steps//, then:/; quorate cluster plan}" >/dev/null ||
+    fail 'the steps do not work'
+says 0 cluster plan commit
 SOON_HAS='"zone":"new zone"*"weight":300,"not_in_effect":""' soon 0 cluster status --format json
 [ "$failures" -eq 0 ] || exit 1

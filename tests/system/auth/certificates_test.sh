@@ -109,6 +109,15 @@ cp good.crl ca.crl
 
 # ---- revocation ----------------------------------------------------------------------------------
 
+mkdir parallel
+says 0 cert init --dir parallel
+for n in {1..8}; do
+    says 0 cert client "c$n" --dir parallel
+done
+printf 'parallel/c%s.pem\n' {1..8} | xargs -P 8 -n 1 "$QUORATE_BIN/quorate" cert revoke --dir parallel >/dev/null ||
+    fail 'a parallel revocation fails'
+[ "$(openssl crl -in parallel/ca.crl -noout -text | grep -c 'Serial Number')" = 8 ] || fail 'a revocation is lost'
+
 says 2 cert revoke eve.pem
 has 'no certificate that this CA has issued'
 says 2 cert revoke /dev/null

@@ -176,7 +176,7 @@ esac
 # ---- the way back --------------------------------------------------------------------------------
 
 says 7 access unseal
-has 'run quorate access seal first'
+has 'use access seal first'
 says 0 access seal
 says 0 put k x --context "$plain"
 token_of k

@@ -244,6 +244,10 @@ check_streams() {
     "$quorate" get binary >/dev/full 2>err
     [ $? = 8 ] || fail '/dev/full is not noticed'
     [ -s err ] || fail '/dev/full is not told'
+    "$QUORATE_BIN/quorate-node" --settings >/dev/full 2>err
+    [ $? = 8 ] || fail 'quorate-node --settings does not notice /dev/full'
+    "$quorate" members >/dev/full 2>err
+    [ $? = 8 ] || fail 'quorate-members does not notice /dev/full'
     "$quorate" get binary | head -c 1 >/dev/null
     case ${PIPESTATUS[0]} in
     0 | 141) ;;
@@ -359,7 +363,7 @@ check_losses() {
     run 0 get key
     run 0 put key3 v
     run 3 put key3 v --w 3
-    has err 'of 3' n3
+    has err '2 reachable, 3 needed' n3
     # Two of three stop: nobody answers, and nobody can say that they are gone.
     kill -STOP "${pids[1]}"
     timeout 30 "$quorate" put slow v --w 2 --timeout 300ms --endpoint "${clients[0]}" >out 2>err

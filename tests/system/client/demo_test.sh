@@ -36,8 +36,8 @@ verify --wait 60s
 get colour --r all
 END
 has 'n1 | n2 n3 n4 n5: partitioned'
-has 'put colour: 1 of 2 replicas reachable'
-has 'get colour: 1 of 2 replicas reachable'
+has 'put colour: too few replicas: 1 reachable, 2 needed'
+has 'get colour: too few replicas: 1 reachable, 2 needed'
 has 'all equal'
 has '3 siblings'
 

@@ -149,7 +149,7 @@ check_lines() {
     says 2 load file
     has 'not loaded: line 2, and the rest of the file. '
     refuses '{"key":"a","value":null}\n' '"value" is null'
-    refuses '[{"key":"a"}]' "jq -c '.[]' file | quorate load"
+    refuses '[{"key":"a"}]' "with - as its file: jq -c '.[]' file"
     refuses '{\n"key":"a"}' 'jq -c . file'
     refuses '{"key":"a","value":"1","expires_ms":4102444800}\n' 'appears to be in seconds'
     printf '{"key":"a","value":"1","expires_ms":1600000000000}\n{"key":"b","value":"1"}\n' >file
@@ -162,7 +162,7 @@ check_lines() {
 }
 
 check_foreign() {
-    refuses '\x1f\x8b\x08\x00\n' 'gzip -dc file | quorate load'
+    refuses '\x1f\x8b\x08\x00\n' 'with - as its file: gzip -dc file'
     refuses '\x28\xb5\x2f\xfd\x04' 'zstd -dc file'
     refuses '\x50\x2a\x4d\x18\x04\x00\x00\x00' 'zstd -dc file'
     refuses '\xfd7zXZ\x00' 'xz -dc file'

@@ -282,7 +282,7 @@ static void expect_unavailable(struct quorate_result *result, uint64_t began)
 {
     printf("%s: %s\n", quorate_err_name(result->err), result->message);
     assert_int_equal(result->err, QUORATE_UNAVAILABLE);
-    assert_non_null(strstr(result->message, "1 of 2"));
+    assert_non_null(strstr(result->message, "1 reachable, 2 needed"));
     assert_true(wait_now_us() - began < AT_ONCE_US);
     quorate_result_free(result);
 }

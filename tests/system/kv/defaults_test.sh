@@ -75,6 +75,10 @@ says 0 load everything
 says 0 bucket set --default --conflict siblings
 says 0 load everything
 has "defaults differ from those in the file"
+says 0 bucket set careful --conflict lww
+says 0 load everything
+has 'bucket set can apply the saved ones: {"conflict":"siblings",'
+says 0 bucket set careful --conflict siblings
 says 0 bucket set --default --conflict lww
 says 0 bucket set --default --reset
 shows siblings cluster --default

@@ -174,5 +174,5 @@ logged 5 'no other node to rebuild from' || fail "a lone node rebuilds: $(cat "$
 # Advice names the node's directory, even if the data of a later process is corrupt.
 yes | head -c 65536 1<>"$TMPDIR/n5/2/tree/data.mdb"
 tries 5 && fail 'a process starts with a corrupt data file'
-logged 5 "--data $TMPDIR/n5 --rebuild" || fail "advice: $(tail -n 5 "$TMPDIR/n5.log")"
+logged 5 'with its usual settings and --rebuild' || fail "advice: $(tail -n 5 "$TMPDIR/n5.log")"
 [ "$failures" = 0 ]

@@ -46,7 +46,7 @@ has 'us=3 requires that many nodes in region us'
 says 0 cluster plan copies eu=3,us=2
 has 'region  us: 2 replicas instead of 0'
 has 'losing eu stops requests at quorum and each, conditional writes, bucket changes and plans'
-has 'the topology could never change again'
+has 'until its nodes return or are replaced'
 has 'losing us stops its local requests and all writes at level each'
 soon 0 cluster plan commit --wait
 SOON_HAS='region  us: 2 replicas, 2 of 2 members up; to eu *ms, lag 0 writes' soon 0 cluster status

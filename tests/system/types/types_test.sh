@@ -44,9 +44,9 @@ says 0 set members tags
 [ "$(sort <<<"$out" | tr '\n' ' ')" = 'blue green red ' ] || fail "set members: $out"
 says 1 set members nobody
 says 1 get visits
-has "the key exists in a typed bucket: quorate get -b '\$redis.0' visits"
+has "the key exists in a typed bucket: quorate get visits -b '\$redis.0'"
 says 1 get -b .0 tags
-has "quorate set members -b '\$redis.0' tags"
+has "quorate set members tags -b '\$redis.0'"
 says 1 get nobody
 [[ $out != *typed* ]] || fail "a hint at a key that is nowhere: $out"
 says 2 set members visits

@@ -164,7 +164,7 @@ static void two_nodes_down_is_unavailable_at_once(void **state)
     get.r = LEVEL_QUORUM;
     reply = query(world, 0, &get);
     assert_int_equal(reply.err, ERR_UNAVAILABLE);
-    assert_non_null(strstr(reply.text, "1 of 2 replicas reachable"));
+    assert_non_null(strstr(reply.text, "too few replicas: 1 reachable, 2 needed"));
     assert_non_null(strstr(reply.text, "--r 1"));
     reply = query(world, 0, &put);
     assert_int_equal(reply.err, ERR_UNAVAILABLE);

@@ -255,8 +255,7 @@ static void a_shard_with_many_hot_keys_is_split(void **state)
     assert_int_equal(merge(cluster), ADVICE_DOUBLE);
     assert_has(cluster, "Shard 5 gets 40% of all requests, which limits a balance. Moving ");
     assert_has(cluster, "A doubling is permanent.");
-    assert_has(cluster, "\n  quorate cluster plan double\n  quorate cluster plan commit --wait"
-                        "\n  quorate cluster plan balance\n  quorate cluster plan commit --wait");
+    assert_has(cluster, "Stage the plan step double, and after its commit the step balance.");
     cluster_free(cluster);
 }
 

@@ -31,7 +31,7 @@ static bool advises_removal(const char *members, uint64_t epoch)
     }
     advice = lost_advice(&report, "n3");
     removal = strstr(advice, "remove n3 --dead");
-    assert_true(removal || strstr(advice, "--replace n3"));
+    assert_non_null(strstr(advice, "--replace n3"));
     arena_done(&arena);
     return removal;
 }
@@ -70,6 +70,21 @@ static void a_process_is_replaced_with_its_node(void **state)
     (void)state;
     assert_string_equal(lost_advice(&report, "n3.2"),
                         "start a new node with quorate-node --replace n3");
+    arena_done(&arena);
+}
+
+static void an_odd_name_is_quoted(void **state)
+{
+    struct cluster_member row = {.view.member = {.name = "n1", .role = ROLE_MEMBER, .weight = 100},
+                                 .is_expected = true,
+                                 .first = &row};
+    struct arena arena = {0};
+    struct cluster_report report = {&arena, &(struct topology){.epoch = 2}, &row, .count = 1};
+
+    (void)state;
+    assert_string_equal(lost_advice(&report, "-a b"),
+                        "start a new node with quorate-node --replace '-a b', or run: quorate "
+                        "cluster plan remove --dead -- '-a b'");
     arena_done(&arena);
 }
 
@@ -133,6 +148,7 @@ int main(void)
         cmocka_unit_test(removal_needs_members_for_all_replicas),
         cmocka_unit_test(an_unchanged_cluster_replaces),
         cmocka_unit_test(a_process_is_replaced_with_its_node),
+        cmocka_unit_test(an_odd_name_is_quoted),
         cmocka_unit_test(a_preview_lists_a_replaced_node_once),
         cmocka_unit_test(an_expiry_backlog_shows_its_cause_and_largest_lag),
     };

@@ -45,11 +45,11 @@ static void a_guest_is_no_owner(void **state)
     stage_cut(&stage, 1, 2, true);
     reply = stage_put(&stage, stage.owners[0], 2, 2);
     assert_int_equal(reply.err, ERR_UNAVAILABLE);
-    assert_non_null(strstr(reply.text, "put k: 1 of 2 owners reachable"));
+    assert_non_null(strstr(reply.text, "put k: too few owners: 1 reachable, 2 needed"));
     assert_non_null(strstr(reply.text, "or use --pw 1"));
     reply = stage_get(&stage, stage.owners[0], 2, 2);
     assert_int_equal(reply.err, ERR_UNAVAILABLE);
-    assert_non_null(strstr(reply.text, "get k: 1 of 2 owners reachable"));
+    assert_non_null(strstr(reply.text, "get k: too few owners: 1 reachable, 2 needed"));
     assert_int_equal(stage_copies(&stage), 0);
     assert_int_equal(stage.guest_applies, 0);
     world_heal(stage.world);
@@ -72,7 +72,7 @@ static void strict_is_as_if_there_were_no_guests(void **state)
     request.strict = true;
     reply = query(stage.world, stage.owners[0], &request);
     assert_int_equal(reply.err, ERR_UNAVAILABLE);
-    assert_non_null(strstr(reply.text, "put k: 1 of 2 replicas reachable"));
+    assert_non_null(strstr(reply.text, "put k: too few replicas: 1 reachable, 2 needed"));
     assert_non_null(strstr(reply.text, "or allow fallback nodes (omit --strict), or use --w 1"));
     request.method = METHOD_GET;
     assert_int_equal(query(stage.world, stage.owners[0], &request).err, ERR_UNAVAILABLE);
@@ -173,7 +173,7 @@ static void nobody_counts_twice(void **state)
     stage_cut(&stage, 1, 2, true);
     reply = stage_put(&stage, stage.owners[0], 3, 0);
     assert_int_equal(reply.err, ERR_UNAVAILABLE);
-    assert_non_null(strstr(reply.text, "put k: 2 of 3 replicas reachable"));
+    assert_non_null(strstr(reply.text, "put k: too few replicas: 2 reachable, 3 needed"));
     assert_int_equal(stage_copies(&stage), 0);
     assert_int_equal(stage_put(&stage, stage.owners[0], 2, 0).err, 0);
     assert_int_equal(stage.guest_applies, 1);
@@ -229,7 +229,7 @@ static void guests_keep_it_when_all_owners_are_gone(void **state)
     assert_int_equal(stage_put(&stage, stage.guests[0], 2, 1).err, ERR_UNAVAILABLE);
     reply = stage_put(&stage, stage.guests[0], 3, 0);
     assert_int_equal(reply.err, ERR_UNAVAILABLE);
-    assert_non_null(strstr(reply.text, "put k: 2 of 3 replicas reachable"));
+    assert_non_null(strstr(reply.text, "put k: too few replicas: 2 reachable, 3 needed"));
     assert_int_equal(query(stage.world, stage.guests[0], &delete).err, 0); // what it has seen
     world_run(stage.world, 10000);
     assert_int_equal(stage_copies(&stage), 0);

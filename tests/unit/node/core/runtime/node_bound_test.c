@@ -138,9 +138,10 @@ static void sentences_name_the_knob_that_binds(void **state)
     put.pw = 3;
     reply = query(world, 0, &put);
     assert_int_equal(reply.err, ERR_UNAVAILABLE);
-    assert_string_equal(reply.text,
-                        "put k: 2 of 3 owners reachable (n3 not connected): nothing was written; "
-                        "try again when the replicas are back, or use --pw 2");
+    assert_string_equal(
+        reply.text,
+        "put k: too few owners: 2 reachable, 3 needed (n3 not connected): nothing was written; "
+        "try again when the replicas are back, or use --pw 2");
     world_free(world);
 }
 

@@ -132,13 +132,11 @@ static int child_run(struct damaged *damaged, void (*use)(struct site *site))
     return WIFEXITED(status) ? WEXITSTATUS(status) : DIED;
 }
 
-// One sentence with the place, the reason and the command.
+// One sentence with the place, the reason and the advice.
 static void assert_said(const struct damaged *damaged, const char *what)
 {
-    char command[FILES_PATH_SIZE + 64];
-
-    snprintf(command, sizeof command, "quorate-node --data %s --rebuild", damaged->site.path);
-    if (files_contain(damaged->said, what) && files_contain(damaged->said, command))
+    if (files_contain(damaged->said, what) && files_contain(damaged->said, damaged->site.path) &&
+        files_contain(damaged->said, "with its usual settings and --rebuild"))
         return;
     files_show_tail(damaged->said, what, 20);
     fail();
