@@ -89,13 +89,13 @@ static const struct command commands[] = {
      OPTIONS_SHOW, 1, 1, command_backup, &backup_table, .examples = "quorate backup backups",
      .common = "follow key-file"},
     {"restore", "DIR",
-     "Restore a cluster, a bucket or a table from a backup\v"
-     "Without --bucket, --prefix, --to or --table, everything is restored into an empty cluster, "
-     "including users. With them, missing keys are restored into a live cluster. No key is ever "
-     "deleted. The files are verified before anything is written, and sorted in TMPDIR.",
+     "Restore a cluster, a bucket, a table or shards from a backup\v"
+     "Without --bucket, --prefix, --to, --table or --shards, everything is restored into an empty "
+     "cluster, including users. With them, missing keys are restored into a live cluster. No key "
+     "is ever deleted. The files are verified before anything is written, and sorted in TMPDIR.",
      OPTIONS_SHOW, 1, 1, command_restore, &restore_table,
      .examples = "quorate restore backups --bucket users --to old-users",
-     .common = "at point bucket table to dry-run"},
+     .common = "at point bucket table shards to dry-run"},
     {"keys", "[PREFIX]",
      "List the keys of a bucket that begin with PREFIX\v"
      "Keys are listed in byte order, one per line. In a pipe, tabs, line breaks and backslashes "

@@ -231,7 +231,7 @@ static bool levels_fit(struct quorate_client *client, struct bucket_rules *rules
     return has_changed;
 }
 
-static int item_set(const struct rules_list *list, struct bucket_rules rules,
+static int item_set(struct rules_list *list, struct bucket_rules rules,
                     struct quorate_client *client, struct quorate_bytes bucket,
                     struct quorate_quota inherited)
 {
@@ -245,6 +245,7 @@ static int item_set(const struct rules_list *list, struct bucket_rules rules,
     if (levels_fit(client, &rules))
         item_report(bucket, "a saved level of",
                     "needs more replicas than this cluster has, and becomes \"all\"");
+    list->applied++;
     if (list->is_dry_run)
         return 0;
     code = rules_set(client, bucket, set, &rules, &result);
@@ -272,7 +273,7 @@ static void difference_report(const struct rules_item *item, struct quorate_byte
     buffer_done(&text);
 }
 
-static int item_apply(const struct rules_list *list, const struct rules_item *item,
+static int item_apply(struct rules_list *list, const struct rules_item *item,
                       struct quorate_client *client, struct quorate_bytes bucket)
 {
     struct quorate_result *result;
@@ -290,7 +291,7 @@ static int item_apply(const struct rules_list *list, const struct rules_item *it
     return code;
 }
 
-int rules_apply(const struct rules_list *list, struct cli *cli)
+int rules_apply(struct rules_list *list, struct cli *cli)
 {
     struct quorate_client *client = list->count ? cli_open(cli) : NULL;
     int code = 0;

@@ -54,6 +54,7 @@ struct rules_list {
     bool sets_none;       // rules_apply only reports the properties that differ
     bool is_dry_run;      // rules_apply changes nothing
     bool reports_ttl;     // rules_apply reports each TTL that it sets
+    size_t applied;       // the buckets whose properties rules_apply has set, or would set
 };
 
 // The file has a record, or rules, of the bucket.
@@ -66,7 +67,7 @@ void rules_keep(struct rules_list *list, struct quorate_bytes bucket,
 // Sets the rules of buckets that have none yet, and the cluster's defaults if it has none; says of
 // others that they stay. Where all records have gone into one bucket (--bucket) that gets the rules
 // if they were of one bucket before, too. 0, or the exit code for a failure that it has told.
-int rules_apply(const struct rules_list *list, struct cli *cli);
+int rules_apply(struct rules_list *list, struct cli *cli);
 void rules_done(struct rules_list *list);
 
 #endif

@@ -98,7 +98,7 @@ _quorate() {
         backup:list) words="--key-file --metrics-file $common" ;;
         backup:verify) words="--against-cluster --key-file --metrics-file $common" ;;
         backup:prune) words="--before --keep-daily --keep-weekly --keep-monthly --dry-run --key-file $common" ;;
-        restore:) words="--at --point --atomic --key-file --bucket --prefix --to --table --overwrite --dry-run --continue-on-error --cluster-key $common" ;;
+        restore:) words="--at --point --atomic --key-file --bucket --prefix --to --table --shards --overwrite --dry-run --continue-on-error --cluster-key $common" ;;
         shell:) words=${common/-f --format /} ;;
         members:) words="--all --diff --watch --interval --wait --state --zone --name --key-file --label $common" ;;
         top:) words="--limit --once $common" ;;

@@ -231,6 +231,12 @@ fallback nodes during an outage.
 	DynamoDB table into a live cluster, and does not touch users. *--to* NAME gives the bucket or table a new
 	name. Existing keys keep their values unless *--overwrite* is given. No key is deleted.
 
+	*--shards* LIST does the same for all keys, bucket properties and table definitions in the listed shards,
+	such as _3,8-11_, after *cluster accept-loss*. The numbers refer to the live cluster, even if the backup
+	is from before a doubling or from another cluster. Tables that were deleted or created again are skipped,
+	and the cluster repairs the indexes of the others in its next periodic check. If the backup has several generations,
+	*--at* or *--point* is required. The exit code is 1 if the point has nothing that the shards lack.
+
 *keys* [PREFIX] [*--limit* COUNT] [*--after* KEY]
 	Lists the keys of one bucket (*--bucket*) that begin with PREFIX, in byte order. Every member lists
 	its keys. A key on which replicas disagree is read from a quorum (or *--r* LEVEL), so the list matches

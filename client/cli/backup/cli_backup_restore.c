@@ -3,6 +3,7 @@
 // supplies the records to load in the order of the target's data files.
 #include "base/json_tree.h"
 #include "base/text.h"
+#include "client/cli/backup/backup_shards.h"
 #include "client/cli/backup/backup_state.h"
 #include "client/cli/backup/backup_users.h"
 #include "client/cli/backup/cli_backup.h"
@@ -33,6 +34,7 @@ static struct restore_options {
     struct keyring keyring;
     struct keyring keys; // of the backup
     bool atomic;
+    struct backup_shards shards;
 } options;
 
 #define AT(field) OPTION_AT(struct restore_options, field)
@@ -53,6 +55,8 @@ static const struct option_row rows[] = {
      .repeat = OPTION_WARN},
     {"table", "NAME", "Restore only this DynamoDB table, with its indexes", option_text, AT(table),
      .repeat = OPTION_ONCE},
+    {"shards", "LIST", "Restore only these shards of a live cluster, such as 3,8-11",
+     backup_shards_read, AT(shards.listed), .repeat = OPTION_EACH, .later = 11},
     {"overwrite", NULL, "Replace the values of keys that exist", option_on, AT(overwrite)},
     {"dry-run", NULL, "Write nothing; list the keys that would be created or replaced", option_on,
      AT(dry_run)},
@@ -75,11 +79,13 @@ struct restoration {
     struct buffer ahead;  // the lines that the checks have taken, each after its size
     struct reader unread; // the part of `ahead` that the load has yet to take
     uint64_t table_id;
+    struct table tables; // with --shards: the ids of the tables whose items are restored
+    uint64_t changes;    // see struct load_supply
 };
 
 static bool is_full(void)
 {
-    return !options.bucket && !options.table;
+    return !options.bucket && !options.table && !options.shards.listed.count;
 }
 
 // ---- selecting records --------------------------------------------------------------------------
@@ -91,6 +97,9 @@ static bool is_selected(const struct record *record)
     struct slice key = slice_of_bytes(record_key(record).key);
     struct slice prefix = slice_of_text(options.prefix ? options.prefix : "");
 
+    if (options.shards.listed
+            .count) // the items of a table need its description, wherever that is stored
+        return restore_is_description(record) || backup_shards_contain(&options.shards, record);
     if (options.table)
         return restore_is_description(record) ? slice_is(restore_name_of(record), options.table)
                                               : restore_is_of_table(record);
@@ -100,6 +109,17 @@ static bool is_selected(const struct record *record)
         return false;
     return !prefix.size || (!record->has_rules && key.size >= prefix.size &&
                             slice_equal(slice_of(key.data, prefix.size), prefix));
+}
+
+// Whether the record belongs to no table, or to one that is restored.
+static bool table_is_selected(const struct restoration *restoration, const struct record *record)
+{
+    if (restore_is_description(record))
+        return true;
+    if (options.table)
+        return restore_table_of(record) == restoration->table_id;
+    return !options.shards.listed.count || !restore_is_of_table(record) ||
+           table_find(&restoration->tables, restore_table_of(record));
 }
 
 static bool line_take(struct restoration *restoration, struct slice *out)
@@ -128,8 +148,7 @@ static enum source_step record_take(void *data, struct source *source)
             record_rename(record, slice_of_text(options.to));
         else if (options.to && restore_is_description(record))
             definition_rename(record, options.to, restoration->label.until_ms);
-        if (!options.table || restore_is_description(record) ||
-            restore_table_of(record) == restoration->table_id)
+        if (table_is_selected(restoration, record))
             return SOURCE_RECORD;
     }
     if (!sorter->error)
@@ -168,6 +187,9 @@ static const char *options_refusal(void)
 
     if (options.point && (options.at_ms || options.atomic))
         return "--point cannot be combined with --at or --atomic, which also choose a point";
+    if (options.shards.listed.count &&
+        (options.bucket || options.prefix || options.to || options.table))
+        return "--shards cannot be combined with --bucket, --prefix, --to or --table";
     if (options.table && (options.bucket || options.prefix))
         return "--table cannot be combined with --bucket or --prefix";
     if (!options.bucket && !options.table && (options.prefix || options.to))
@@ -228,6 +250,12 @@ static int point_find(struct restoration *restoration, size_t *out)
                  options.at_ms ? " at or before " : "",
                  options.at_ms ? backup_time_of(options.at_ms).text : "");
         return err_exit(ERR_NOT_FOUND);
+    }
+    if (options.shards.listed.count && !options.at_ms && !options.point &&
+        backup_set_base(&restoration->set, *out) > 0) { // a lost disk starts a new generation
+        complain("restore: the newest point may be from after the loss of those shards; choose one "
+                 "from before it with --at or --point (see quorate backup list)");
+        return err_exit(ERR_INVALID);
     }
     complain("restore: point %" PRIu64 " has every write acknowledged before %s, and none from "
              "after %s",
@@ -336,6 +364,27 @@ static int table_check(struct restoration *restoration, struct record *descripti
     return code;
 }
 
+// With --shards, a table is restored if it still exists, or if its description was in one of those
+// shards. Otherwise it has been deleted since.
+static int table_select(struct restoration *restoration, const struct record *description,
+                        bool *out_is_selected)
+{
+    uint64_t id = restore_id_of(record_value(description, description->count - 1));
+    struct slice name = restore_name_of(description);
+    struct quorate_result *live;
+    int code = definition_fetch(restoration->client, name, &live) ? complain_result(live) : 0;
+
+    *out_is_selected = live->found ? restore_id_of(live->values[live->value_count - 1].value) == id
+                                   : backup_shards_contain(&options.shards, description);
+    if (*out_is_selected)
+        table_set(&restoration->tables, id, restoration);
+    else if (!code)
+        complain("restore: table %.*s is skipped, because it has been %s", (int)name.size,
+                 (const char *)name.data, live->found ? "created again" : "deleted");
+    quorate_result_free(live);
+    return code;
+}
+
 // Takes the descriptions of tables, which sort first, and one more line. It refuses a selection
 // without keys.
 static int selection_check(struct restoration *restoration)
@@ -347,12 +396,19 @@ static int selection_check(struct restoration *restoration)
     int code = 0;
 
     while (!code && backup_state_take(state, &line)) {
-        buffer_add_varint(&restoration->ahead, line.size);
-        buffer_add_slice(&restoration->ahead, line);
-        if (!backup_line_read(line, &state->line) || !restore_is_description(record))
-            break;
-        if (!restoration->supply.is_new)
+        bool is_table = backup_line_read(line, &state->line) && restore_is_description(record);
+        bool is_kept = true;
+
+        if (is_table && options.shards.listed.count)
+            code = table_select(restoration, record, &is_kept);
+        else if (is_table && !restoration->supply.is_new)
             code = table_check(restoration, record);
+        if (is_kept) {
+            buffer_add_varint(&restoration->ahead, line.size);
+            buffer_add_slice(&restoration->ahead, line);
+        }
+        if (!is_table)
+            break;
     }
     restoration->unread = reader_of(buffer_slice(&restoration->ahead));
     if (state->sorter.error) {
@@ -360,7 +416,8 @@ static int selection_check(struct restoration *restoration)
         complain("%s", why);
         return err_exit(ERR_IO);
     }
-    if (code || is_full() || (options.table ? restoration->table_id : restoration->ahead.size))
+    if (code || is_full() || options.shards.listed.count ||
+        (options.table ? restoration->table_id : restoration->ahead.size))
         return code;
     complain("restore: this point has no %s %s%s%s; --at selects an earlier one",
              options.table ? "table" : "keys in bucket",
@@ -387,6 +444,9 @@ static int restoration_check(struct restoration *restoration)
 
     if (!code)
         code = target_open(restoration);
+    if (!code && options.shards.listed.count)
+        code = backup_shards_bind(&options.shards, client_topology(restoration->client),
+                                  &restoration->label);
     if (!code && is_full())
         code = emptiness_check(restoration);
     if (!code && is_full())
@@ -417,6 +477,20 @@ static int mark_set(struct cli *cli, unsigned change)
     return code;
 }
 
+// A point from after the loss has only keys that the cluster has too.
+static int shards_report(const struct restoration *restoration)
+{
+    if (!restoration->changes) {
+        complain("restore: this point has nothing that those shards lack. If they have not been "
+                 "restored already, choose a point from before their loss with --at or --point");
+        return err_exit(ERR_NOT_FOUND);
+    }
+    if (restoration->tables.count && !options.dry_run)
+        complain("restore: the indexes of DynamoDB tables are incomplete until the cluster's next "
+                 "periodic check has repaired them");
+    return 0;
+}
+
 static int restoration_run(struct restoration *restoration)
 {
     struct backup_users *users = &restoration->users;
@@ -443,6 +517,8 @@ static int restoration_run(struct restoration *restoration)
                  "%" PRIu64 "%s%s",
                  is_full() && !options.overwrite ? "--overwrite " : "", restoration->label.number,
                  options.at_ms ? ", without --at" : "", options.atomic ? ", without --atomic" : "");
+    if (!code && options.shards.listed.count)
+        return shards_report(restoration);
     if (code || !restores_users || users->saved.seals <= users->target.seals)
         return code;
     restoration->client = cli_open(cli);
@@ -453,17 +529,20 @@ int command_restore(struct cli *cli)
 {
     bool is_chosen = options.bucket || options.table;
     const char *refusal = options_refusal();
-    struct restoration restoration = {
-        .cli = cli,
-        .state = {.selects = is_full() ? NULL : is_selected,
-                  .renamed = options.table ? NULL : options.to,
-                  .shows_progress = cli->output.error_terminal},
-        .users = {.cli = cli, .keyring = options.keyring},
-        .supply = {.name = cli->arguments[0], .take = record_take, .data = &restoration}};
+    struct restoration restoration = {.cli = cli,
+                                      .state = {.selects = is_full() ? NULL : is_selected,
+                                                .renamed = options.table ? NULL : options.to,
+                                                .shows_progress = cli->output.error_terminal},
+                                      .users = {.cli = cli, .keyring = options.keyring},
+                                      .supply = {.name = cli->arguments[0],
+                                                 .take = record_take,
+                                                 .data = &restoration,
+                                                 .is_of_shards = options.shards.listed.count,
+                                                 .out_changes = &restoration.changes}};
     int code;
 
     if (!refusal && !is_chosen)
-        session_note_buckets(cli, "restore", is_full() ? "all buckets" : "the bucket default");
+        session_note_buckets(cli, "restore", options.bucket ? "the bucket default" : "all buckets");
     code = refusal ? err_exit(ERR_INVALID) : restoration_check(&restoration);
     if (refusal)
         complain("restore: %s", refusal);
@@ -473,6 +552,7 @@ int command_restore(struct cli *cli)
         code = restoration_run(&restoration);
     quorate_close(restoration.client);
     buffer_done(&restoration.ahead);
+    table_done(&restoration.tables);
     backup_users_done(&restoration.users);
     backup_state_done(&restoration.state);
     backup_label_done(&restoration.label);

@@ -48,6 +48,11 @@ static bool is_wanted(const struct load *load)
     return source_has_prefix(slice_of(key.data, key.size));
 }
 
+static bool is_of_shards(const struct load *load)
+{
+    return load->supply && load->supply->is_of_shards;
+}
+
 // The node that removes a deleted table reads the description from a strict quorum.
 static void description_write(struct load *load, uint64_t id)
 {
@@ -60,7 +65,7 @@ static void description_write(struct load *load, uint64_t id)
     writer_add(writer, &load->source.record, load->source.input.number);
     writer_finish(load);
     writer->put = options;
-    if (writer->counts.written > before)
+    if (writer->counts.written > before && !is_of_shards(load))
         table_set(&load->restore.restored, id, load);
 }
 
@@ -113,6 +118,8 @@ static void table_record_send(void *data, const struct record *record)
 {
     struct load *load = data;
 
+    if (is_of_shards(load) && record->bytes.data[1] == 'i')
+        return;
     load->writer.forces = restore_overwrites(&load->restore, record);
     load->writer.refreshes_before_ms = restore_described_ms(&load->restore, record);
     writer_add(&load->writer, record, load->line);
@@ -510,6 +517,7 @@ int command_load(struct cli *cli)
 int load_supplied(struct cli *cli, const struct load_supply *supply)
 {
     struct load *load = memory_new(sizeof *load);
+    const struct writer_counts *counts = &load->writer.counts;
     int code;
 
     load->cli = cli;
@@ -519,6 +527,8 @@ int load_supplied(struct cli *cli, const struct load_supply *supply)
     load->source.cli = cli;
     load->source.input.name = supply->name;
     code = load_all(load);
+    *supply->out_changes = counts->written + counts->would_create + counts->would_replace +
+                           load->removed + load->rules.applied;
     load_free(load);
     return code;
 }

@@ -14,6 +14,10 @@ struct load_supply {
     uint64_t renamed_table; // the id in the items of the only table, if its description has another
     bool is_new;            // none of the keys has a value
     bool keeps_properties;  // the saved bucket properties are not set
+    // Only some shards are restored. A restored table then keeps the items that it still has. Index
+    // entries may belong to other shards, so they are left to the cluster's index check.
+    bool is_of_shards;
+    uint64_t *out_changes; // gets the number of values and properties written, or planned
 };
 
 // Writes the records with the options in `cli`, prints the summary and returns the exit code.

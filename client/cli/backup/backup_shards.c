@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client/cli/backup/backup_shards.h"
+
+#include "client/cli/cli_output.h"
+#include "client/cli/transfer/cli_order.h"
+#include "node/data/feed/cursor.h"
+
+#include <inttypes.h>
+
+int backup_shards_read(const struct option_row *row, void *at, const char *text, struct buffer *why)
+{
+    (void)row;
+    if (!shard_set_read(at, slice_of_text(text)))
+        return 0;
+    return option_refuse(why, "give shard numbers and ranges from 0 to %d, such as 3,8-11",
+                         SHARDS_MAX - 1);
+}
+
+// The feed's cursor, which every release saves, has the shard count of the point.
+int backup_shards_bind(struct backup_shards *shards, const struct topology *topology,
+                       const struct backup_label *point)
+{
+    struct arena arena = {0};
+    struct cursor cursor;
+
+    if (shards->listed.end > topology->shards) {
+        complain("restore: there is no shard %" PRIu32 "; this cluster has shards 0 to %" PRIu32,
+                 shards->listed.end - 1, topology->shards - 1);
+        return err_exit(ERR_INVALID);
+    }
+    shards->count = topology->shards;
+    shards->seed = topology->seed;
+    if (point->cluster != topology->cluster)
+        complain("restore: this is a backup of another cluster (%016" PRIx64 "); --shards selects "
+                 "the keys that this cluster stores in those shards",
+                 point->cluster);
+    else if (!cursor_decode(buffer_slice(&point->cursor), &arena, &cursor) &&
+             cursor.shards < topology->shards)
+        complain("restore: the shard count has grown from %" PRIu32 " to %" PRIu32 " since this "
+                 "point; --shards refers to the current numbers",
+                 cursor.shards, topology->shards);
+    arena_done(&arena);
+    return 0;
+}
+
+// A malformed key counts as selected, so that the reader of the backup reports it.
+bool backup_shards_contain(const struct backup_shards *shards, const struct record *record)
+{
+    struct key key;
+
+    if (!order_locate(shards->seed, slice_of(record->bytes.data, record->bucket_size), record,
+                      &key))
+        return true;
+    return shard_set_has(&shards->listed, key_shard(&key, shards->count));
+}
