@@ -255,7 +255,7 @@ static void a_shard_with_many_hot_keys_is_split(void **state)
     assert_int_equal(merge(cluster), ADVICE_DOUBLE);
     assert_has(cluster, "Shard 5 gets 40% of all requests, which limits a balance. Moving ");
     assert_has(cluster, "A doubling is permanent.");
-    assert_has(cluster, "Stage the plan step double, and after its commit the step balance.");
+    assert_has(cluster, " the plan step double, and after its commit the step balance.");
     cluster_free(cluster);
 }
 
@@ -324,7 +324,7 @@ static void a_busy_member_is_relieved(void **state)
             request(cluster, number);
     }
     assert_int_equal(merge(cluster), ADVICE_BALANCE);
-    assert_has(cluster, "Run:\n  quorate cluster finalize\n  quorate cluster plan balance\n");
+    assert_has(cluster, "Finalize the cluster, and stage the plan step balance.");
     cluster->reports[2].err = ERR_CONNECT;
     assert_int_equal(merge(cluster), ADVICE_IDLE);
     cluster->reports[2].err = 0;

@@ -376,6 +376,13 @@ static void keys_are_made_and_removed_on_all_nodes(void **state)
     world_free(world);
 }
 
+// The members need a while to agree on the new time.
+static void clocks_set(struct world *world, uint64_t ahead_ms)
+{
+    world_set_wall_ahead(world, ahead_ms);
+    world_run(world, 60000000);
+}
+
 // The permission and the key are stamped by a clock that is ahead of the removal's.
 static void a_removed_user_regains_nothing(void **state)
 {
@@ -385,14 +392,14 @@ static void a_removed_user_regains_nothing(void **state)
 
     (void)state;
     people_add(world);
-    world_set_wall_ahead(world, 60000);
+    clocks_set(world, 600000);
     assert_int_equal(people_give(world, "eve", ACCESS_READ, "b"), 0);
     assert_int_equal(key(world, ACCESS_KEY, "eve", id), 0);
     assert_int_equal(refusal(world, "eve", &get), 0);
-    world_set_wall_ahead(world, 0);
+    clocks_set(world, 0);
     world_set_mute(world, MESSAGE_ACCESS, true);
     assert_int_equal(people_change(world, 1, ACCESS_REMOVE, "eve"), 0);
-    world_set_wall_ahead(world, 120000);
+    clocks_set(world, 1200000);
     assert_int_equal(people_change(world, 2, ACCESS_PASSWORD, "eve"), 0);
     world_set_mute(world, MESSAGE_ACCESS, false);
     world_run(world, 10000000);
