@@ -6,6 +6,10 @@
 // The staged plan is an object in the system's own bucket, written with the context of what was
 // read: of two people who stage at one time both steps are there, as siblings, and both are told.
 // Its id goes into the record that it leads to, so nobody has to remove it afterwards.
+//
+// A direct commit carries its own steps. It leaves that id in the topology, so steps that were
+// committed do not count as staged again, and steps that are staged stay staged. An inline plan is
+// a direct commit that any member proposes, even if the staged plan has lost its replicas.
 #include "node/core/admin/plan.h"
 
 #include "base/text.h"
@@ -99,12 +103,12 @@ static void plan_read(struct node *node, const struct key *key)
             &node->admin->staged.fetching);
 }
 
-// Steps wait to be committed.
+// Steps wait to be committed. Plan ids are odd, until direct_plan_id flips their lowest bit.
 static bool plan_is_staged(const struct node *node)
 {
     const struct staged *staged = &node->admin->staged;
 
-    return staged->id && staged->id != node->topology->plan && staged->text.size;
+    return staged->id && staged->id != (node->topology->plan | 1) && staged->text.size;
 }
 
 static struct joiner joiner_of(struct node *node, const struct peer *peer)
@@ -114,7 +118,7 @@ static struct joiner joiner_of(struct node *node, const struct peer *peer)
     if (peer->cluster && peer->cluster != node->topology->cluster) {
         joiner.obstacle = "belongs to another cluster";
     } else if (!node_reachable(node, peer->id)) {
-        joiner.obstacle = "is seen but not connected yet: try again; if this persists, see its log";
+        joiner.obstacle = STEP_NOT_CONNECTED ": try again; if this persists, see its log";
         joiner.passes = true;
     } else if (peer->release < node->release) {
         joiner.obstacle = "runs a release that is too old for this cluster: upgrade it first";
@@ -259,6 +263,20 @@ static void plan_store(struct node *node, const struct origin *origin,
     put_start_derived(node, origin, &write, &key, &derived);
 }
 
+static void steps_preview(struct node *node, const struct origin *origin, struct slice steps)
+{
+    struct planned planned = plan_make(node, steps);
+    struct reply *reply;
+
+    if (planned.err) {
+        refuse(node, origin, planned.err, planned.why);
+        return;
+    }
+    reply = reply_new(node, METHOD_PLAN);
+    preview_fill(node, steps, planned, reply);
+    reply_send(node, origin, reply);
+}
+
 // Stages the steps of the request after the others. A show only previews that.
 static void plan_add(struct node *node, const struct origin *origin, const struct request *request)
 {
@@ -273,14 +291,13 @@ static void plan_add(struct node *node, const struct origin *origin, const struc
     buffer_add_u8(&text, '\n');
     steps = arena_copy(&node->arena, buffer_slice(&text));
     buffer_done(&text);
+    if (request->plan.action == PLAN_SHOW) {
+        steps_preview(node, origin, steps);
+        return;
+    }
     planned = plan_make(node, steps);
     if (planned.err) {
         refuse(node, origin, planned.err, planned.why);
-    } else if (request->plan.action == PLAN_SHOW) {
-        struct reply *reply = reply_new(node, METHOD_PLAN);
-
-        preview_fill(node, steps, planned, reply);
-        reply_send(node, origin, reply);
     } else {
         topology_free(planned.next);
         plan_store(node, origin, request, more ? node->admin->staged.id : rng_u64(&node->rng) | 1,
@@ -300,6 +317,40 @@ static bool names_plan(const struct request *request, uint64_t *out_id)
            text_read_id(slice_of(steps.data + size, steps.size - size), out_id) == 0;
 }
 
+// Whether the request is an inline plan.
+static bool has_inline(const struct request *request, uint64_t *out_id, struct slice *out_steps)
+{
+    struct slice steps = request->plan.steps;
+    size_t size = strlen(STEP_INLINE), line = size + TEXT_ID_SIZE + 1;
+
+    if ((request->plan.action != PLAN_SHOW && request->plan.action != PLAN_COMMIT) ||
+        steps.size <= line || memcmp(steps.data, STEP_INLINE, size) != 0 ||
+        steps.data[line - 1] != '\n' ||
+        text_read_id(slice_of(steps.data + size, TEXT_ID_SIZE), out_id))
+        return false;
+    *out_steps = slice_of(steps.data + line, steps.size - line);
+    return true;
+}
+
+// If a leaving member disappears under an unchanged plan id, left_note concludes that it has handed
+// over its writes. A direct commit that removes such a member as dead therefore flips one bit.
+static uint64_t direct_plan_id(const struct topology *last, const struct topology *next)
+{
+    for (uint32_t i = 0; i < last->member_count; i++) {
+        if (last->members[i].role == ROLE_LEAVING && topology_member(next, last->members[i].id) < 0)
+            return last->plan ^ 1;
+    }
+    return last->plan;
+}
+
+static const char *name_quoted(struct node *node, const struct member *member)
+{
+    node->scratch.size = 0;
+    text_add_quoted(&node->scratch, member->name);
+    return arena_text(&node->arena, "%.*s", (int)node->scratch.size,
+                      (const char *)node->scratch.data);
+}
+
 // The first change and the first clock compaction need every member. Returns why `next` must wait,
 // or NULL.
 static const char *members_refusal(struct node *node, const struct topology *next)
@@ -312,9 +363,10 @@ static const char *members_refusal(struct node *node, const struct topology *nex
         if (node->topology->epoch == 1)
             return arena_text(
                 &node->arena,
-                "%s is down, and the first change of a cluster needs every member: start "
-                "it, or if it is permanently lost, add the step: remove %s --dead",
-                member->name, member->name);
+                "%s is down, and the first change of a cluster needs every member: start it. If "
+                "it is permanently lost, start a new node with the option --replace %s, or, if "
+                "enough members remain for all replicas, add the step: remove %s --dead",
+                member->name, name_quoted(node, member), name_quoted(node, member));
         if (next->era && !node->topology->era)
             return arena_text(
                 &node->arena,
@@ -341,26 +393,31 @@ static void record_commit(struct node *node, const struct origin *origin,
     }
 }
 
+// `id` is that of the staged plan, or 0 for a direct commit.
 static void plan_commit(struct node *node, const struct origin *origin,
                         const struct request *request, struct slice steps, uint64_t id)
 {
     struct planned planned = plan_make(node, steps);
+    const char *why = NULL;
     uint64_t reviewed;
 
     if (planned.err) {
         refuse(node, origin, planned.err, planned.why);
         return;
     }
-    if (names_plan(request, &reviewed) && reviewed != steps_id(steps, planned.next)) {
-        refuse(node, origin, ERR_PRECONDITION,
-               "the staged plan is not the one that was reviewed; nothing was committed: see "
-               "quorate cluster plan show");
+    if (names_plan(request, &reviewed) && reviewed != steps_id(steps, planned.next))
+        why = "the staged plan is not the one that was reviewed; nothing was committed: show the "
+              "plan again";
+    // A proposal starts again after another decision, which may have been this proposal's own.
+    if (has_inline(request, &reviewed, &steps) && reviewed != steps_inline_id(steps, planned.next))
+        why = "the steps or the members are not those that were previewed, or the steps were "
+              "already applied: check the cluster's status, and preview them again";
+    if (why) {
+        refuse(node, origin, ERR_PRECONDITION, why);
         topology_free(planned.next);
         return;
     }
-    // The stored steps of the last plan would count as staged again under another id.
-    if (!step_finalizes_for(steps))
-        planned.next->plan = id;
+    planned.next->plan = id ? id : direct_plan_id(node->topology, planned.next);
     record_commit(node, origin, request, planned.next);
 }
 
@@ -369,6 +426,7 @@ static void moves_abort(struct node *node, const struct origin *origin,
 {
     struct topology *next = topology_next(node->topology);
     bool orphans = node->topology->copies; // dead owners are being removed
+    const char *why = "nothing is staged, and nothing is moving";
 
     if (next_abort(next)) {
         record_commit(node, origin, request, next);
@@ -377,10 +435,13 @@ static void moves_abort(struct node *node, const struct origin *origin,
     topology_free(next);
     for (uint32_t shard = 0; shard < node->topology->shards; shard++)
         orphans |= owner_is_missing(node, shard);
-    refuse(node, origin, ERR_PRECONDITION,
-           orphans ? "nothing is staged, and the replacement of a dead member's replicas cannot be "
-                     "aborted; commit another plan to change where they move"
-                   : "nothing is staged, and nothing is moving");
+    if (orphans)
+        why = "nothing is staged, and the replacement of a dead member's replicas cannot be "
+              "aborted; commit another plan to change where they move";
+    else if (node->topology->handover_count)
+        why = "nothing is staged, and the remaining moves cannot be aborted, because their "
+              "replicas already have new owners";
+    refuse(node, origin, ERR_PRECONDITION, why);
 }
 
 // ---- the request --------------------------------------------------------------------------------
@@ -414,9 +475,21 @@ static void plan_step(struct node *node, const struct origin *origin, const stru
     }
 }
 
+static void inline_request(struct node *node, const struct origin *origin,
+                           const struct request *request, struct slice steps)
+{
+    if (node->self < 0 || member_is_dead(node, node->settings.self.id))
+        refuse(node, origin, ERR_NOT_SERVING, "this node is not a member: ask a member");
+    else if (request->plan.action == PLAN_SHOW)
+        steps_preview(node, origin, steps);
+    else
+        plan_commit(node, origin, request, steps, 0);
+}
+
 void plan_request(struct node *node, const struct origin *origin, const struct request *request)
 {
     struct origin again = *origin;
+    struct slice steps;
     uint64_t reviewed;
     struct key key;
 
@@ -429,11 +502,14 @@ void plan_request(struct node *node, const struct origin *origin, const struct r
         return;
     }
     check(plan_key(node, &key) == 0);
-    if (!node_holds(node, key.shard)) {
+    if (has_inline(request, &reviewed, &steps)) {
+        inline_request(node, origin, request, steps);
+    } else if (!node_holds(node, key.shard)) {
         forward_start(node, origin, request, &key);
     } else if (request->plan.action == PLAN_COMMIT && request->plan.steps.size &&
                !names_plan(request, &reviewed)) {
-        plan_commit(node, origin, request, request->plan.steps, rng_u64(&node->rng) | 1);
+        (void)rng_u64(&node->rng); // the simulator's recorded seeds depend on this draw
+        plan_commit(node, origin, request, request->plan.steps, 0);
     } else if (origin->has_read && !node->admin->staged.is_draft) {
         plan_step(node, origin, request);
     } else {

@@ -5,6 +5,7 @@
 #include "node/data/planner/step.h"
 
 #include "base/err.h"
+#include "base/rng.h"
 #include "base/text.h"
 #include "node/data/hash.h"
 #include "node/data/planner/copysets.h"
@@ -762,4 +763,9 @@ uint64_t steps_id(struct slice text, const struct topology *next)
     id = hash_64(buffer_slice(&all));
     buffer_done(&all);
     return id;
+}
+
+uint64_t steps_inline_id(struct slice text, const struct topology *next)
+{
+    return steps_id(text, next) ^ rng_mix((uint64_t)next->shards << 32 | next->member_count);
 }

@@ -16,11 +16,18 @@ enum { STEP_SIZE_MAX = 256, STEPS_SIZE_MAX = 16 << 10 }; // bytes of a step, of 
 
 // Part of the refusal of a node that gossip has not introduced. All releases use these words.
 #define STEP_NOT_IN_POOL "is in the gossip pool"
+// The same for a node that gossip has introduced, but that has no link yet.
+#define STEP_NOT_CONNECTED "is seen but not connected yet"
 
 // As the only step of a commit, this and a plan's id stand for the staged steps, provided that they
 // have that id. Releases before 0.4 refuse it as an unknown step, and so commit nothing.
 #define STEP_STAGED  "staged "
 #define STEP_UNKNOWN "unknown step"
+
+// As the first line of a show or commit, this and an id make any member use the following steps
+// instead of the staged plan. A commit requires their steps_inline_id, and a show ignores the id.
+// Releases before 1.1 refuse it as an unknown step, and so commit nothing.
+#define STEP_INLINE "inline "
 
 // Each release has its own step, so that a program finalizes only for a release that it knows.
 #define STEP_FINALIZE_0_4 "finalize"
@@ -61,5 +68,9 @@ int steps_apply(const struct steps *steps, struct topology *next, struct arena *
 // Identifies a plan by its steps, the previous plan, and the members of the topology `next` that
 // results. The progress of a running rebalance does not change the id.
 uint64_t steps_id(struct slice text, const struct topology *next);
+
+// The id of steps that are not staged. Their commit does not change the previous plan, so this id
+// also covers the effects of the steps that must not run twice: a doubling and a removal.
+uint64_t steps_inline_id(struct slice text, const struct topology *next);
 
 #endif
