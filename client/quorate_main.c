@@ -203,6 +203,7 @@ static const struct command commands[] = {
      "  fold                          compact the clocks to shorten causal contexts\n"
      "  show                          show the staged steps and their effect\n"
      "  commit [--plan ID] [--wait]   apply the plan\n"
+     "  commit --inline 'STEP;STEP'   apply these steps without staging them\n"
      "  abort                         discard the plan; if nothing is staged,\n"
      "                                cancel the unfinished moves",
      OPTIONS_PLAN, 0, INT32_MAX, command_cluster_plan, &cluster_plan_table,

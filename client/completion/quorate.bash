@@ -121,7 +121,7 @@ _quorate() {
         cluster:) words='init status can-stop accept-loss finalize plan export' ;;
         cluster:plan)
             words="$plan $common"
-            [[ $previous == plan ]] || words="--dead --zone --host --wait --plan --dry-run $common"
+            [[ $previous == plan ]] || words="--dead --zone --host --wait --plan --inline --dry-run $common"
             ;;
         cluster:finalize) words=$common ;;
         cluster:can-stop) words="--zone --wait $common" ;;

@@ -425,8 +425,15 @@ fallback nodes during an outage.
 	the background while the cluster serves requests. *--wait* shows progress until it ends. Interrupting
 	the command does not stop rebalancing, and *show --wait* resumes waiting. *--plan* refuses any other
 	plan. Without it, a commit on a terminal asks before it lowers the replication factor.++
+*commit --inline* 'STEP;STEP' [*--dry-run*]: apply these steps, each with one node, instead of the staged steps, which stay staged.
+	This works even if the staged plan has lost its replicas. It needs a majority of the members, and release 1.1 on all
+	that are up. *--dry-run* previews the steps, and prints an ID for *--plan*.++
 *abort*: discard the staged steps. If nothing is staged, cancel the unfinished moves, except those from a
 	dead owner. If those belong to a *copies* step, nothing is cancelled.
+
+	*commit --wait* and *show --wait* exit with 7 if an abort or a later plan undoes a join, leave, replacement or
+	*copies* that was pending when they began. A superseded weight, move or balance gets a warning. A wait that begins after
+	the abort cannot know of the change. With *abort* or a step, *--wait* only waits until no replica moves.
 
 	*balance* is refused while a member is down, steps are staged or replicas are moving. It never undoes a
 	*move*. *replace* works only within a region, and *label --region* only on a member that owns nothing.

@@ -4,6 +4,7 @@
 #include "base/err.h"
 #include "client/cli/cli_json.h"
 #include "client/cli/cli_reports.h"
+#include "client/cli/cli_suggest.h"
 #include "node/data/planner/sample.h"
 #include "node/report/advice.h"
 
@@ -75,9 +76,9 @@ static void step_make(struct cli *cli, const struct survey *survey, struct surve
     sample.is_full = full_members(survey, &top, arena);
     balance = balance_draft(&draft, &sample);
     if (advice_doubling(&top, &balance, &better))
-        complain("%.*s To double: quorate cluster plan %sdouble", (int)better.size,
-                 (const char *)better.data,
-                 balance.moves ? "abort, then quorate cluster plan " : "");
+        complain("%.*s To double%s: %s", (int)better.size, (const char *)better.data,
+                 balance.moves ? " instead, discard this plan, and then run" : "",
+                 suggest_command("cluster plan double"));
     buffer_done(&better);
     if (balance.moves)
         sample_write_step(&sample, top.topology, step);
@@ -111,12 +112,13 @@ static int reports_await(struct quorate_client *client, struct survey *out)
 }
 
 // A timer must never commit the steps that an operator has staged, or redirect moves in progress.
-static const char *balance_obstacle(const struct topology *topology, const char *staged)
+static const char *balance_obstacle(const struct cluster_report *report, const char *staged)
 {
     if (*staged)
         return "other steps are staged: commit or abort them first";
-    if (topology->handover_count || topology->copies)
-        return "replicas are moving: wait with quorate cluster plan show --wait";
+    if (report->topology->handover_count || report->topology->copies)
+        return arena_text(report->arena, "replicas are moving: wait with %s",
+                          suggest_command("cluster plan show --wait"));
     return NULL;
 }
 
@@ -126,7 +128,7 @@ int balance_measure(struct cli *cli, struct quorate_client *client, const struct
     struct quorate_result *staged;
     struct survey reports;
     int code = quorate_plan_show(client, &staged) ? complain_result(staged) : 0;
-    const char *why = code ? NULL : balance_obstacle(survey->report.topology, staged->plan->steps);
+    const char *why = code ? NULL : balance_obstacle(&survey->report, staged->plan->steps);
 
     quorate_result_free(staged);
     if (why) {

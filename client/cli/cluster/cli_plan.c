@@ -7,14 +7,18 @@
 #include "base/text.h"
 #include "client/cli/cli_command.h"
 #include "client/cli/cli_json.h"
+#include "client/cli/cli_suggest.h"
 #include "client/cli/cluster/cli_balance.h"
 #include "client/cli/cluster/cli_forecast.h"
 #include "client/cli/cluster/cli_moves.h"
 #include "client/cli/cluster/cli_nodes.h"
 #include "client/cli/cluster/cli_placement.h"
+#include "client/cli/cluster/cli_plan_inline.h"
+#include "client/cli/cluster/cli_plan_wait.h"
 #include "client/cli/cluster/cli_regions.h"
 #include "client/lib/api.h"
 #include "node/data/group.h"
+#include "node/data/planner/next.h"
 #include "node/data/planner/sample.h"
 #include "node/data/planner/step.h"
 
@@ -25,15 +29,8 @@
 #include <unistd.h>
 #include <uv.h>
 
-enum {
-    COMMIT_MS = 15000,
-    POLL_MS = 250,
-    QUIET_POLLS = 40, // without a change, before it is said what is waited for
-    SILENCES_MAX = 40 // answers that may be missing in a row
-};
-
 static struct plan_options {
-    const char *id, *zone, *host; // NULL: not given
+    const char *id, *zone, *host, *steps; // NULL: not given
     bool dry_run, dead, wait;
 } plan_options;
 
@@ -48,8 +45,10 @@ static const struct option_row plan_rows[] = {
      OPTION_AT(struct plan_options, wait)},
     {"plan", "ID", "commit: refuse any plan but the one whose preview printed this ID", option_text,
      OPTION_AT(struct plan_options, id), .later = true, .repeat = OPTION_WARN},
-    {"dry-run", NULL, "Preview a step without staging it", option_on,
+    {"dry-run", NULL, "Preview a step or --inline, and change nothing", option_on,
      OPTION_AT(struct plan_options, dry_run), .later = true},
+    {"inline", "STEPS", "commit: apply 'STEP;STEP' instead of the staged plan", option_text,
+     OPTION_AT(struct plan_options, steps), .later = 11, .repeat = OPTION_ONCE},
     {0},
 };
 
@@ -70,8 +69,10 @@ static struct preview preview_of(const struct quorate_result *result, const stru
 {
     const struct topology *topology = result_reply_of(result)->cluster.topology;
     const struct quorate_plan *plan = result->plan;
+    struct slice steps = slice_of_text(plan->steps);
+    uint64_t id = plan_options.steps ? steps_inline_id(steps, topology) : steps_id(steps, topology);
 
-    return (struct preview){steps_id(slice_of_text(plan->steps), topology),
+    return (struct preview){id,
                             samples_omit(plan->steps, survey->report.arena),
                             moves_blocked(survey, topology),
                             plan->record,
@@ -163,6 +164,7 @@ static void preview_show(struct cli *cli, const struct preview *plan, const stru
 {
     struct output *output = &cli->output;
     struct forecast forecast = forecast_make(plan->record, survey);
+    const char *id = arena_text(survey->report.arena, "%016" PRIx64, plan->id);
 
     output_labelled(output, plan_options.dry_run ? "step" : "staged", plan->steps);
     if (plan->record->shards != survey->report.topology->shards)
@@ -192,12 +194,15 @@ static void preview_show(struct cli *cli, const struct preview *plan, const stru
     output_format(output, "\n");
     output_labelled(output, "blocked", plan->blocked);
     if (plan_options.dry_run)
-        output_format(output, "dry run of plan %016" PRIx64 ": nothing was changed\n", plan->id);
+        output_format(output, "dry run of plan %s: nothing was changed\n", id);
     else
-        output_format(output,
-                      "to apply: quorate cluster plan commit --plan %016" PRIx64
-                      "\nto discard: quorate cluster plan abort\n",
-                      plan->id);
+        output_format(output, "to apply: %s\nto discard: %s\n",
+                      suggest_command("cluster plan commit --plan %s", id),
+                      suggest_command("cluster plan abort"));
+    if (plan_options.steps)
+        output_format(
+            output, "to apply: %s\n",
+            suggest_command("cluster plan commit --inline %s --plan %s", plan_options.steps, id));
 }
 
 static void record_json(struct buffer *out, const struct quorate_record *record)
@@ -265,9 +270,11 @@ static int plan_told(struct cli *cli, const struct preview *plan, const struct s
 {
     size_t moving = plan_options.wait ? 0 : copies_moving(plan->record);
 
-    if (*plan->steps && plan->record->epoch <= survey->report.topology->epoch) {
-        complain("cluster plan: the cluster has changed and the staged plan is no longer valid: "
-                 "quorate cluster plan commit shows why, and abort discards the plan");
+    if (*plan->steps && !plan_options.steps &&
+        plan->record->epoch <= survey->report.topology->epoch) {
+        complain("cluster plan: the cluster has changed and the staged plan is no longer valid; a "
+                 "commit shows why. To discard the plan: %s",
+                 suggest_command("cluster plan abort"));
         return err_exit(ERR_PRECONDITION);
     }
     if (cli->format == FORMAT_JSON)
@@ -275,109 +282,12 @@ static int plan_told(struct cli *cli, const struct preview *plan, const struct s
     else if (*plan->steps)
         preview_show(cli, plan, survey);
     else if (moving)
-        output_format(&cli->output,
-                      "nothing is staged; %s %s moving: quorate cluster status --moves\n",
-                      count_of(moving, "replica").text, moving == 1 ? "is" : "are");
+        output_format(&cli->output, "nothing is staged; %s %s moving: %s\n",
+                      count_of(moving, "replica").text, moving == 1 ? "is" : "are",
+                      suggest_command("cluster status --moves"));
     else
         output_format(&cli->output, "nothing is staged\n");
     return 0;
-}
-
-// ---- waiting ------------------------------------------------------------------------------------
-
-struct watch {
-    struct cli *cli;
-    uint64_t epoch; // of the record that was committed
-    size_t most;    // copies that were to change hands
-    size_t left;
-    uint32_t quiet; // looks without a change
-    int silences;
-    struct buffer said; // what it waits for, as it was told last
-};
-
-// Members that are to leave are waited for as well.
-static size_t record_left(const struct quorate_record *record)
-{
-    size_t left = copies_moving(record);
-
-    for (size_t i = 0; i < record->member_count; i++)
-        left += strcmp(record->members[i].role, "leaving") == 0;
-    return left;
-}
-
-static void progress_clear(const struct cli *cli)
-{
-    if (cli->output.error_terminal)
-        (void)fprintf(stderr, "\r\33[K");
-}
-
-// What does not go on by itself; told once, until it is something else.
-static void watch_complain(struct watch *watch)
-{
-    struct buffer text = {0};
-    struct survey survey;
-    struct moves moves;
-
-    if (cli_survey(watch->cli, &survey))
-        return;
-    moves = cli_moves(&survey);
-    for (size_t i = 0; i < moves.count; i++) {
-        if (!moves.items[i].stuck)
-            continue;
-        buffer_add_format(&text, "quorate: ");
-        moving_text(&moves.items[i], &text);
-        buffer_add_u8(&text, '\n');
-    }
-    if (!slice_equal(buffer_slice(&text), buffer_slice(&watch->said))) {
-        progress_clear(watch->cli);
-        (void)fwrite(text.data, 1, text.size, stderr);
-    }
-    buffer_done(&watch->said);
-    watch->said = text;
-    cli_survey_done(&survey);
-}
-
-// True when nothing moves any more.
-static bool watch_look(struct watch *watch, const struct quorate_record *record)
-{
-    size_t left = record_left(record);
-
-    if (record->epoch < watch->epoch)
-        return false; // this node has not heard of it yet
-    watch->quiet = left == watch->left ? watch->quiet + 1 : 0;
-    watch->left = left;
-    watch->most = left > watch->most ? left : watch->most;
-    if (watch->cli->output.error_terminal)
-        (void)fprintf(stderr, "\r\33[K%zu of %s moved", watch->most - left,
-                      count_of(watch->most, "replica").text);
-    if (left && watch->quiet % QUIET_POLLS == QUIET_POLLS - 1)
-        watch_complain(watch);
-    return left == 0 && record->copies == record->replicas;
-}
-
-static int moves_await(struct cli *cli, struct quorate_client *client, uint64_t epoch)
-{
-    struct watch watch = {.cli = cli, .epoch = epoch};
-    bool quiet = false;
-    int code = 0;
-
-    while (!quiet && !code) {
-        struct quorate_result *result;
-
-        if (quorate_topology(client, &result) == 0 && result->topology->record) {
-            watch.silences = 0;
-            quiet = watch_look(&watch, result->topology->record);
-        } else if (++watch.silences > SILENCES_MAX) {
-            progress_clear(cli);
-            code = complain_result(result);
-        }
-        quorate_result_free(result);
-        if (!quiet && !code)
-            cli_pause(POLL_MS);
-    }
-    progress_clear(cli);
-    buffer_done(&watch.said);
-    return code;
 }
 
 // ---- the command --------------------------------------------------------------------------------
@@ -413,11 +323,11 @@ static bool commit_is_confirmed(struct cli *cli, const struct preview *plan,
 static int commit_send(struct cli *cli, struct quorate_client *client, const char *id,
                        struct quorate_result **out)
 {
+    uint32_t timeout_ms = cli->timeout_ms ? cli->timeout_ms : COMMIT_MS;
     char step[sizeof STEP_STAGED + TEXT_ID_SIZE];
 
     (void)snprintf(step, sizeof step, STEP_STAGED "%.16s", id);
-    if (!ask_wait(client,
-                  ask_steps(PLAN_COMMIT, step, cli->timeout_ms ? cli->timeout_ms : COMMIT_MS), out))
+    if (!ask_wait(client, ask_steps(PLAN_COMMIT, step, timeout_ms), out))
         return 0;
     if ((*out)->err != ERR_INVALID || !strstr((*out)->message, STEP_UNKNOWN))
         return complain_result(*out);
@@ -430,7 +340,7 @@ static int commit_send(struct cli *cli, struct quorate_client *client, const cha
 }
 
 static int commit_report(struct cli *cli, struct quorate_client *client, const struct preview *plan,
-                         const struct survey *survey)
+                         const struct survey *survey, const struct quorate_result *committed)
 {
     struct forecast forecast = forecast_make(plan->record, survey);
     int code;
@@ -440,14 +350,16 @@ static int commit_report(struct cli *cli, struct quorate_client *client, const s
         output_labelled(&cli->output, "blocked", plan->blocked);
         output_write(&cli->output);
     }
-    code = plan_options.wait ? moves_await(cli, client, plan->record->epoch) : 0;
+    code = plan_options.wait ? plan_wait(cli, client, survey, committed, PLAN_COMMIT) : 0;
     if (!code && cli->format == FORMAT_JSON) {
         plan_json(cli, plan, survey);
     } else if (!code) {
         output_format(&cli->output, "epoch %" PRIu64 ": ", plan->record->epoch);
         moved_show(&cli->output, plan->record, &forecast);
-        output_format(&cli->output,
-                      plan_options.wait ? "; done\n" : ": quorate cluster status --moves\n");
+        if (plan_options.wait)
+            output_format(&cli->output, "; done\n");
+        else
+            output_format(&cli->output, ": %s\n", suggest_command("cluster status --moves"));
     }
     return code;
 }
@@ -464,10 +376,11 @@ static int commit_run(struct cli *cli, struct quorate_client *client, struct pre
         complain("cluster plan: nothing was committed");
         return err_exit(ERR_PRECONDITION);
     }
-    code = commit_send(cli, client, id, &result);
+    code = plan_options.steps ? inline_send(cli, survey, plan_options.steps, id, &result)
+                              : commit_send(cli, client, id, &result);
     if (!code) {
         plan.record = result->plan->record;
-        code = commit_report(cli, client, &plan, survey);
+        code = commit_report(cli, client, &plan, survey, result);
     }
     quorate_result_free(result);
     return code;
@@ -537,34 +450,51 @@ static int step_stage(struct quorate_client *client, const char *step, struct qu
     return err;
 }
 
-static int step_add(struct cli *cli, struct quorate_client *client, struct quorate_result **out)
+// An earlier release ignores the step of a dry run, and answers with the staged steps alone.
+static int step_add(struct cli *cli, struct quorate_client *client, const struct survey *survey,
+                    struct quorate_result **out)
 {
+    struct quorate_result *staged = NULL;
     struct buffer step = {0};
     int code = 0;
 
     if (!step_write(cli, &step)) {
         complain("cluster plan: a name or label must not contain a line break");
         code = err_exit(ERR_INVALID);
+    } else if (plan_options.dry_run && quorate_plan_show(client, &staged)) {
+        code = staging_complain(staged, survey, (const char *)step.data);
     } else if (step_stage(client, (const char *)step.data, out)) {
-        code = complain_result(*out);
-    }
-    buffer_done(&step);
-    return code;
-}
-
-// An earlier release ignores the step, and answers with the staged steps alone.
-static int step_preview(struct cli *cli, struct quorate_client *client, struct quorate_result **out)
-{
-    struct quorate_result *staged;
-    int code =
-        quorate_plan_show(client, &staged) ? complain_result(staged) : step_add(cli, client, out);
-
-    if (!code && strcmp(staged->plan->steps, (*out)->plan->steps) == 0) {
+        code = staging_complain(*out, survey, (const char *)step.data);
+    } else if (staged && strcmp(staged->plan->steps, (*out)->plan->steps) == 0) {
         complain("cluster plan: --dry-run needs release 0.4 on the members; nothing was staged");
         code = err_exit(ERR_PRECONDITION);
     }
     quorate_result_free(staged);
+    buffer_done(&step);
     return code;
+}
+
+// The reply does not say what the abort did, so the staged plan is read first. A plan that cannot
+// be read counts as staged, because concurrently staged steps are refused in that way.
+static int abort_run(struct quorate_client *client, const struct survey *survey,
+                     struct quorate_result **out)
+{
+    struct quorate_result *before;
+    bool was_staged = quorate_plan_show(client, &before) || *before->plan->steps;
+    struct topology *after;
+
+    quorate_result_free(before);
+    if (quorate_plan_abort(client, out))
+        return staging_complain(*out, survey, NULL);
+    after = topology_next(result_reply_of(*out)->cluster.topology);
+    if (was_staged || next_abort(after))
+        complain("cluster plan: the staged steps were discarded. Running moves and any commit that "
+                 "was already sent continue; to see them: %s",
+                 suggest_command("cluster status --moves"));
+    else
+        complain("cluster plan: the unfinished moves were cancelled");
+    topology_free(after);
+    return 0;
 }
 
 // Leaves *out NULL if there is nothing to stage.
@@ -604,8 +534,15 @@ static const char *usage_error(const struct cli *cli, enum plan_action action)
         return "--plan applies only to commit";
     if (plan_options.id && text_read_id(slice_of_text(plan_options.id), &id))
         return "--plan needs the 16 hex digits that the preview printed";
-    if (plan_options.dry_run && action != PLAN_ADD)
-        return "--dry-run applies only to a step; show previews the staged plan";
+    if (plan_options.steps && action != PLAN_COMMIT)
+        return "--inline applies only to commit";
+    if (plan_options.steps &&
+        (plan_options.dead || plan_options.zone || plan_options.host || cli->region))
+        return "--inline needs a step's options inside its quotes, as in 'remove n3 --dead'";
+    if (plan_options.steps && plan_options.dry_run && (plan_options.id || plan_options.wait))
+        return "--dry-run commits nothing, so it takes neither --plan nor --wait";
+    if (plan_options.dry_run && action != PLAN_ADD && !plan_options.steps)
+        return "--dry-run applies only to a step or --inline; show previews the staged plan";
     return NULL;
 }
 
@@ -618,18 +555,24 @@ static int action_run(struct cli *cli, struct quorate_client *client, enum plan_
     if (action == PLAN_ADD && strcmp(cli->arguments[0], STEP_BALANCE) == 0)
         code = balance_add(cli, client, survey, &result);
     else if (action == PLAN_ADD)
-        code = plan_options.dry_run ? step_preview(cli, client, &result)
-                                    : step_add(cli, client, &result);
-    else if (action == PLAN_ABORT ? quorate_plan_abort(client, &result)
-                                  : quorate_plan_show(client, &result))
-        code = complain_result(result);
+        code = step_add(cli, client, survey, &result);
+    else if (action == PLAN_ABORT)
+        code = abort_run(client, survey, &result);
+    else if (plan_options.steps)
+        code = inline_preview(cli, survey, plan_options.steps, &result);
+    else if (quorate_plan_show(client, &result))
+        code = staging_complain(result, survey, NULL);
+    if (!code && plan_options.wait && action == PLAN_ADD)
+        complain("cluster plan: warning: nothing was committed, so --wait waits only for the moves "
+                 "of earlier plans");
     if (!code && plan_options.wait && action != PLAN_COMMIT) // for what moves already
-        code = moves_await(cli, client, 0);
+        code = plan_wait(cli, client, survey, result, action);
     if (!code && result) {
         struct preview plan = preview_of(result, survey);
 
-        code = action == PLAN_COMMIT ? commit_run(cli, client, plan, survey)
-                                     : plan_told(cli, &plan, survey);
+        code = action == PLAN_COMMIT && !plan_options.dry_run
+                   ? commit_run(cli, client, plan, survey)
+                   : plan_told(cli, &plan, survey);
     }
     quorate_result_free(result);
     return code;

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client/cli/cluster/cli_plan_inline.h"
+
+#include "base/err.h"
+#include "client/cli/cli_suggest.h"
+#include "client/lib/api.h"
+#include "node/data/planner/step.h"
+
+#include <string.h>
+
+// Appends a line for each step. A semicolon inside double quotes belongs to a name.
+static void steps_split(const char *steps, struct buffer *out)
+{
+    bool is_quoted = false, is_begun = false;
+
+    for (const char *at = steps; *at; at++) {
+        bool ends = *at == '\n' || (*at == ';' && !is_quoted);
+
+        if (!is_begun && (ends || *at == ' '))
+            continue;
+        is_begun = !ends;
+        is_quoted ^= *at == '"';
+        if (is_quoted && *at == '\\' && at[1])
+            buffer_add_u8(out, (uint8_t)*at++);
+        buffer_add_u8(out, ends ? '\n' : (uint8_t)*at);
+    }
+    if (is_begun)
+        buffer_add_u8(out, '\n');
+}
+
+// An endpoint may be a spare or removed node, which cannot propose. 0: no member has answered.
+static uint64_t proposer_choose(const struct cluster_report *report)
+{
+    const struct cluster_member *best = NULL;
+
+    for (uint32_t i = 0; i < report->count; i++) {
+        const struct cluster_member *member = &report->members[i];
+
+        if (member->is_expected && !member->err && !member->is_cut_off &&
+            !member->status.disk_stalled && (!best || member->status.epoch > best->status.epoch))
+            best = member;
+    }
+    return best ? best->view.member.id : 0;
+}
+
+int inline_send(struct cli *cli, const struct survey *survey, const char *steps, const char *id,
+                struct quorate_result **out)
+{
+    struct quorate_client *client = cli_open(cli);
+    struct ask ask = ask_member(METHOD_PLAN, proposer_choose(&survey->report),
+                                cli->timeout_ms ? cli->timeout_ms : COMMIT_MS);
+    struct buffer text = {0};
+    int code;
+
+    buffer_add_format(&text, STEP_INLINE "%s\n", id ? id : "0000000000000000");
+    steps_split(steps, &text);
+    ask.request.plan.action = id ? PLAN_COMMIT : PLAN_SHOW;
+    ask.request.plan.steps = buffer_slice(&text);
+    ask_measure(&ask, "plan", text.size, STEPS_SIZE_MAX);
+    code = ask_wait(client, ask, out) ? complain_result(*out) : 0;
+    buffer_done(&text);
+    quorate_close(client);
+    return code;
+}
+
+int inline_preview(struct cli *cli, const struct survey *survey, const char *steps,
+                   struct quorate_result **out)
+{
+    const struct cluster_report *report = &survey->report;
+
+    if (!steps[strspn(steps, "; \n")]) {
+        complain("cluster plan: --inline needs at least one step, such as 'remove n3 --dead'");
+        return err_exit(ERR_INVALID);
+    }
+    // Before 1.1, a direct commit made the previous plan count as staged again.
+    for (uint32_t i = 0; i < report->count; i++) {
+        if (!report->sorted[i]->is_expected || !cluster_member_is_before(report->sorted[i], "1.1"))
+            continue;
+        complain("cluster plan: --inline needs release 1.1 on every member that is up: upgrade %s "
+                 "first; nothing was committed",
+                 cluster_member_name(report->sorted[i]));
+        return err_exit(ERR_PRECONDITION);
+    }
+    return inline_send(cli, survey, steps, NULL, out);
+}
+
+static bool majority_can_vote(const struct cluster_report *report)
+{
+    uint32_t members = 0, votes = 0;
+
+    for (uint32_t i = 0; i < report->count; i++) {
+        const struct cluster_member *member = &report->members[i];
+
+        members += member->is_expected;
+        votes += member->is_expected && !member->err && !member->status.vote_lost &&
+                 !member->status.disk_stalled;
+    }
+    return votes > members / 2;
+}
+
+int staging_complain(const struct quorate_result *result, const struct survey *survey,
+                     const char *steps)
+{
+    int code = complain_result(result), err = result->err;
+    char *joined;
+
+    if ((err != ERR_UNAVAILABLE && err != ERR_NOT_SERVING && err != ERR_TIMEOUT) ||
+        strstr(result->message, STEP_NOT_CONNECTED) || !majority_can_vote(&survey->report))
+        return code;
+    if (!steps) {
+        complain("if the staged plan has lost its replicas, commit --inline 'STEP;STEP' changes "
+                 "the topology without it");
+        return code;
+    }
+    joined = strcpy(arena_new(survey->report.arena, strlen(steps) + 1), steps);
+    for (char *at = joined; (at = strchr(at, '\n'));)
+        *at = ';';
+    complain("a majority of the members can change the topology without the staged plan. Add any "
+             "other steps after a semicolon, and preview them: %s",
+             suggest_command("cluster plan commit --inline %s --dry-run", joined));
+    return code;
+}

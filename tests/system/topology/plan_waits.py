@@ -1,0 +1,96 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Crosses the steps of a plan with a reversal, an abort and an unrelated plan.
+
+Three waits watch each cell: `commit --wait`, `show --wait`, and `show --wait` with an endpoint that
+has been cut off since before the commit. A low repair rate holds the moves until all three have
+seen them. Moves take seconds to end, so plain `make test` runs the abort and one other column of
+each row, and CI runs all cells.
+"""
+import os
+import pty
+import re
+import select
+from functools import partial
+
+from real_cluster import PATIENCE, run_cases
+
+# n1 to n3 own two replicas of each shard, n4 only votes and is cut off, and n5 is a spare.
+# step, the steps that reverse it, a wait's exit code and message if it is undone, the plain column
+TABLE = [
+    ("join n5", ["weight n5 0"], 7, "n5 did not finish joining", "reversal"),
+    ("leave n3", ["join n3"], 7, "n3 did not leave", "unrelated"),
+    ("replace n3 n5", ["join n3", "weight n5 0"], 7, "n3 did not leave", "reversal"),
+    ("copies 3", ["copies 2"], 7, "the replication factor is 2 instead of 3", "reversal"),
+    ("weight n1 10", ["weight n1 100"], 0, "warning: n1 did not reach its share", "unrelated"),
+]
+OWNERS = ["n1", "n2", "n3"]
+
+
+class Wait:
+    """Its standard error is a terminal, because only the progress shows what it has seen."""
+
+    def __init__(self, cluster, action, *via):
+        self.name, self.errors = f"{action} --wait through {via}", ""
+        self.terminal, other_end = pty.openpty()
+        self.process = cluster.spawn(
+            [*cluster.options(via), "cluster", "plan", action, "--wait"], stderr=other_end)
+        os.close(other_end)
+
+    def read(self):
+        assert select.select([self.terminal], [], [], PATIENCE)[0], f"{self.name} is silent"
+        try:
+            self.errors += os.read(self.terminal, 4096).decode()
+        except OSError:
+            return False
+        return True
+
+    def await_moves(self):
+        while not re.search(r"of [1-9]\d* replicas? moved", self.errors):
+            assert self.read(), f"{self.name} ended before the moves: {self.errors!r}"
+
+    def check(self, code, message):
+        out = self.process.communicate(timeout=PATIENCE)[0]
+        while self.read():
+            pass
+        os.close(self.terminal)
+        seen = f"{self.name}: exit code {self.process.returncode}: {out} {self.errors!r}"
+        assert self.process.returncode == code, seen
+        assert message in self.errors if message else "cluster plan:" not in self.errors, seen
+        assert ("; done" in out) == (self.name.startswith("commit") and code == 0), seen
+
+
+def cell(cluster, step, meanwhile, code, message):
+    """Returns the output of the last command of `meanwhile`."""
+    cluster.limit_repair("64K")
+    cluster.plan(step, via=OWNERS)
+    waits = [Wait(cluster, "commit", "n1")]
+    waits[0].await_moves()
+    waits += [Wait(cluster, "show", "n2"), Wait(cluster, "show", "n4", "n2")]
+    for wait in waits:
+        wait.await_moves()
+    out = cluster.plan(*meanwhile, via=OWNERS)
+    cluster.limit_repair(None)
+    for wait in waits:
+        wait.check(code, message)
+    return out
+
+
+def row(step, reversal, code, message, plain, cluster):
+    columns = ["reversal", "unrelated"] if os.environ.get("CI") == "true" else [plain]
+    cluster.settings = ["--durability=interval=1000"]
+    cluster.own_settings["n4"] = ["--weight=0"]
+    cluster.form(4, 2, 4)
+    if "n5" in step:
+        cluster.start("n5")
+    (cluster.folder / "rows.tsv").write_text("".join(f"k{i}\t{'v' * 65536}\n" for i in range(64)))
+    cluster.run("load rows.tsv --w all --timeout 1m")
+    cluster.plan("weight n2 101", "commit --wait")  # the first change needs every member
+    cluster.cut_off("n4")
+    if "reversal" in columns:
+        cell(cluster, step, [*reversal, "commit"], code, message)
+    assert "moves were cancelled" in cell(cluster, step, ["abort"], code, message)
+    if "unrelated" in columns:
+        cell(cluster, step, ["weight n2 102", "commit"], 0, None)
+
+
+run_cases({cells[0]: partial(row, *cells) for cells in TABLE}, len(TABLE))
