@@ -435,6 +435,8 @@ $(B)/bin/quorate-node: $(B)/lto
 
 # From version 1.1.7, cmocka's string assertions no longer cast the bytes of a buffer to char.
 $(B)/obj/tests/%.o: private FLAGS += -Wno-pointer-sign
+# cmocka 2 deprecates macros whose successors cmocka 1 lacks. Version 2.0 misspells its switch.
+$(B)/obj/tests/%.o: private FLAGS += -DCMOCKA_DISABLE_DEPRECATION_WARNINGS -DCMOCKA_DISABLE_DEPRECTATION_WARNINGS
 
 # Optimizing the unit tests takes longer than it saves. With sanitizers, so does optimizing these folders.
 $(B)/obj/tests/unit/%.o: private FLAGS += \

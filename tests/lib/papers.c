@@ -5,6 +5,8 @@
 #include "client/cli/security/cli_certificate.h"
 
 #include <stdio.h>
+#include <time.h>
+#include <unistd.h>
 
 static void path_of(const struct papers *papers, const char *name, char out[FILES_PATH_SIZE + 72])
 {
@@ -40,6 +42,9 @@ void papers_write(const struct papers *papers, const char *name, const char *hos
                                buffer_slice(&papers->ca_key), &out, &why);
 
     check(err == 0);
+    // OpenSSL 4 accepts a certificate until its last second has passed.
+    for (time_t issued = time(NULL); days == 0 && time(NULL) <= issued;)
+        (void)usleep(10000);
     path_of(papers, name, path);
     check(files_write(path, buffer_slice(&out)));
     buffer_done(&out);

@@ -108,7 +108,7 @@ static void start(bool measures_loss)
 }
 
 // Returns the number of datagrams that were sent.
-static uint64_t stop(void)
+static uint64_t pool_stop(void)
 {
     uint64_t sent = 0;
 
@@ -127,9 +127,9 @@ static void a_healthy_pool_sends_no_more(void **state)
 
     (void)state;
     start(false);
-    sent = stop();
+    sent = pool_stop();
     start(true);
-    assert_int_equal(stop(), sent);
+    assert_int_equal(pool_stop(), sent);
 }
 
 static void loss_is_reported_while_it_lasts(void **state)
@@ -146,7 +146,7 @@ static void loss_is_reported_while_it_lasts(void **state)
     run(5);
     assert_int_equal(pool.lossy, 0);
     assert_int_not_equal(swim_path_to(pool.nodes[0], FAULTY + 1).lossy_ms, 0);
-    stop();
+    pool_stop();
 }
 
 static void outages_and_delays_are_not_loss(void **state)
@@ -159,7 +159,7 @@ static void outages_and_delays_are_not_loss(void **state)
         run(1);
         assert_int_equal(pool.lossy + pool.one_way, 0);
     }
-    stop();
+    pool_stop();
 }
 
 static void a_member_that_only_sends_is_reported(void **state)
@@ -174,7 +174,7 @@ static void a_member_that_only_sends_is_reported(void **state)
     pool.loss_in = 0;
     run(1);
     assert_int_equal(pool.one_way, 0);
-    stop();
+    pool_stop();
 }
 
 static void a_check_follows_a_member_that_moves(void **state)
@@ -191,7 +191,7 @@ static void a_check_follows_a_member_that_moves(void **state)
     member->address = address_of(FAULTY);
     run(20);
     assert_int_equal(pool.one_way, 0);
-    stop();
+    pool_stop();
 }
 
 int main(void)

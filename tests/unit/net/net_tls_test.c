@@ -140,8 +140,9 @@ static void who_changes_a_byte_is_noticed(void **state)
 static size_t padded_records(struct talk *talk)
 {
     talk_init(talk, NULL, "n1", "localhost");
-    talk_on(talk, 1 << 20);
+    // OpenSSL 3.2 and later ignore padding that is set after the handshake.
     assert_int_equal(SSL_set_block_padding(talk->a->ssl, 16), 1);
+    talk_on(talk, 1 << 20);
     assert_int_equal(tls_seal(talk->a, slice_of_text("one ")), 0);
     assert_int_equal(tls_seal(talk->a, slice_of_text("two")), 0);
     tls_finish(talk->a);

@@ -115,7 +115,7 @@ static void answer(struct guest *guest, const struct wire_request *request)
     }
 }
 
-static void stop(uv_async_t *async)
+static void stage_stop(uv_async_t *async)
 {
     for (int i = 0; i < NODES; i++)
         fake_close(&stage.fakes[i]);
@@ -126,7 +126,7 @@ static void run(void *data)
 {
     (void)data;
     assert_int_equal(uv_loop_init(&stage.loop), 0);
-    assert_int_equal(uv_async_init(&stage.loop, &stage.stop, stop), 0);
+    assert_int_equal(uv_async_init(&stage.loop, &stage.stop, stage_stop), 0);
     for (int i = 0; i < NODES; i++) {
         struct member *member = &stage.members[i];
 
