@@ -202,6 +202,9 @@ def client_row(delay, api, precedes, timeout, *promises):
         give_up(delay, api, precedes, timeout, group)
     if values := [cell.value for cell in cells if cell.promise == OPEN]:
         print(f"    {OPEN}: {values.count('delayed')} of {len(values)} have the delayed value")
+    lost = [cell for cell in cells
+            if cell.promise != OPEN and cell.is_acknowledged and cell.value != "later"]
+    assert not lost, f"acknowledged writes were replaced: {lost}"
     return [f"{cell.transport}, {cell.end}, later write at node {cell.later}: promised "
             f"'{cell.promise}', found '{cell.value}', acknowledged: {cell.is_acknowledged}"
             for cell in cells if cell.promise != OPEN and not is_right(cell)]
@@ -275,7 +278,10 @@ def loader_row(cause, api, sets, transports, promise):
     results = (load_at_once if cause in ("syncs", "scripts") else stream)(cause, api, loaders)
     wrong = []
     for loader, replies in zip(loaders, results):
-        missing = len(loader.members) - stored(api, loader)
+        found = stored(api, loader)
+        missing = len(loader.members) - found
+        acknowledged = len(re.findall(r"^:|HTTP/1.1 2", replies, re.MULTILINE))
+        assert found >= acknowledged, f"{found} of {acknowledged} acknowledged members: {loader}"
         refused = replies.count("waited too long")
         interrupted = replies.count("may still take effect") if cause == "kill" else 0
         text = (f"{loader.transport}, ends after {loader.seconds} s: of {len(loader.members)} "
@@ -287,13 +293,41 @@ def loader_row(cause, api, sets, transports, promise):
     return wrong
 
 
+def key_update_row(_):
+    """OpenSSL answers key updates while the node looks ahead for the close of a held connection.
+    The node must send those answers, or the connection hangs until the socket times out."""
+    links = {next(KEYS): Link(1, "http", "TLS 1.3") for _ in range(4)}
+    with slow_syncs():
+        hold_keys("http", [write("http", key, "holder") for key in links])
+        for key, link in links.items():
+            link.send(read("http", "other") + write("http", key, "held"))
+        time.sleep(0.35)
+        for link in links.values():
+            link.update_key()
+            link.update_key()
+            link.send(write("http", next(KEYS), "last"))
+            link.end()
+        time.sleep(0.3)
+    return [replies for link in links.values() if (replies := link.rest()).count("HTTP/1.1 ") != 3]
+
+
+def starved_seconds():
+    """How long n1 has waited for a processor, if the kernel counts that."""
+    path = Path(f"/proc/{PIDS[1]}/schedstat")
+    return int(path.read_text().split()[1]) / 1e9 if path.exists() else 0
+
+
 def passes(function, row):
-    """The rule depends on timing, which a busy machine can distort. A row therefore has several
-    attempts, in one of which all its cells must be right."""
+    """A lost acknowledged write ends the test at once. Any other wrong cell gets another attempt
+    only if n1 lacked a processor for so long that it may rightly have seen a stall."""
     for _ in range(int(os.environ.get("ATTEMPTS", 6))):
+        before = starved_seconds()
         if not (wrong := function(*row)):
             return True
-        print(f"    {len(wrong)} wrong:", *wrong, sep="\n        ")
+        starved = starved_seconds() - before
+        print(f"    {len(wrong)} wrong, n1 starved for {starved:.2f} s:", *wrong, sep="\n        ")
+        if starved < 0.25:
+            break
     return False
 
 
@@ -302,7 +336,8 @@ def main():
     size = (RELEASE if pattern or os.environ.get("THOROUGH")
             else PLAIN if os.environ.get("PLAIN") else CI)
     failed = []
-    for function, rows in (client_row, CLIENTS), (loader_row, LOADERS):
+    for function, rows in ((client_row, CLIENTS), (key_update_row, [("key updates", CI)]),
+                           (loader_row, LOADERS)):
         for *row, run in rows:
             name = " ".join(map(str, row[:4]))
             if run <= size and re.search(pattern, name):

@@ -13,6 +13,7 @@ from pathlib import Path
 
 FOLDER = Path(os.environ["TMPDIR"])
 TRANSPORTS = "plain", "TLS 1.2", "TLS 1.3", "padded TLS 1.3"
+OPENSSL = ctypes.CDLL(getattr(_ssl, "__file__", None))
 
 
 @functools.cache
@@ -23,8 +24,7 @@ def tls_context(transport):
     if transport.startswith("padded"):
         # Python has no option for padding. OpenSSL's context is the first member of Python's.
         pointer = ctypes.c_void_p.from_address(id(context) + object.__basicsize__)
-        library = ctypes.CDLL(getattr(_ssl, "__file__", None))
-        assert library.SSL_CTX_set_block_padding(pointer, ctypes.c_size_t(64)) == 1
+        assert OPENSSL.SSL_CTX_set_block_padding(pointer, ctypes.c_size_t(64)) == 1
     return context
 
 
@@ -71,6 +71,12 @@ class Link:
         if self.tls:
             self.tls.write(text.encode())
         self.socket.sendall(self.outgoing.read() if self.tls else text.encode(), flags)
+
+    def update_key(self):
+        """Python has no call for this. OpenSSL's connection is the second member of Python's."""
+        address = id(self.tls._sslobj) + object.__basicsize__ + ctypes.sizeof(ctypes.c_void_p)
+        assert OPENSSL.SSL_key_update(ctypes.c_void_p.from_address(address), 1) == 1
+        self.tls.do_handshake()
 
     def receive(self):
         with contextlib.suppress(ssl.SSLZeroReturnError):
