@@ -8,9 +8,10 @@ groups:
     rules:
       # A job had members within the last day and has none now, unless their cluster has moved to another job.
       # A node on an empty volume has no cluster. The job "quorate" needs no such history while it has targets.
+      # If the targets have a label "cluster", Prometheus renames the node's label to "exported_cluster".
       - alert: QuorateClusterDown
         expr: >
-          (count by (job) (max_over_time(quorate_node_info{cluster!=""}[1d]) unless on (cluster) quorate_node_info)
+          (count by (job) (max_over_time(quorate_node_info{cluster!=""}[1d]) unless on (cluster, exported_cluster) quorate_node_info)
           unless on (job) quorate_node_info{cluster!=""})
           or max by (job) (up{job="quorate"}) == 0
         for: 1m

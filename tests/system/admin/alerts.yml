@@ -226,6 +226,19 @@ tests:
         eval_time: 12m
       - expr: *firing
         eval_time: 30m
+  # The targets of two jobs have the same label "cluster", and one cluster dies.
+  - interval: 1m
+    input_series:
+      - *backup
+      - {series: 'quorate_node_info{job="stage", cluster="production", exported_cluster="1"}', values: 1x20}
+      - {series: 'quorate_node_info{job="shop", cluster="production", exported_cluster="2"}', values: 1x9 stale}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 9m
+      - expr: *firing
+        eval_time: 11m
+        exp_samples:
+          - {labels: '{alertname="QuorateClusterDown", job="shop", severity="critical"}', value: 1}
   # Three clusters use the same pod name. One dies, and one returns on an empty volume and is later created again.
   - interval: 1m
     input_series:
