@@ -948,8 +948,8 @@ or tabs separate.
   Outside quotes, it is refused. Before any other character, it stands for that character. It cannot end a line.
 - A word that begins with {, [, "{ or "[ is refused if it would lose a double quote inside its brackets.
 - _#_ at the start of a word begins a comment. After a command, one without a space, such as #general, gets a warning.
-- An unquoted ; or && in a word, or <, > or | at its start, is refused on a terminal, and gets a warning in a script. Backslash commands are exempt.
-- Quotes inside a word, as in O'Brien D'Arcy, are removed with a warning. There is none for --option="a b" or {tag}:"a b".
+- An unquoted ; or && in a word, a <, > or | at its start, or a lone & is refused on a terminal, and gets a warning in a script. Backslash commands are exempt.
+- Quotes inside a word, as in O'Brien D'Arcy, are removed with a warning. There is none for --option="a b", {tag}:"a b" or 'O'"'"'Brien'.
 - As on the command line, an argument that begins with - must follow *--*, and a value that begins with @ needs *--literal*.
 
 On a terminal, an open quote continues on the next line. Ctrl-C discards the command, and Ctrl-D also exits the shell. A pasted tab is inserted, and does not complete.

@@ -32,7 +32,7 @@ struct word {
     char *text;              // without its quotes
     bool is_cell;            // a spreadsheet may have quoted it
     bool is_own;             // of a backslash command, where NAME= is like --option=
-    bool has_separator;      // an unquoted ; or &&
+    bool has_separator;      // an unquoted ; or &&, or a lone &
     bool is_spliced;         // a quote opens or closes where it may have been meant as text
     char quote;              // that is open
     int brackets;            // that are open
@@ -69,12 +69,15 @@ static const char *escape_read(struct word *word, const char *at)
     return at;
 }
 
-// A quote is expected at either end of a word, beside \', and after --option= or a hash tag.
+// A quote is expected at either end of a word, beside \', in the '"'"' that Python's shlex.quote
+// writes for an apostrophe, and after --option= or a hash tag.
 static bool quote_is_expected(const struct word *word, const char *at)
 {
     const char *start = word->start;
-    size_t before = (size_t)(at - start);
+    size_t before = (size_t)(at - start), back = before < 4 ? before : 4;
 
+    if (memmem(at - back, back + strnlen(at, 5), "'\"'\"'", 5))
+        return true;
     if (word->quote)
         return strchr(" \t", at[1]) || !strncmp(at + 1, "\\'", 2);
     return !before || (before >= 2 && !strncmp(at - 2, "\\'", 2)) ||
@@ -91,6 +94,13 @@ static void quote_turn(struct word *word, const char *at)
         flaw_note(word, FLAW_JSON);
     word->is_spliced = word->is_spliced || !quote_is_expected(word, at);
     word->quote = word->quote ? 0 : *at;
+}
+
+// A single & counts only as a whole word, because keys such as URLs contain it.
+static bool is_separator(const struct word *word, const char *at)
+{
+    return *at == ';' ||
+           (*at == '&' && (at[1] == '&' || (at == word->start && strchr(" \t", at[1]))));
 }
 
 // Returns the end of the copy, after its NUL.
@@ -110,7 +120,7 @@ static char *word_copy(struct word *word)
             continue;
         } else if (*at == '\r' && !word->quote) {
             flaw_note(word, FLAW_RETURN);
-        } else if (!word->quote && (*at == ';' || !strncmp(at, "&&", 2))) {
+        } else if (!word->quote && is_separator(word, at)) {
             word->has_separator = true;
         }
         word->brackets += (*at == '{' || *at == '[') - (*at == '}' || *at == ']');

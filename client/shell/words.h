@@ -15,7 +15,7 @@ struct words {
     char quote;      // that the last word leaves open, or 0
     bool is_in_word; // the line ends inside its last word
     // Accepted, but probably not meant:
-    const char *redirection; // the first word with a bare ; or &&, or a leading <, > or |; or NULL
+    const char *redirection; // the first word with a bare ; && or lone &, or a leading < > |
     const char *spliced;     // the first word with a quote that opens or closes inside it, or NULL
     const char *tag;         // in the line: a comment after words, with no space after its #
     char *bytes;

@@ -7,6 +7,7 @@ import pty
 import random
 import re
 import signal
+import shlex
 import subprocess
 import termios
 import unittest
@@ -155,7 +156,9 @@ class Script(Case):
                  ("'a;b&&c'", 'a;b&&c', None), (r'\<a\;\&&', '<a;&&', None),
                  ('a&b<c # d; e', 'a&b<c', None), (r"'it'\''s'", "it's", None),
                  ('{user1}:"a b"', '{user1}:a b', None), ('"O\'B"', "O'B", None),
-                 ('v --bucket="in; doubt"', 'v', None)]
+                 ('v --bucket="in; doubt"', 'v', None), ('&', '&', "write '&'"),
+                 ("'&'", '&', None), ('&a|b&', '&a|b&', None),
+                 *((shlex.quote(text), text, None) for text in ("O'Brien", "'a' b''c'"))]
         for i, (typed, _, warning) in enumerate(cases):
             with self.subTest(typed):
                 done = run('\\set bucket a;b bucket="in; doubt"', f'put k{i} {typed}')
@@ -248,7 +251,8 @@ class Prompt(Case):
         with Terminal('second') as terminal:
             terminal.enter('put orders 1')
             for line, word in {'del tmp; get orders': 'tmp;', 'del tmp&&get orders': 'tmp&&get',
-                               'put doc <file.json': '<file.json'}.items():
+                               'put doc <file.json': '<file.json',
+                               'del a & get orders': '&'}.items():
                 self.assertIn(f"write '{word}'", terminal.enter(line))
             self.assertRegex(terminal.enter("put k alert('x');"),
                              r"(?s)quotes inside a word are removed.*write 'alert\(x\);' if")
