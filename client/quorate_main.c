@@ -3,6 +3,7 @@
 // command.
 #include "base/err.h"
 #include "base/signals.h"
+#include "base/streams.h"
 #include "base/version.h"
 #include "client/bench/options.h"
 #include "client/cli/backup/cli_backup.h"
@@ -16,7 +17,6 @@
 #include "client/shell/shell.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdio.h>
@@ -543,16 +543,6 @@ static void options_behind(char **argv, int leading, int words)
         moved[i] = argv[leading + i];
     (void)memmove(argv + words, argv, (size_t)leading * sizeof *argv);
     (void)memcpy(argv, moved, (size_t)words * sizeof *argv);
-}
-
-// A socket must not take the number of a standard stream that is closed. What is written to
-// standard output then fails, as it should.
-static void streams_hold(void)
-{
-    for (int file = STDIN_FILENO; file <= STDERR_FILENO; file++) {
-        if (fcntl(file, F_GETFD) < 0)
-            (void)open("/dev/null", file == STDOUT_FILENO ? O_RDONLY : O_RDWR);
-    }
 }
 
 // Help and version go through stdio, also from argp, which then ends the program.

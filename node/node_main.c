@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // quorate-node: a node of a quorate cluster.
 #include "base/option.h"
+#include "base/streams.h"
 #include "node/io/config/command_line.h"
 #include "node/io/config/dev.h"
 #include "node/io/config/log_text.h"
@@ -50,6 +51,7 @@ int main(int argc, char **argv)
     struct buffer why = {0};
     int code;
 
+    streams_hold();
     signal(SIGPIPE, SIG_IGN); // a write to a closed connection is an error, not the end
     if (getpid() == 1)
         act_as_init();

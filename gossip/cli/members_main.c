@@ -6,6 +6,7 @@
 #include "base/err.h"
 #include "base/sheet.h"
 #include "base/signals.h"
+#include "base/streams.h"
 #include "base/text.h"
 #include "gossip/cli/column.h"
 #include "gossip/cli/diff.h"
@@ -568,6 +569,7 @@ int main(int argc, char **argv)
     struct options options;
     int code;
 
+    streams_hold();
     signals_init();
     (void)atexit(diagnostic_check_output);
     setlocale(LC_CTYPE, "C.UTF-8");

@@ -75,6 +75,16 @@ says 0 get k
 has still-here
 stop 2
 
+# No socket takes the number of a closed standard stream.
+rm ports1
+"$QUORATE_BIN/quorate-node" --dev --listen 127.0.0.1:0 --port-file ports1 <&- >&- 2>&- &
+supervisors[1]=$!
+await 'a node without standard streams is ready' test -s ports1
+"$QUORATE_BIN/quorate-members" "$(address 1 gossip)" <&- >/dev/null 2>&-
+(($? < 128)) || fail 'quorate-members aborts without standard streams'
+stop 1
+await 'its data is removed' has_no_data
+
 dev 1
 kill -KILL "${supervisors[1]}"
 ends 1 137
