@@ -41,7 +41,7 @@ Each combination of the given values is one experiment, which is repeated with
 different seeds. Repetition k has the same seed in every experiment, so all schemes
 see the same keys. The output is the answer: a small table of means with their standard
 errors, and a sentence. A ~ marks a percentile with fewer than ten samples above it in a repetition.
-A \* marks a latency that includes a repetition with an overloaded node. In *cluster*, that is a node that is busy for 99% of the whole run, so an overload after *--kill* can be missed. There is no mark with *--clients* or *--script*, or in CSV and JSON.
+A \* marks a latency that includes a repetition with an overloaded node. In *cluster*, that is a node that is busy for 99% of the whole run, or of the time before, during or after a fault, if that lasts at least 1,000 service times. There is no mark with *--clients* or *--script*, or in CSV and JSON.
 *--details* adds the other metrics, with the 5th and 95th percentiles over the
 repetitions. *--format* csv or json gives all results.
 
@@ -107,6 +107,7 @@ real gossip code; the others use a model of membership.
 	Applies *--steps* to a cluster in order. For each step it gives the replicas
 	moved, the time that takes at the *--move* rate, and the resulting balance. In
 	CSV and JSON, _event_ is the step and _at_ is its number; "all steps" is the sum.
+	If a step doubles, the answer also gives the sum of the joins and leaves.
 	Without *--replicas*, the replication factor is 3, or the smallest number of
 	nodes in any step if that is lower.
 
@@ -393,7 +394,8 @@ key text, 2^32 - 1 requests and 1000 windows. For a longer trace, pipe in a pref
 	joined to form the key. A header line is skipped, and its names may be used
 	instead of positions: key=url,time=ts. Names match regardless of case and blanks
 	around them. Time zones are ignored, the last non-zero size of a key applies, and
-	*op* may be a SCSI opcode.
+	*op* may be a SCSI opcode. The separator is guessed, and each blank of a run counts
+	as one, so check the first key that is printed.
 
 *--layout* _NAME_
 	With *lines*, each whole line is a key. The other names are published formats. All

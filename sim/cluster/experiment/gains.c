@@ -130,8 +130,25 @@ static void handled_read(struct play *play)
         play->work[node].handled = host_handled(play->sim, node);
 }
 
+void gains_phase_end(struct play *play)
+{
+    enum { SERVICES_MIN = 1000 }; // in a shorter phase, a node can be busy throughout by chance
+    uint64_t service_us = play->setup->service_us, us = sim_now_us(play->sim) - play->phase_us;
+
+    for (uint32_t node = 0; node < play->trial->nodes; node++) {
+        uint64_t handled = host_handled(play->sim, node);
+        uint64_t busy_us = grown(play->phase_handled[node], handled) * service_us;
+
+        if (play->measuring && service_us && us >= SERVICES_MIN * service_us)
+            play->is_overloaded |= (double)busy_us >= NEVER_IDLE * (double)us;
+        play->phase_handled[node] = handled;
+    }
+    play->phase_us += us;
+}
+
 void gains_begin(struct play *play)
 {
+    gains_phase_end(play);
     handled_read(play);
     memcpy(play->before, play->work, sizeof play->before);
     memcpy(play->traffic, sim_counts(play->sim)->traffic, sizeof play->traffic);
@@ -142,6 +159,7 @@ void gains_end(struct play *play)
 {
     const struct sim_traffic *now = sim_counts(play->sim)->traffic;
 
+    gains_phase_end(play);
     play->measuring = false;
     handled_read(play);
     for (unsigned kind = 0; kind < SIM_TRAFFIC_KINDS; kind++) {

@@ -27,6 +27,7 @@ static void part(struct play *play, const struct cluster_event *event, bool cut)
 
 static void happen(struct play *play, const struct cluster_event *event, bool begins)
 {
+    gains_phase_end(play);
     if (event->kind == CLUSTER_PARTITION) {
         part(play, event, begins);
         return;

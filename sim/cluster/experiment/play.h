@@ -19,7 +19,8 @@
 
 enum { STALE_VERSIONS_MAX = 5, SECOND_US = 1000000 };
 
-#define NOWHERE UINT32_MAX
+#define NOWHERE    UINT32_MAX
+#define NEVER_IDLE 0.99 // a node that is busy for this share of the time is overloaded
 
 enum ask_kind {
     ASK_LOAD,        // of the workload
@@ -113,7 +114,9 @@ struct play {
     uint64_t probe_reads[CLUSTER_TIMES_MAX];
     uint64_t probe_fresh[CLUSTER_TIMES_MAX];
     struct node_work work[SIM_NODES_MAX];
-    struct node_work before[SIM_NODES_MAX]; // when the measuring began
+    struct node_work before[SIM_NODES_MAX];          // when the measuring began
+    uint64_t phase_us, phase_handled[SIM_NODES_MAX]; // when a fault last began or ended
+    bool is_overloaded;                              // in any such phase
     struct sim_traffic traffic[SIM_TRAFFIC_KINDS];
     struct slot_counts slots[CLUSTER_SLOTS];
 };
@@ -155,6 +158,7 @@ void harm_begin(struct play *play);
 
 // gains.c
 void gains_begin(struct play *play);
+void gains_phase_end(struct play *play); // a fault begins or ends
 void gains_end(struct play *play);
 void gain_ended(struct play *play, const struct ask *ask, const struct reply *reply, bool good);
 void gain_message(void *play, uint32_t from, uint32_t to, const struct message *message);

@@ -188,7 +188,6 @@ static void find_intervals(const struct series *series, struct findings *out)
 
 void gains_find(struct play *play, struct findings *out)
 {
-    const double never_idle = 0.99; // a measured share cannot exceed 1
     double busiest;
 
     find_operations(play, out);
@@ -199,6 +198,7 @@ void gains_find(struct play *play, struct findings *out)
     find_times(play, out);
     if (play->setup->every_us)
         find_intervals(play->setup->series, out);
-    if (busiest >= never_idle && !play->setup->clients) // clients that wait keep the queues bounded
+    // Clients that wait keep the queues bounded.
+    if ((busiest >= NEVER_IDLE || play->is_overloaded) && !play->setup->clients)
         times_mark_overloaded(out, 0);
 }

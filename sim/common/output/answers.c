@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The answer to each question. Load always counts all replicas, because a node serves them all.
+#include "sim/common/number/number.h"
 #include "sim/common/output/comparison.h"
 #include "sim/common/output/failures.h"
 #include "sim/common/output/idle.h"
@@ -87,6 +88,45 @@ static void movement(const struct view *view, struct answer *answer)
     }
 }
 
+static const struct measure growth_moved = {
+    "", "moved", {.event = "all steps", .subject = "keys", .metric = "moved"}, ANSWER_PERCENT, 0};
+
+// A step that a scheme does not support has no number.
+static bool is_moved_by_nodes(const struct row *row)
+{
+    const char *step = row->labels[LABEL_EVENT];
+
+    return strcmp(row->labels[LABEL_METRIC], "moved") == 0 && row->value.mean > 0 &&
+           (strstr(step, "add") || strstr(step, "remove") || strstr(step, "nodes"));
+}
+
+// Each case has only its row of growth_moved, summed over the joins and leaves.
+static struct comparison growth_by_nodes(const struct view *view)
+{
+    struct view *rest = arena_new(view->arena, sizeof *rest);
+
+    *rest = *view;
+    rest->cases = arena_new(view->arena, view->count * sizeof *rest->cases);
+    for (size_t i = 0; i < view->count; i++) {
+        const struct view_case *one = &view->cases[i];
+        const struct row **rows = arena_new(view->arena, sizeof *rows);
+        struct row *sum = arena_new(view->arena, sizeof *sum);
+        double mean = 0, variance = 0;
+
+        for (const struct row **row = one->rows; row < one->rows + one->count; row++) {
+            if (!is_moved_by_nodes(*row))
+                continue;
+            mean += (*row)->value.mean;
+            variance += (*row)->value.error * (*row)->value.error;
+        }
+        *sum = *view_find(one, &growth_moved.spot);
+        sum->value = (struct summary){.mean = mean, .error = number_sqrt(variance)};
+        *rows = sum;
+        rest->cases[i] = (struct view_case){rows, 1};
+    }
+    return comparison_of(rest, false);
+}
+
 static void growth(const struct view *view, struct answer *answer)
 {
     static const struct verdict_words words = {"the data moved", " of what is stored",
@@ -94,12 +134,7 @@ static void growth(const struct view *view, struct answer *answer)
     const struct spot peak = {.subject = "load", .metric = "peak/average"};
     const char **steps;
     size_t count = view_values(view, &peak, LABEL_AT, &steps);
-    struct measure measures[] = {{"",
-                                  "moved",
-                                  {.event = "all steps", .subject = "keys", .metric = "moved"},
-                                  ANSWER_PERCENT,
-                                  0},
-                                 {"", "peak", peak, ANSWER_RATIO, 1}};
+    struct measure measures[] = {growth_moved, {"", "peak", peak, ANSWER_RATIO, 1}};
     struct comparison comparison = comparison_of(view, false);
 
     measures[1].spot.at = count ? steps[count - 1] : NULL;
@@ -107,6 +142,15 @@ static void growth(const struct view *view, struct answer *answer)
         "Data moved over all steps, and the busiest node's final load over the average";
     comparison_table(&comparison, measures, COUNT(measures), &answer->sheet);
     answer->sentence = comparison_verdict(&comparison, measures, &words);
+    if (view_has(view, &(struct spot){.event = "double"})) {
+        comparison = growth_by_nodes(view);
+        answer->sentence =
+            arena_text(view->arena, "In joins and leaves, %s. Including the doubling, %s",
+                       comparison_verdict(&comparison, measures, &words), answer->sentence);
+        answer->notes = "The step double splits shards in place, but gives a ring new tokens.";
+    }
+    if (view_has(view, &(struct spot){.event = "boost"}))
+        answer_note(answer, "The step boost adds replicas of hot shards; real nodes lack it.");
 }
 
 static const char *load_name(struct arena *arena, const char *at)
@@ -354,6 +398,12 @@ struct answer answer_sequel(const struct view *view)
         strategies_costs(view, &answer);
     } else if (strcmp(view->question, "gossip") == 0) {
         failures_without_tcp(view, &answer);
+    } else if (strcmp(view->question, "growth") == 0 &&
+               view_has(view, &(struct spot){.event = "double"})) {
+        struct comparison comparison = growth_by_nodes(view);
+
+        answer.heading = "Data moved by joins and leaves alone";
+        comparison_table(&comparison, &growth_moved, 1, &answer.sheet);
     } else if (view_has(view, &measures[0].spot)) {
         struct comparison comparison =
             comparison_by(view, &measures[0].spot, LABEL_AT, second_name);

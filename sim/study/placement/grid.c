@@ -312,11 +312,33 @@ void grid_add_mean(struct grid *grid, struct experiment *experiment, const char 
         experiment->means = arena_text(&grid->texts, "%s%s", before, mean);
 }
 
+// For the Setup line: the defaults that can decide a verdict, and that no label shows.
+static const char *defaults_of(struct grid *grid, const struct experiment *experiment,
+                               const struct options *options)
+{
+    static const char *const deciding[][2] = {{"growth", "steps"},
+                                              {"latency", "reads"},
+                                              {"latency", "service"},
+                                              {"loss", "outage"},
+                                              {"ranges", "scan"}};
+    const char *text = NULL;
+
+    for (size_t i = 0; i < sizeof deciding / sizeof *deciding; i++) {
+        const char *name = deciding[i][1], *value = sim_option_default(name);
+
+        if (strcmp(experiment->question->name, deciding[i][0]) == 0 &&
+            !options_given(options, name))
+            text = arena_text(&grid->texts, strchr(value, ' ') ? "%s; --%s '%s'" : "%s; --%s %s",
+                              text ? text : "", name, value);
+    }
+    return text;
+}
+
 // The rate in exp:10 is easily mistaken for a mean. The legs of a named model are left out.
 static void means_add(struct grid *grid, struct experiment *experiment,
                       const struct options *options, const struct leg_choice *legs)
 {
-    experiment->means = NULL;
+    experiment->means = defaults_of(grid, experiment, options);
     if (strcmp(experiment->question->name, "latency") == 0 && options_given(options, "service"))
         grid_add_mean(grid, experiment, options->service_text, &options->latency.service);
     if (!(experiment->question->uses & QUESTION_USES_LEGS))

@@ -329,6 +329,15 @@ void sim_options_default(struct options *options)
     option_defaults(sim_run_options, options);
 }
 
+const char *sim_option_default(const char *name)
+{
+    const struct option_row *row = rows;
+
+    while (!row->name || strcmp(row->name, name) != 0)
+        row++;
+    return row->fallback;
+}
+
 void sim_command_end(struct options *options)
 {
     buffer_add_format(&options->command, " --seed %llu", (unsigned long long)options->seed);

@@ -105,6 +105,9 @@ struct options {
 // What holds when nothing is said.
 void sim_options_default(struct options *options);
 
+// The default of an option of `placement`, which must exist.
+const char *sim_option_default(const char *name);
+
 // The rows of a trace of requests, over struct options.
 extern const struct option_row sim_trace_options[];
 

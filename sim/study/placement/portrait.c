@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sim/study/placement/portrait.h"
 
+#include "base/text.h"
 #include "sim/common/output/show.h"
 
 enum { DIGITS = 3, STRETCHES_SHOWN = 100 };
@@ -21,6 +22,19 @@ static void add_source(const struct traces *traces, const char *path, struct buf
                       layout->name ? " (" : "");
     layout_add(layout, out);
     buffer_add_format(out, "%s", layout->name ? ")" : "");
+}
+
+// The separator is a guess, and the first key shows whether it was right.
+static void add_guess(const struct traces *traces, struct buffer *out)
+{
+    char separator = traces->layout.separator, quoted[] = {'\'', separator, '\'', 0};
+
+    buffer_add_format(out, "the columns were read as separated by %s, first key '",
+                      separator == ' '    ? "single blanks"
+                      : separator == '\t' ? "tabs"
+                                          : quoted);
+    text_add_shown(out, trace_key(traces->list[0], 0));
+    buffer_add_format(out, "'; if that is wrong, extract the keys, as with awk '{print $2}'\n");
 }
 
 // "36 s", "2.5 hours".
@@ -123,6 +137,8 @@ void portrait_add(const struct traces *traces, const char *path, struct buffer *
     add_source(traces, path, out);
     add_requests(traces, &arena, out);
     buffer_add_u8(out, '\n');
+    if (!traces->layout.name)
+        add_guess(traces, out);
     if (traces->count > 1 && traces->count <= STRETCHES_SHOWN)
         add_stretches(traces, &arena, out);
     if (traces->layout.seen > 1)

@@ -464,8 +464,40 @@ class Warnings(unittest.TestCase):
         self.assertRegex((FOLDER / "cluster-reads.svg").read_text(), r">\*[\d.]+ ms</text>")
         self.assertNotIn("*", run(command + "--rate 100") + run(command + "--clients 50"))
         self.assertNotIn("*-", run(command + "--rate 5000"))  # every request fails
-        # As the manual says, an overload during a part of the run has no mark.
-        self.assertNotIn("*", run(command + "--rate 800 --kill 3@0.5 --seconds 2"))
+        self.assertRegex(run(command + "--rate 800 --kill 3@0.5 --seconds 2"), r"\*\d")
+        self.assertNotIn("*", run(command + "--rate 800 --seconds 2")
+                         + run(command + "--rate 300 --kill 3@0.5 --seconds 2"))
+
+    def test_growth_separates_joins_from_doubling(self):
+        def answer(options=""):
+            return " ".join(run("placement growth --keys 5k --theta 0 " + options).split())
+
+        self.assertRegex(answer(), "In joins and leaves, the difference in the data moved is not "
+                         ".*the doubling, static sharding moves less.*add 1 x 5; double; hot 5%")
+        joins = answer("--steps=add;add;add;add;add")
+        self.assertNotIn("doubl", joins)
+        self.assertEqual(re.findall(r"([\d.]+%) ±", answer().partition("leaves alone")[2]),
+                         re.findall(r"([\d.]+%) ±", joins))
+
+    def test_the_setup_names_the_defaults_that_decide(self):
+        for question, option, default, other in (
+                ("latency --requests 1k", "--reads", "spread", "primary"),
+                ("loss", "--outage", "0.01", "0.5"), ("ranges --trace -", "--scan", "100", "7")):
+            for given, value in ("", default), (f"{option} {other}", other):
+                text = run(f"placement {question} --keys 1k --repetitions 1 {given}",
+                           lines_of([f"k{i}"] for i in range(500)))
+                setup = " ".join(text.partition("Setup:")[2].split())
+                self.assertEqual(re.findall(option + r" ([\d.]*\w+)", setup), [value])
+
+    def test_the_summary_shows_how_columns_were_read(self):
+        def notes(line, columns):
+            return run(f"placement --trace - --repetitions 1 --columns={columns}", line * 3,
+                       wants_notes=True)
+
+        self.assertIn("separated by ';', first key '10.0.0.1 GET (X11'",
+                      notes("10.0.0.1 GET (X11; Linux)\n", "key"))
+        self.assertIn("separated by single blanks, first key '7'", notes(" 7 k1 100\n", "-,key"))
+        self.assertIn("separated by tabs, first key 'k1'", notes("7\tk1\n", "-,key"))
 
 
 unittest.main()
