@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# A rolling upgrade: three nodes of release 0.9, or of the commit RELEASE, become this build one by
+# A rolling upgrade: three nodes of release 1.0.1, or of the commit RELEASE, become this build one by
 # one, and that release again one by one, while clients read and write at r = w = 2. Nothing wrong is read,
 # nothing fails but what was in flight at the node that stopped, and all copies are equal at the end.
 # In the middle, with nodes of both kinds, a disk is emptied: the others fill it as they ever did.
@@ -11,7 +11,7 @@ cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/says.sh
 . tests/lib/says.sh
 
-release=${RELEASE:-c6872007}
+release=${RELEASE:-08df5be9}
 new=${QUORATE_BIN:?}/quorate-node
 old=$PWD/build/released/$release/quorate-node
 connections=6
