@@ -349,7 +349,8 @@ static void group_line(const struct group *group, FILE *to)
 {
     const char *before = "";
 
-    (void)fprintf(to, "  %-26s", group->name);
+    // A group without a text has many commands, which begin in the column of the arguments.
+    (void)fprintf(to, "  %-*s", *group->text ? 26 : 15, group->name);
     for (int i = 0; i < COMMANDS; i++) {
         const char *word = word_of(&commands[i], group);
 
