@@ -163,7 +163,7 @@ function judge() {
         return ['warn', 'All members are up, but some need attention', troubleNotes(ill)];
     if (behind.length)
         return ['warn', 'Catching up', [`${names(behind)}: fetching missed writes. Before you ` +
-            'stop another node, run: quorate cluster can-stop']];
+            'stop another node, use cluster can-stop.']];
     return ['', 'Healthy', [`${plural(owners.length, 'member')}; every shard has ` +
         `${replicas === 1 ? 'its one owner' : `all its ${replicas} owners`}.`,
     ...(moves.length ? ['Rebalancing is in progress.'] : [])]];
