@@ -32,11 +32,14 @@ async def build(name):
 
 async def guide(clients):
     async def prints(client, wanted, address):
-        """The programs have the default timeout, which a busy machine can exceed."""
+        """The programs have the default timeout, which a busy machine can exceed.
+        So an error is retried, but a wrong score or a false success is not."""
         for _ in range(3):
             proxy.doomed = {"ada": True} if wanted == "outcome unknown" else {}
             if (out := await run(*programs[client], address[client.port])).startswith(wanted):
                 return
+            if not out.startswith(("outcome unknown", "nothing was written")):
+                break
         fail(f"the guide's program for {client.name} prints not '{wanted}' but: {out}")
 
     programs = {client: await build(client.name)
