@@ -49,7 +49,7 @@ class Cluster:
         self.programs, self.settings, self.credentials = BIN, [], []
         self.log = open(self.folder / "commands.log", "w", buffering=1)
         self.environment = {key: value for key, value in os.environ.items()
-                            if not key.startswith("QUORATE_")}
+                            if not key.startswith("QUORATE_") or key == "QUORATE_CLI_TIMEOUT"}
         # A command that omits its endpoints must not reach the default port.
         self.environment |= {"QUORATE_ENDPOINTS": f"127.0.0.1:{free_port()}"}
         self.limit_repair(None)
@@ -76,6 +76,7 @@ class Cluster:
             node = self.nodes[name] = subprocess.Popen(
                 [(programs or self.programs) / "quorate-node", f"--data={name}", f"--name={name}",
                  "--config=repair.conf", "--memory=64M", "--gossip-profile=local",
+                 "--gossip-timing=suspicion-max-mult=2",
                  "--value-max=1M", "--log-segment=4M", "--step-aside=no", f"--port-file={ready}",
                  *ports, *seeds, *self.settings,
                  *self.own_settings.get(name, []), *more],
@@ -167,7 +168,7 @@ def run_cases(cases, jobs):
         try:
             cases[name](cluster)
         except Exception:
-            failure = traceback.format_exc(-4)
+            failure = traceback.format_exc()
         cluster.close()
         if failure:
             print(f"FAIL: {name}; see {cluster.folder}\n{failure}")
