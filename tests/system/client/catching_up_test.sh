@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Commands beside a member that has just returned: dump and bucket drop warn while it is catching
-# up, and verify --wait outlasts a rebuilt node that has no topology yet.
+# up, and verify --wait outlasts a rebuilt node that has no topology yet. Without a quorum, only
+# commands that have --r or --w advise them.
 set -u
 cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=tests/lib/says.sh
@@ -33,7 +34,15 @@ says 0 dump -b small --r all
 [[ $out != *"$warning"* ]] || fail "a read of all replicas draws a warning: $out"
 SOON_HAS="$warning, so bucket drop" soon 0 bucket drop small --yes
 
-node_stop 1 2 3
+node_stop 2 3
+SOON_HAS='or use --r one' soon 3 keys -b small --timeout 1s
+SOON_HAS='when they are back' soon 3 bucket drop small --yes --timeout 1s
+[[ $out != *--r* ]] || fail "bucket drop would read that as --region: $out"
+says 3 put key value --w all
+has '1 reachable, 3 needed'
+has 'or use --w 1'
+
+node_stop 1
 node_start 3 "$program" --rebuild
 node_ready 3 || exit 1
 says 3 verify -e "127.0.0.1:${node_clients[3]}"

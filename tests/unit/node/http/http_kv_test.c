@@ -296,6 +296,7 @@ static void test_responses(void **state)
         .method = METHOD_PUT, .err = ERR_UNAVAILABLE, .text = slice_of_text("put k: 1 of 2")};
     assert_response(&reply, 0, 503, "Retry-After: 1\r\n", "UNAVAILABLE put k: 1 of 2\n");
     reply.err = ERR_TIMEOUT;
+    reply.text = slice_of_text("put k: 1 of 2; retry with the same token, or use --w 1");
     assert_response(&reply, 0, 504, "", "TIMEOUT put k: 1 of 2\n");
     reply = (struct reply){.method = METHOD_PUT,
                            .err = ERR_PRECONDITION,
