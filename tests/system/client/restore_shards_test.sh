@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# restore --shards writes only to the listed shards of the live cluster. Deletes stand in for a loss.
+# restore --shards writes only to the listed shards of the live cluster. Deletes stand in for a loss,
+# except at the end.
 # Bucket names begin with a dollar sign.
 # shellcheck disable=SC2016
 set -u
@@ -136,4 +137,54 @@ export QUORATE_ENDPOINTS=$solo
 says 0 restore b --shards 0-2 --point 1
 has 'another cluster'
 keys_are_in '[012]'
+
+# ---- the lost disk that had the table definitions, with one replica --------------------------------
+
+node_stop 1 2 3
+rm -r n1 n2 n3
+printf -v QUORATE_ENDPOINTS '127.0.0.1:%s,' "${node_clients[@]}"
+QUORATE_ENDPOINTS=${QUORATE_ENDPOINTS%,}
+for n in 1 2 3; do
+    http_ports[n]=$("$QUORATE_BIN/../tests/system/free_port_main")
+    node_start "$n" "$QUORATE_BIN/quorate-node" --http "127.0.0.1:${http_ports[n]}"
+done
+node_ready 1 2 3 || exit 1
+soon 0 cluster init --nodes 3 --replicas 1 --shards 16
+soon 0 cluster status
+dynamo_connect "${http_ports[1]}"
+dynamo_ask CreateTable "$dynamo_links" 200 links
+for code in c{1..30}; do item_put links "$code" ann; done
+for bucket in b{1..20}; do says 0 bucket set "$bucket" --conflict lww; done
+says 0 backup c
+for code in c{1..30}; do item_put links "$code" bob; done
+
+# The definitions are in the shard whose restore would bring back a deleted table.
+dynamo_ask CreateTable "${dynamo_links/links/gone}" 200 gone
+says 0 backup d
+dynamo_ask DeleteTable '{"TableName":"gone"}' 200 gone
+for shard in {0..15}; do
+    [[ $("$QUORATE_BIN/quorate" restore d --shards "$shard" --dry-run 2>&1) == *'gone is skipped'* ]] || break
+done
+for key in k{1..400}; do
+    out=$("$QUORATE_BIN/quorate" get "$key" --explain --format json 2>&1)
+    [[ $out != *"\"shard\":$shard,"* ]] || break
+done
+n=$(grep -o '"coordinator":"n[123]"' <<<"$out" | tr -dc 0-9)
+node_stop "$n"
+rm -r "n$n"
+node_start "$n" "$QUORATE_BIN/quorate-node" --replace "n$n"
+SOON_HAS='--confirm' soon 0 cluster accept-loss
+has '$tables'
+says 0 cluster accept-loss --confirm "$(sed -n 's/.*--confirm //p' <<<"$out")"
+read -ra printed <<<"$(sed -n 's/.*restore BACKUP //p' <<<"$out")"
+says 0 backup c
+says 2 restore c "${printed[@]::2}"
+says 1 restore c "${printed[@]::2}" --at 0s
+says 0 restore c "${printed[@]}"
+dynamo_connect "${http_ports[n % 3 + 1]}"
+dynamo_ask Scan '{"TableName":"links","ConsistentRead":true}' 200 '"Count":30'
+dynamo_ask Scan '{"TableName":"links","ConsistentRead":true}' 200 bob
+for bucket in b{1..20}; do
+    SOON_HAS='"conflict":"lww"' soon 0 bucket show "$bucket" --format json
+done
 [ "$failures" = 0 ]
