@@ -152,6 +152,13 @@ memtable-keys=1000,local=50,each=50,sloppy=50
         echo moves-ms=0,fold-ms=0,nodes=3,replicas=3,w=2,sloppy=0,blind=50,deletes=50,loss=200000,\
 seconds=5,fighters=0,counting=0,think-us=20000
         ;;
+    lost-despite-source) # the transfer to a new disk takes over ten seconds
+        echo moves-ms=0,fold-ms=0,replicas=3,shards=1,seconds=8,keys=600,think-us=5000,repair-keys=30,\
+page-keys=16,empty=20,fighters=0,counting=0
+        ;;
+    lost-*)
+        echo lost-shards=2,page-keys=16,sloppy=100,seconds=1,moves-ms=0,fold-ms=0,fighters=0,counting=0
+        ;;
     dead-*) echo moves-ms=2000,bury=1,fold-ms=0 ;;
     fold-unequal) # lost messages keep the owners different
         echo moves-ms=0,old=0,fold-ms=500,nodes=3,replicas=3,shards=1,loss=200000,kill=50,\

@@ -25,7 +25,7 @@ if grep -Ew '0 (strict reads|requests linearized|replicas moved|clock compaction
     exit 1
 fi
 [ -z "${FEWER_SEEDS:-}" ] || exit 0
-if grep -Ew '^never happened|0 (doublings|declared dead)' campaign.txt; then
+if grep -Ew '^never happened|0 (doublings|declared dead|seeds lost a shard)' campaign.txt; then
     echo 'mend the knobs (sim/faults/check/knobs.c) so that it happens, or delete the probe'
     exit 1
 fi

@@ -82,6 +82,8 @@ static void action_log(struct sim *sim, const struct host *host, const struct ac
     sim->counts.alarms += action->level == LOG_ALARM;
     if (strncmp(action->text, "a corrupt record in shard", 25) == 0)
         probe_hit(sim, PROBE_DAMAGE_SEEN);
+    if (action->level == LOG_ALARM && strstr(action->text, "no member has a complete replica"))
+        sim->counts.lost_alarms += 1;
     if (strstr(action->text, "shards have lost records"))
         sim->counts.lacking_alarms += 1;
     if (action->level == LOG_ALARM && strstr(action->text, "has seen the same writes and holds")) {

@@ -39,6 +39,8 @@
     X(ROLLED_BACK, "a disk went back to an older image")                                           \
     X(SET_BACK, "a node found out that its disk had gone back")                                    \
     X(EMPTIED, "a disk was emptied")                                                               \
+    X(SHARD_LOST, "a run accepted the loss of a shard")                                            \
+    X(LOST_IN_TRANSFER, "the last owner lost its disk during a shard transfer")                    \
     X(ALL_DOWN, "all processes were down at once")                                                 \
     X(PROPOSER_DIED, "the proposer of a topology died")                                            \
     X(CORE_SERVED, "a healed quorum had to serve")                                                 \

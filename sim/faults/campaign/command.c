@@ -428,6 +428,7 @@ static void print_sum(const struct campaign *campaign, double seconds)
         hours > 0 ? (double)sum->faults / hours : 0, sum->messages, sum->operations, sum->done,
         sum->reads_judged, sum->writes_judged, sum->promises_tested, sum->conflicts, sum->ordered,
         sum->not_ordered, sum->records, sum->places, sum->doublings, sum->burials, sum->folds);
+    printf("%" PRIu64 " seeds lost a shard\n", sum->probes[PROBE_SHARD_LOST]);
     print_regions(sum->probes);
     printf("%" PRIu64 " bad seeds\n", sum->findings);
     for (int i = 0; i < PROBE_COUNT; i++) {

@@ -119,6 +119,7 @@ static const struct {
     [KNOB_COPYSETS] = {2, {0, 1}},
     [KNOB_COMPRESS_MS] = {4, {0, 1000, 4000, 3600000}},
     [KNOB_BURY] = {3, {0, 0, 1}},
+    [KNOB_LOST_SHARDS] = {6, {0, 0, 0, 0, 1, 2}},
     [KNOB_FOLD_MS] = {6, {0, 0, 0, 500, 2000, 10000}},
     [KNOB_FOLD_RUNS] = {4, {0, 1, 2, 6}},
     // These in half of the runs; else 0.
@@ -446,6 +447,26 @@ static void set_apply(struct knobs *knobs, const struct knobs_set *set)
     }
 }
 
+// One node must keep the topology, and all must answer for ten seconds.
+// A transfer can be interrupted only if it takes several pages.
+static void suit_lost_shards(struct knobs *knobs, const struct knobs_set *set)
+{
+    static const struct fixed slow[] = {{KNOB_KEYS, 600},       {KNOB_SHARDS, 2},
+                                        {KNOB_READS, 20},       {KNOB_THINK_US, 20000},
+                                        {KNOB_REPAIR_KEYS, 60}, {KNOB_PAGE_KEYS, 16}};
+    uint64_t *at = knobs->at;
+
+    if (at[KNOB_REPLICAS] > 3 || at[KNOB_REPLICAS] >= at[KNOB_NODES] || !at[KNOB_NATIVE] ||
+        at[KNOB_REGIONS] || at[KNOB_PROCESSES] || at[KNOB_HOSTS] || at[KNOB_WATCHERS] ||
+        at[KNOB_OLD] || at[KNOB_LOSS] > 50000 || (set->only_faults && !set->is[KNOB_LOST_SHARDS]))
+        at[KNOB_LOST_SHARDS] = 0;
+    if (at[KNOB_LOST_SHARDS] != 2)
+        return;
+    fix(knobs, slow, sizeof slow / sizeof *slow);
+    shorten(knobs);
+    set_apply(knobs, set);
+}
+
 // Decides which clients the run has, and adapts the other knobs to them.
 static void clients_choose(struct knobs *knobs, uint64_t seed, const struct knobs_set *set)
 {
@@ -459,7 +480,8 @@ static void clients_choose(struct knobs *knobs, uint64_t seed, const struct knob
                                       KNOB_REDIS_TAGS,    KNOB_FAULT_SUSPEND, KNOB_FAULT_PROPOSER,
                                       KNOB_COPYSETS,      KNOB_MAINTENANCE,   KNOB_OUTAGE,
                                       KNOB_DIFF_RECORDS,  KNOB_LIMIT_SHIFT,   KNOB_ASIDE,
-                                      KNOB_SLOW_NODES,    KNOB_LIBRARY,       KNOB_INSPECTORS};
+                                      KNOB_SLOW_NODES,    KNOB_LIBRARY,       KNOB_INSPECTORS,
+                                      KNOB_LOST_SHARDS};
     bool mixes = (!set->is[KNOB_MIX] || set->to[KNOB_MIX]) && !set->to[KNOB_BOOTSTRAP];
     struct knobs chosen;
 
@@ -525,6 +547,7 @@ enum knob knobs_try(struct knobs *knobs, uint64_t origin, const struct knobs_set
     if (at[KNOB_PROCESSES] < 2)
         at[KNOB_PROCESSES] = 0;
     regions_reconcile(knobs, origin, set);
+    suit_lost_shards(knobs, set);
     reconcile(knobs);
     retriers_reconcile(at);
     suit_large(knobs);

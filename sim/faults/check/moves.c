@@ -14,6 +14,7 @@
 #include <stdio.h>
 
 enum { MOVES_TICKETS = 1 << 30, TIMEOUT_MS = 10000, STEPS_BYTES = 256, SHARDS_ENOUGH = 64 };
+enum { STAGED_US_MAX = 1000000 };
 
 uint32_t moves_founders(const struct knobs *knobs, uint64_t seed)
 {
@@ -22,7 +23,7 @@ uint32_t moves_founders(const struct knobs *knobs, uint64_t seed)
 
     if (knobs->at[KNOB_REGIONS])
         return (uint32_t)__builtin_popcountll(layout_of_knobs(knobs).nodes[0]);
-    if (!knobs->at[KNOB_MOVES_MS] || knobs->at[KNOB_COPYSETS])
+    if (!knobs->at[KNOB_MOVES_MS] || knobs->at[KNOB_COPYSETS] || knobs->at[KNOB_LOST_SHARDS])
         return (uint32_t)nodes;
     return (uint32_t)(nodes - rng_mix(rng_mix(seed) ^ 0x5ba4e) % (spare + 1));
 }
@@ -245,19 +246,38 @@ static size_t step_draw(struct moves *moves, char *out, size_t size)
     return written < 0 ? 0 : (size_t)written;
 }
 
-// Without steps what is under way is given up.
-static void commit(struct moves *moves, struct slice steps)
+static void ask(struct moves *moves, enum plan_action action, struct slice steps)
 {
     struct request request;
 
     request_init(&request, METHOD_PLAN);
-    request.plan.action = steps.size ? PLAN_COMMIT : PLAN_ABORT;
+    request.plan.action = action;
     request.plan.steps = steps;
-    moves->has_aborted |= !steps.size;
     request.timeout_ms = TIMEOUT_MS;
-    sim_tell(moves->sim, -1, "plan: %.*s", (int)steps.size, (const char *)steps.data);
+    sim_tell(moves->sim, -1, "plan%s: %.*s", action == PLAN_ADD ? ", staged" : "", (int)steps.size,
+             (const char *)steps.data);
     sim_ask(moves->sim, (uint32_t)rng_below(&moves->rng, sim_nodes(moves->sim)),
             sim_ticket(MOVES_TICKETS + ++moves->tickets, METHOD_PLAN), &request);
+}
+
+static void staged_commit(void *data, uint64_t number)
+{
+    (void)number;
+    if (!((struct moves *)data)->ended)
+        ask(data, PLAN_COMMIT, slice_of_text(""));
+}
+
+// Without steps what is under way is given up. Half of the plans are staged first in runs that have
+// lost a shard, which may have stored the staged plan.
+static void commit(struct moves *moves, struct slice steps)
+{
+    bool stages = steps.size && moves->knobs->at[KNOB_LOST_SHARDS] && rng_below(&moves->rng, 2);
+
+    moves->has_aborted |= !steps.size;
+    ask(moves, stages ? PLAN_ADD : steps.size ? PLAN_COMMIT : PLAN_ABORT, steps);
+    if (stages)
+        sim_call(moves->sim, sim_now_us(moves->sim) + 1 + rng_below(&moves->rng, STAGED_US_MAX),
+                 staged_commit, moves, 0);
 }
 
 void moves_spread(struct moves *moves, uint32_t regions)

@@ -13,6 +13,13 @@
 
 #include <inttypes.h>
 
+enum {
+    SECOND_US = 1000000,
+    ROUND_US = 3000000,
+    CONVERGE_ROUNDS = 100,
+    ASKED_TIMES = 4 // see rounds_max
+};
+
 // A node stays on probation for a while after its disk has recovered.
 static void disks_await(struct running *run)
 {
@@ -34,6 +41,38 @@ void running_settle(struct running *run)
     disks_await(run);
     sim_run(run->sim, sim_now_us(run->sim) + ms * 1000 +
                           4 * (at[KNOB_TAIL_US] + at[KNOB_TREE_US] + at[KNOB_WAN_US]));
+}
+
+uint64_t running_differences(struct running *run)
+{
+    struct verdict verdict = {0};
+    char why[MOVES_WHY_SIZE];
+    uint64_t count;
+
+    (void)moves_look(&run->moves);
+    inspect_read(&run->inspect, run->sim, run->moves.newest);
+    states_converged(&run->inspect.states, run->moves.newest->replicas, &verdict);
+    count = verdict_count(&verdict) + !moves_settled(&run->moves, why, sizeof why);
+    verdict_done(&verdict);
+    return count;
+}
+
+// Where a tree hides records all owners are asked for all keys of its blocks, some times over, and
+// no faster than their budgets allow.
+static uint64_t rounds_max(const struct running *run)
+{
+    const uint64_t *at = run->knobs.at;
+    uint64_t asked = ASKED_TIMES * at[KNOB_KEYS] * at[KNOB_REPLICAS];
+
+    if (!at[KNOB_FAULT_HIDE])
+        return CONVERGE_ROUNDS;
+    return CONVERGE_ROUNDS + asked * SECOND_US / at[KNOB_REPAIR_KEYS] / ROUND_US;
+}
+
+void running_converge(struct running *run)
+{
+    for (uint64_t round = 0; round < rounds_max(run) && running_differences(run); round++)
+        sim_run(run->sim, sim_now_us(run->sim) + ROUND_US);
 }
 
 // A link that stalls for half a second makes its node look silent, and a write then fails when its
@@ -105,13 +144,16 @@ static void on_reply(void *data, uint64_t ticket, const struct reply *reply)
     struct acks_told told = {.reply = reply};
 
     run->wan.has_defaults |= reply->method == METHOD_BUCKET_SET && !reply->err;
-    if (watchers_reply(run->watchers, ticket, reply) ||
+    if (loss_reply(&run->loss, ticket, reply) || watchers_reply(run->watchers, ticket, reply) ||
         counting_reply(run->counting, ticket, reply))
         return;
     told.level = users_asked(run->users, ticket, &told.key);
-    if (told.level)
-        wan_see_holders(run, table_find(&run->users->asked, ticket >> SIM_TICKET_METHOD_BITS),
-                        acks_reply(&run->acks, run->sim, &run->early, &told, &run->verdict));
+    if (told.level) {
+        struct asked *asked = table_find(&run->users->asked, ticket >> SIM_TICKET_METHOD_BITS);
+
+        asked->op.holders = acks_reply(&run->acks, run->sim, &run->early, &told, &run->verdict);
+        wan_see_holders(run, asked, asked->op.holders);
+    }
     see_acknowledged(run, ticket, &told);
     see_led(run, ticket, reply);
     see_burst(run, ticket, reply);
@@ -270,6 +312,8 @@ static void on_applied(void *data, uint32_t node, const struct key *key, const s
     struct running *run = data;
 
     if (run->moves.newest) {
+        if (run->loss.is_running)
+            replaced_note(&run->loss.replaced, key, delta);
         see_batch(run, node, key, delta);
         users_applied(run->users, node, key, delta);
         recorder_applied(&run->recorder, node, key, delta);

@@ -8,6 +8,7 @@
 #include "sim/faults/check/folds.h"
 #include "sim/faults/check/frontends.h"
 #include "sim/faults/check/inspect.h"
+#include "sim/faults/check/loss.h"
 #include "sim/faults/check/moves.h"
 #include "sim/faults/check/promises.h"
 #include "sim/faults/check/recorder.h"
@@ -31,6 +32,7 @@ struct running {
     struct verdict verdict;
     struct inspect inspect;
     struct moves moves;
+    struct loss loss;
     struct folds folds;
     struct layout layout;
     struct wan wan;
@@ -48,6 +50,12 @@ struct running {
 
 // Lets time pass until links and gossip have come round, and what was in flight has ended.
 void running_settle(struct running *run);
+
+// Reads the replicas into run->inspect, and counts their differences and unfinished plans.
+uint64_t running_differences(struct running *run);
+
+// Lets time pass until there is no such difference, or too much of it has passed.
+void running_converge(struct running *run);
 
 // What the world is to call, with the run as their data.
 struct sim_calls running_calls(const struct running *run);

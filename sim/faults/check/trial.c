@@ -27,9 +27,6 @@
 
 enum {
     SECOND_US = 1000000,
-    ROUND_US = 3000000,
-    CONVERGE_ROUNDS = 100,
-    ASKED_TIMES = 4,          // see rounds_max
     EXPIRY_LATE_US = 60000000 // a request may wait in a stopped node
 };
 
@@ -55,7 +52,7 @@ static void settings_make(struct running *run, struct sim_settings *out)
     layout_settings(&run->knobs, &run->wan.network, out);
 }
 
-// False when the cluster could not be made, which is a finding.
+// False when the cluster could not be made or recovered, which is a finding.
 static bool cluster_make(struct running *run)
 {
     const uint64_t *at = run->knobs.at;
@@ -92,6 +89,8 @@ static bool cluster_make(struct running *run)
                                                     .kept = &run->trial->kept,
                                                     .history = &run->history,
                                                     .verdict = &run->verdict});
+    if (at[KNOB_LOST_SHARDS] && !loss_run(run))
+        return false;
     run->watchers = watchers_new(&(struct watched_setup){.sim = run->sim,
                                                          .knobs = &run->knobs,
                                                          .moves = &run->moves,
@@ -178,39 +177,6 @@ static bool all_are_up(struct running *run)
     return true;
 }
 
-static uint64_t differences(struct running *run)
-{
-    struct verdict verdict = {0};
-    char why[MOVES_WHY_SIZE];
-    uint64_t count;
-
-    (void)moves_look(&run->moves);
-    inspect_read(&run->inspect, run->sim, run->moves.newest);
-    states_converged(&run->inspect.states, run->moves.newest->replicas, &verdict);
-    count = verdict_count(&verdict) + !moves_settled(&run->moves, why, sizeof why);
-    verdict_done(&verdict);
-    return count;
-}
-
-// Where a tree hides records all owners are asked for all keys of its blocks, some times over, and
-// no faster than their budgets allow.
-static uint64_t rounds_max(const struct running *run)
-{
-    const uint64_t *at = run->knobs.at;
-    uint64_t asked = ASKED_TIMES * at[KNOB_KEYS] * at[KNOB_REPLICAS];
-
-    if (!at[KNOB_FAULT_HIDE])
-        return CONVERGE_ROUNDS;
-    return CONVERGE_ROUNDS + asked * SECOND_US / at[KNOB_REPAIR_KEYS] / ROUND_US;
-}
-
-// Time passes until the replicas are equal, or too much of it has passed.
-static void become_equal(struct running *run)
-{
-    for (uint64_t round = 0; round < rounds_max(run) && differences(run); round++)
-        pass(run, ROUND_US);
-}
-
 // Lives that have ended are known to all by now: what they had added is folded.
 static void count_once_more(struct running *run)
 {
@@ -219,7 +185,7 @@ static void count_once_more(struct running *run)
     pass(run, run->knobs.at[KNOB_COUNTING] ? SECOND_US : 0);
     counting_end(run->counting);
     running_settle(run);
-    become_equal(run);
+    running_converge(run);
     if (all_are_up(run))
         counting_look(run->counting);
     frontend_enter(run->frontend, FRONTEND_FINAL);
@@ -231,12 +197,12 @@ static void buried_restart(struct running *run)
 {
     uint32_t victim = run->faults->victim;
 
-    if (!run->knobs.at[KNOB_BURY] || !differences(run) ||
+    if (!run->knobs.at[KNOB_BURY] || !running_differences(run) ||
         !inspect_names_lost(&run->inspect, run->sim, victim))
         return;
     host_stop(run->sim, victim, HOST_KILLED);
     running_settle(run);
-    become_equal(run);
+    running_converge(run);
 }
 
 // Nodes delete expired members and resets by writes of their own. Those must end, also because the
@@ -271,38 +237,39 @@ static void phase_converge(struct running *run)
     for (uint32_t node = 0; node < run->knobs.at[KNOB_NODES]; node++)
         faults_hold(run->faults, node, false);
     running_settle(run);
-    become_equal(run);
+    running_converge(run);
     buried_restart(run);
-    if (run->knobs.at[KNOB_ROLLING] && all_are_up(run) && !differences(run)) {
+    if (run->knobs.at[KNOB_ROLLING] && all_are_up(run) && !running_differences(run)) {
         liveness_check_rolling(run);
-        become_equal(run);
+        running_converge(run);
     }
-    if (run->knobs.at[KNOB_RETRIERS] && all_are_up(run) && !differences(run)) {
+    if (run->knobs.at[KNOB_RETRIERS] && all_are_up(run) && !running_differences(run)) {
         liveness_check_silence(run);
-        become_equal(run);
+        running_converge(run);
     }
     if (run->knobs.at[KNOB_LIBRARY] && !run->knobs.at[KNOB_QUOTAS] && all_are_up(run) &&
-        !differences(run)) {
+        !running_differences(run)) {
         machines_speed_up(&run->knobs, run->sim, true);
         running_settle(run);
         library_check_choices(run->frontend);
         machines_speed_up(&run->knobs, run->sim, false);
         running_settle(run);
-        become_equal(run);
+        running_converge(run);
     }
     count_once_more(run);
     running_settle(run);
     reaping_await(run);
-    become_equal(run); // dots of ended lives enter the clocks after a while of calm
+    running_converge(run); // dots of ended lives enter the clocks after a while of calm
 }
 
 static void phase_wan(struct running *run)
 {
-    if (!run->layout.count || !run->knobs.at[KNOB_NATIVE] || !all_are_up(run) || differences(run))
+    if (!run->layout.count || !run->knobs.at[KNOB_NATIVE] || !all_are_up(run) ||
+        running_differences(run))
         return;
     wan_phase(run);
     running_settle(run);
-    become_equal(run);
+    running_converge(run);
 }
 
 static void phase_feed(struct running *run)
@@ -311,7 +278,7 @@ static void phase_feed(struct running *run)
         return;
     watchers_finish(run->watchers);
     running_settle(run);
-    become_equal(run);
+    running_converge(run);
 }
 
 // L6. Nothing is under way in calm, no dot is kept for anybody, and memory for what is not in the
@@ -367,7 +334,7 @@ static void phase_restart(struct running *run)
         verdict_add(&run->verdict, VERDICT_STATE, "not all nodes start again");
     } else {
         run->whole = true;
-        become_equal(run); // a record that rotted may be met only now
+        running_converge(run); // a record that rotted may be met only now
         judge_states(run);
         states_restarted(&before.states, &run->inspect.states, &run->verdict);
     }
@@ -398,6 +365,7 @@ static void judge_all(struct running *run)
         settings.regions[settings.region_count] = (struct judge_region){
             run->layout.nodes[settings.region_count], run->layout.copies[settings.region_count]};
     users_settle(run->users);
+    loss_judge(run);
     if (run->frontend)
         frontend_judge(run->frontend);
     if (run->whole)
@@ -474,6 +442,7 @@ static void run_done(struct running *run)
     counting_free(counting);
     users_free(users);
     moves_done(&run->moves);
+    loss_done(&run->loss);
     wan_done(&run->wan);
     history_done(&run->history);
     verdict_done(&run->verdict);

@@ -1,0 +1,395 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "sim/faults/check/loss.h"
+
+#include "node/data/loss.h"
+#include "node/data/planner/step.h"
+#include "node/store/engine.h"
+#include "sim/cluster/world/host.h"
+#include "sim/faults/check/running.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+enum { SECOND_US = 1000000, PATIENCE_US = 600 * SECOND_US, TICKETS = 3 << 29, NO_ROLE = -1 };
+
+struct survivor {
+    uint32_t key;
+    uint64_t value;
+    struct dot dot;
+};
+
+static void pass(struct running *run, uint64_t us)
+{
+    sim_run(run->sim, sim_now_us(run->sim) + us);
+}
+
+// Clients run for about this many operations.
+static void load(struct running *run, uint64_t operations)
+{
+    uint64_t us = operations * run->knobs.at[KNOB_THINK_US] / run->knobs.at[KNOB_CLIENTS];
+
+    users_start(run->users);
+    pass(run, us < 20 * SECOND_US ? us : 20 * SECOND_US);
+    run->users->stopped = true;
+}
+
+static struct key key_of(const struct running *run, uint32_t number)
+{
+    char name[16];
+    struct key key = {0};
+
+    snprintf(name, sizeof name, "k%" PRIu32, number);
+    (void)key_make(run->users->seed, run->loss.shards, slice_of_text("b"), slice_of_text(name),
+                   &key);
+    key.key = (struct slice){0};
+    return key;
+}
+
+static uint64_t owners_of(struct running *run, uint32_t shard)
+{
+    const struct topology *topology = moves_look(&run->moves);
+    uint64_t nodes = 0;
+
+    for (uint32_t node = 0; node < sim_nodes(run->sim); node++) {
+        int member = topology_member(topology, host_member(run->sim, node)->id);
+
+        nodes |= (uint64_t)(topology_rank(topology, shard, member) >= 0) << node;
+    }
+    return nodes;
+}
+
+// ---- the operator -------------------------------------------------------------------------------
+
+bool loss_reply(struct loss *loss, uint64_t ticket, const struct reply *reply)
+{
+    if (!loss->is_running || ticket != loss->ticket)
+        return false;
+    loss->err = reply->err;
+    if (!reply->err && reply->cluster.topology) {
+        buffer_add_slice(&loss->answer, reply->cluster.steps);
+        loss->plan = steps_inline_id(reply->cluster.steps, reply->cluster.topology);
+    }
+    return true;
+}
+
+static int ask(struct running *run, uint32_t node, enum plan_action action, const char *steps)
+{
+    struct loss *loss = &run->loss;
+    uint64_t until_us = sim_now_us(run->sim) + 11 * SECOND_US;
+    struct request request;
+
+    request_init(&request, METHOD_PLAN);
+    request.plan.action = action;
+    request.plan.steps = slice_of_text(steps);
+    request.timeout_ms = 10000;
+    loss->ticket = sim_ticket(TICKETS + ++loss->requests, METHOD_PLAN);
+    loss->err = ERR_AGAIN;
+    loss->answer.size = 0;
+    sim_ask(run->sim, node, loss->ticket, &request);
+    while (loss->err == ERR_AGAIN && sim_step(run->sim, until_us))
+        continue;
+    sim_tell(run->sim, (int)node, "operator: %s '%s': %s %.*s", plan_action_names[action], steps,
+             err_code(loss->err), (int)loss->answer.size, (const char *)loss->answer.data);
+    return loss->err;
+}
+
+static int role_of(struct running *run, uint32_t node)
+{
+    const struct topology *topology = moves_look(&run->moves);
+    int member = topology_member(topology, host_member(run->sim, node)->id);
+
+    return member < 0 ? NO_ROLE : (int)topology->members[member].role;
+}
+
+// As `plan commit --inline`, previews the steps at any running node and then commits them.
+static void steps_commit(struct running *run, const char *steps)
+{
+    char text[STEP_SIZE_MAX];
+    uint32_t node;
+
+    do
+        node = (uint32_t)rng_below(&run->loss.rng, sim_nodes(run->sim));
+    while (!host_node(run->sim, node));
+    snprintf(text, sizeof text, STEP_INLINE "%016x\n%s", 0, steps);
+    if (ask(run, node, PLAN_SHOW, text))
+        return;
+    snprintf(text, sizeof text, STEP_INLINE "%016" PRIx64 "\n%s", run->loss.plan, steps);
+    (void)ask(run, node, PLAN_COMMIT, text);
+}
+
+// Repeats a commit of the step until none of the nodes has the role `from` any more.
+static void roles_change(struct running *run, uint64_t nodes, const char *step, int from)
+{
+    for (int tries = 0; tries < 60; tries++) {
+        struct buffer steps = {0};
+
+        for (uint32_t node = 0; node < sim_nodes(run->sim); node++) {
+            if (nodes >> node & 1 && role_of(run, node) == from)
+                buffer_add_format(&steps, "%s %s%s\n", step, host_member(run->sim, node)->name,
+                                  strcmp(step, "remove") ? "" : " --dead");
+        }
+        if (!steps.size)
+            return;
+        buffer_add_u8(&steps, 0);
+        steps_commit(run, (const char *)steps.data);
+        buffer_done(&steps);
+        pass(run, SECOND_US / 8 << tries % 4);
+    }
+    verdict_add(&run->verdict, VERDICT_STATE, "a majority of the members cannot commit '%s'", step);
+}
+
+// As `cluster accept-loss`, asks each member that is not removed. False: one has not answered.
+static bool reports_collect(struct running *run, struct shard_loss *table)
+{
+    for (uint32_t node = 0; node < sim_nodes(run->sim); node++) {
+        int role = role_of(run, node);
+
+        if (role != ROLE_DEAD && role != NO_ROLE &&
+            (ask(run, node, PLAN_SHOW, LOSS_STEP) ||
+             loss_report_add(table, run->loss.shards, node, buffer_slice(&run->loss.answer))))
+            return false;
+    }
+    return true;
+}
+
+// Now and then a node loses power during the recovery.
+static void shard_accept(struct running *run, uint32_t shard, const struct shard_loss *report)
+{
+    struct loss_shard *state = &run->loss.by_shard[shard];
+    uint32_t victim = (uint32_t)rng_below(&run->loss.rng, 4 * (uint64_t)sim_nodes(run->sim));
+    char step[32];
+
+    if (state->has_survived)
+        verdict_add(&run->verdict, VERDICT_STATE,
+                    "shard %" PRIu32 " is reported as lost, but has a replica", shard);
+    if (state->at_risk < report->at_risk + report->leftover_keys)
+        state->at_risk = report->at_risk + report->leftover_keys;
+    sim_counts(run->sim)->probes[PROBE_SHARD_LOST] = 1;
+    snprintf(step, sizeof step, LOSS_STEP " %" PRIu32, shard);
+    (void)ask(run, report->member, PLAN_COMMIT, step);
+    load(run, rng_below(&run->loss.rng, 20));
+    if (victim < sim_nodes(run->sim))
+        host_stop(run->sim, victim, HOST_POWER_OFF);
+}
+
+// Accepts losses until all owners of all shards serve.
+static bool losses_accept(struct running *run)
+{
+    for (uint64_t end_us = sim_now_us(run->sim) + PATIENCE_US; sim_now_us(run->sim) < end_us;) {
+        struct shard_loss table[LOSS_SHARDS_MAX] = {0};
+        bool has_all = reports_collect(run, table), is_done = has_all;
+
+        for (uint32_t shard = 0; has_all && shard < run->loss.shards; shard++) {
+            is_done &= table[shard].counts[LOSS_SERVING] >= run->knobs.at[KNOB_REPLICAS];
+            if (shard_awaits_acceptance(&table[shard]))
+                shard_accept(run, shard, &table[shard]);
+        }
+        if (is_done)
+            return true;
+        pass(run, 2 * SECOND_US);
+    }
+    verdict_add(&run->verdict, VERDICT_STATE, "the cluster does not recover from its lost disks");
+    return false;
+}
+
+// ---- the fault ----------------------------------------------------------------------------------
+
+static void hold(struct running *run, uint64_t nodes, bool is_held)
+{
+    for (uint32_t node = 0; node < sim_nodes(run->sim); node++) {
+        if (!(nodes >> node & 1))
+            continue;
+        faults_hold(run->faults, node, is_held);
+        if (is_held) {
+            host_empty(run->sim, node);
+            contexts_lost(&run->contexts, node);
+        }
+    }
+}
+
+static void destroy(struct running *run, uint64_t nodes)
+{
+    struct loss *loss = &run->loss;
+
+    for (uint32_t shard = 0; shard < loss->shards; shard++)
+        loss->by_shard[shard].owners |= owners_of(run, shard);
+    hold(run, nodes, true);
+    loss->destroyed |= nodes;
+    loss->at_us = sim_now_us(run->sim);
+}
+
+// Fallback nodes take the writes until the nodes are replaced or removed.
+static void outage_end(struct running *run, uint64_t nodes, bool removes)
+{
+    load(run, 10 + rng_below(&run->loss.rng, 300));
+    if (removes) {
+        roles_change(run, nodes, "remove", ROLE_MEMBER);
+        roles_change(run, nodes, "remove", ROLE_LEAVING);
+    }
+    for (; !removes && nodes; nodes &= nodes - 1) {
+        hold(run, nodes & -nodes, false);
+        load(run, rng_below(&run->loss.rng, 100));
+    }
+}
+
+// Returns during a full transfer of the shard, unless none is seen in time.
+static void transfer_await(struct running *run, uint32_t shard)
+{
+    uint64_t until_us = sim_now_us(run->sim) + 20 * SECOND_US;
+    uint64_t pages = 1 + rng_below(&run->loss.rng, 3);
+    uint8_t seen[TREE_KEY_SIZE] = {0};
+
+    users_start(run->users); // an idle node sends larger pages
+    while (pages && sim_step(run->sim, until_us)) {
+        for (uint32_t node = 0; pages && node < sim_nodes(run->sim); node++) {
+            const struct store *store = host_store(run->sim, node);
+            struct store_fill fill;
+
+            if (!store || shard >= store_shards(store) || !store_fill(store, shard, &fill) ||
+                !fill.cursor || memcmp(fill.cursor, seen, sizeof seen) <= 0)
+                continue;
+            memcpy(seen, fill.cursor, sizeof seen);
+            pages--;
+        }
+    }
+    run->users->stopped = true;
+    sim_counts(run->sim)->probes[PROBE_LOST_IN_TRANSFER] += !pages;
+}
+
+// Appends the values that the running nodes store, apart from those that expire.
+static void values_collect(struct running *run, struct buffer *out)
+{
+    const struct replica_states *states = &run->inspect.states;
+
+    inspect_read(&run->inspect, run->sim, moves_look(&run->moves));
+    for (const struct replica_state *at = states->list; at < states->list + states->count; at++) {
+        for (uint32_t n = 0; n < at->object_count; n++) {
+            const struct replica_object *it = &at->objects[n];
+
+            for (uint32_t i = 0; i < it->object->count; i++)
+                buffer_add(out,
+                           &(struct survivor){it->key, it->values[i], it->object->versions[i].dot},
+                           it->object->versions[i].expires_ms ? 0 : sizeof(struct survivor));
+        }
+    }
+}
+
+static void survivors_note(struct running *run)
+{
+    values_collect(run, &run->loss.survivors);
+    for (uint32_t node = 0; node < sim_nodes(run->sim); node++) {
+        const struct store *store = host_store(run->sim, node);
+
+        for (uint32_t shard = 0; store && shard < store_shards(store); shard++)
+            run->loss.by_shard[shard].has_survived |= store_is_born(store, shard);
+    }
+}
+
+static void survivors_check(struct running *run)
+{
+    struct loss *loss = &run->loss;
+    const struct survivor *list = (const void *)loss->survivors.data;
+    struct table settled = {0}; // the values that are stored, or have been counted as missing
+    struct buffer stored = {0};
+
+    values_collect(run, &stored);
+    for (size_t i = 0; i < stored.size / sizeof *list; i++)
+        table_set(&settled, ((const struct survivor *)(void *)stored.data)[i].value, loss);
+    for (size_t i = 0; i < loss->survivors.size / sizeof *list; i++) {
+        const struct value_at *put = &run->users->values.list[list[i].value];
+        struct key key = key_of(run, list[i].key);
+
+        if (put->asked || run->history.ops[put->op].outcome != HISTORY_ACKNOWLEDGED ||
+            replaced_anywhere(&loss->replaced, &key, list[i].dot) ||
+            table_find(&settled, list[i].value))
+            continue;
+        table_set(&settled, list[i].value, loss);
+        if (loss->by_shard[key.shard].at_risk)
+            loss->by_shard[key.shard].at_risk--;
+        else
+            verdict_add(&run->verdict, VERDICT_LOST,
+                        "v%" PRIu64 " of key %" PRIu32 " in shard %" PRIu32 " outlived the lost "
+                        "disks on a running node, and is gone after the recovery",
+                        list[i].value, list[i].key, key.shard);
+    }
+    table_done(&settled);
+    buffer_done(&stored);
+}
+
+bool loss_run(struct running *run)
+{
+    const uint64_t *at = run->knobs.at;
+    struct loss *loss = &run->loss;
+    uint64_t owners, last;
+    uint32_t shard;
+    bool removes;
+
+    sim_tell(run->sim, -1, "---- all owners of a shard lose their disks");
+    rng_init(&loss->rng, rng_mix(rng_mix(run->trial->seed) ^ 0x1055));
+    loss->is_running = true;
+    loss->shards = run->moves.newest->shards;
+    shard = (uint32_t)rng_below(&loss->rng, loss->shards);
+    last = owners = owners_of(run, shard);
+    removes = at[KNOB_NODES] > 2 * at[KNOB_REPLICAS] && rng_below(&loss->rng, 2);
+    running_settle(run);
+    load(run, 100 + 2 * at[KNOB_KEYS]);
+    if (at[KNOB_LOST_SHARDS] == 2) {
+        last = owners & -owners;
+        destroy(run, owners & ~last);
+        outage_end(run, owners & ~last, removes);
+        if (owners == last) // a sole owner is the source of a transfer only if it leaves
+            roles_change(run, last, "leave", ROLE_MEMBER);
+        transfer_await(run, shard);
+    }
+    destroy(run, last);
+    survivors_note(run);
+    outage_end(run, last, removes);
+    if (!losses_accept(run))
+        return false;
+    load(run, 100);
+    running_settle(run);
+    if (removes)
+        roles_change(run, owners, "remove", ROLE_DEAD);
+    hold(run, owners, false);
+    running_converge(run);
+    roles_change(run, owners, "join", NO_ROLE);
+    running_converge(run);
+    states_converged(&run->inspect.states, run->moves.newest->replicas, &run->verdict);
+    survivors_check(run);
+    loss->alarms = sim_counts(run->sim)->lost_alarms;
+    loss->is_running = false;
+    contexts_done(&run->contexts); // the new disks have no exemption from here on
+    run->contexts = (struct contexts){0};
+    return !verdict_count(&run->verdict);
+}
+
+// A write may be lost with all the disks that acknowledged it. With a majority of a shard's owners,
+// so may the order of its conditional writes, and a write that a fallback node has handed over.
+void loss_judge(struct running *run)
+{
+    const struct loss *loss = &run->loss;
+
+    if (sim_counts(run->sim)->lost_alarms > loss->alarms)
+        verdict_add(&run->verdict, VERDICT_STATE, "a node wrongly reports a lost shard");
+    for (uint32_t i = 0; loss->destroyed && i < run->history.op_count; i++) {
+        struct history_op *op = &run->history.ops[i];
+        uint64_t gone = loss->by_shard[key_of(run, op->key).shard].owners & loss->destroyed;
+        bool lost_majority =
+            2U * (unsigned)__builtin_popcountll(gone) > run->knobs.at[KNOB_REPLICAS];
+
+        if (op->began > loss->at_us)
+            continue;
+        if (lost_majority)
+            op->latest = op->told = op->is_late = false;
+        if (op->method != HISTORY_GET && op->outcome == HISTORY_ACKNOWLEDGED &&
+            (lost_majority || (op->holders && !(op->holders & ~loss->destroyed))))
+            op->outcome = HISTORY_UNKNOWN;
+    }
+}
+
+void loss_done(struct loss *loss)
+{
+    buffer_done(&loss->survivors);
+    buffer_done(&loss->answer);
+    replaced_done(&loss->replaced);
+}
