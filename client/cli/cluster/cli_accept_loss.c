@@ -254,7 +254,22 @@ static uint32_t awaited_count(const struct look *look, const struct loss_summary
     return count;
 }
 
-// Members may restart or be cut off meanwhile, so only a lack of progress ends the wait early.
+// Accepts the shards that wait for that. Returns false if the ID no longer allows it.
+static bool look_accept(struct quorate_client *client, const struct look *look, uint64_t id)
+{
+    struct loss_summary now;
+    bool is_due = false;
+
+    (void)look_summarize(look, &now);
+    for (uint32_t shard = 0; shard < now.lost.end; shard++)
+        is_due |= shard_awaits_acceptance(&look->shards[shard]);
+    if (is_due && !id_shards(&now, id))
+        return false;
+    members_accept(client, look);
+    return true;
+}
+
+// The wait outlasts a member's absence, because a recovery that has begun continues without it.
 static int recovery_await(struct cli *cli, struct quorate_client *client,
                           const struct loss_summary *first)
 {
@@ -263,15 +278,15 @@ static int recovery_await(struct cli *cli, struct quorate_client *client,
     int code = 0;
 
     while (awaited && !code) {
-        struct loss_summary now;
         struct look look;
 
         if ((code = look_take(cli, client, &look)))
             break;
-        if (!look.err) {
-            (void)look_summarize(&look, &now);
-            if (id_shards(&now, first->id))
-                members_accept(client, &look);
+        if (!look.err && !look_accept(client, &look, first->id)) {
+            complain("cluster accept-loss: a member has restarted or was removed, so this ID is no "
+                     "longer valid");
+            code = err_exit(ERR_UNAVAILABLE);
+        } else if (!look.err) {
             awaited = awaited_count(&look, first, &progress);
         }
         idle = progress == last_progress ? idle + 1 : 0;
