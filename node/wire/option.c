@@ -23,6 +23,9 @@ struct option {
     | (M_INSTANT & (flags) ? M(id) : 0)
 enum { RELAYED = 0 METHOD_MAP(IF_RELAYED), INSTANT = 0 METHOD_MAP(IF_INSTANT) };
 
+// These methods take a timeout only for the relay. A plan also uses it for its commit.
+enum { RELAY_TIMED = RELAYED & ~M(PLAN) };
+
 // With the greatest value of a number.
 #define OPTION(name, type, member, max, methods)                                                   \
     {                                                                                              \
@@ -52,9 +55,9 @@ static const struct option options[] = {
      M(PUT) | M(EXPIRE), PUT_SET_EXPIRES},
     {FIELD_ROW("ttl_ms", U64, request, write.ttl_ms, TTL_MS_MAX, 0, NULL), M(EXPIRE),
      EXPIRE_SET_TTL},
-    OPTION("timeout_ms", U32, timeout_ms, TIMEOUT_MS_MAX, ~(INSTANT | RELAYED | M(LOGIN))),
+    OPTION("timeout_ms", U32, timeout_ms, TIMEOUT_MS_MAX, ~(INSTANT | RELAY_TIMED | M(LOGIN))),
     OPTION("node", ID, about, 0, RELAYED),
-    OPTION("timeout_ms", U32, timeout_ms, TIMEOUT_MS_MAX, RELAYED),
+    OPTION("timeout_ms", U32, timeout_ms, TIMEOUT_MS_MAX, RELAY_TIMED),
     OPTION("explain", BOOL, explain, 0, M(GET) | STORES | M(EXPIRE) | M(ADD)),
     {FIELD_WORDS("owners", ENUM, request, owners, owners_rule_names),
      M(GET) | STORES | M(EXPIRE) | M(ADD) | M(GROUP), 0},
@@ -133,7 +136,7 @@ static bool is_written(const struct option *option, const struct request *reques
 
     if (!option_suits(option, request->method))
         return false;
-    if (option->methods == RELAYED && !request->about)
+    if ((option->methods == RELAYED || option->methods == RELAY_TIMED) && !request->about)
         return false; // older releases refuse these options, and a direct request needs neither
     if (option->set)
         return request->set & option->set;
