@@ -12,7 +12,7 @@ cd "$(dirname "$0")/../.." || exit 1
 
 release=${RELEASE:-1d41a478}
 old=$PWD/build/released/$release/quorate-node new=${QUORATE_BIN:?}/quorate-node
-advice='upgrade the older node, or stop all nodes and start 1.0 on their data'
+advice='upgrade the older node, or stop all nodes and start 1.1 on their data'
 
 [ -x "$old" ] || [ "$release" != df4d13c ] || { [ -e /usr/include/ini.h ] && [ -e /usr/include/utlist.h ]; } || {
     echo 'release 0.1 is built with libinih-dev and uthash-dev: make release-check'
