@@ -228,15 +228,17 @@ def restart_during_acceptance(cluster):
 
 
 def old_disk_returns(step, cluster):
-    """After the printed steps, an old disk's expiry must not delete later hashes."""
+    """After the printed steps, an old disk's expiry must not reach later hashes.
+    A clock compaction covers only shards that have been written, here by the restore."""
     drill, keys = Drill(cluster), names("hash", 100)
     cluster.form(3 if step == "replace" else 5, 2, 16)
     drill.survey()
     victims = victims_of(drill, "all")
     keys = [key for key in keys if drill.owners(record_of(key).decode(), "$redis.0") <= {*victims}]
+    assert drill.put(names("saved", 300), w="all")
+    drill.back_up()
     assert keys and set(drill.redis(*(f"HSET {key} old 1" for key in keys))) == {":1"}
-    assert set(drill.redis(*(f"EXPIRE {key} 60" for key in keys))) == {":1"}
-    deadline = time.time() + 61  # it harms only hashes that are written before it
+    assert set(drill.redis(*(f"EXPIRE {key} 3600" for key in keys))) == {":1"}
     cluster.run("verify --wait 2m")
     first_step(drill, victims, step)
     drill.recover()
@@ -247,13 +249,14 @@ def old_disk_returns(step, cluster):
         cluster.stop(victims[0])
     drill.move_disk(f"{victims[0]}.old", victims[0])
     cluster.start(victims[0])
-    until("the old deadline", lambda: time.time() > deadline)
     if step == "remove":
         until("the old disk to be erased", lambda: not drill.status(victims[0])["keys"])
         cluster.stop(victims[0])
     cluster.await_health()
     cluster.run("verify --wait 2m")
-    assert set(drill.redis(*(f"HGET {key} new" for key in keys))) == {"2"}
+    for key in keys:
+        replies = drill.redis(f"HGET {key} new", f"HGET {key} old", f"TTL {key}")
+        assert replies == ["2", "$-1", ":-1"], replies
 
 
 def removed_member_runs(cluster):
