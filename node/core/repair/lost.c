@@ -87,6 +87,8 @@ static void search_update(struct node *node, struct own_copy *own, uint64_t epoc
     struct search *search = &own->repair->search;
 
     if (has_source(node, own) || !owners_have_offered(own)) {
+        // A recovered source may lack writes at risk that this replica has before its cursor.
+        own->repair->renew |= search->is_lost && replica_is_part(node, own->shard);
         *search = (struct search){0};
         return;
     }
@@ -191,11 +193,11 @@ static struct remains remains_of(struct node *node, const struct own_copy *own)
     return remains;
 }
 
-static uint64_t remains_at_risk(const struct remains *remains)
+static uint64_t remains_at_risk(const struct node *node, const struct remains *remains)
 {
     uint64_t count = clock_size(&remains->elsewhere);
 
-    return count > SPARED_MAX ? count : 0;
+    return count > node_limit(node, SPARED_MAX) ? count : 0;
 }
 
 bool lost_describe(struct node *node, uint32_t shard, struct loss_line *out)
@@ -219,7 +221,7 @@ bool lost_describe(struct node *node, uint32_t shard, struct loss_line *out)
         struct remains remains = remains_of(node, own);
 
         out->state = LOSS_LOST;
-        out->at_risk = remains_at_risk(&remains);
+        out->at_risk = remains_at_risk(node, &remains);
     }
     if (!replica.born && furthest_find(node, shard, &fill) != UINT32_MAX)
         out->progress = bytes_u64_big(fill.cursor) | 1;
@@ -258,10 +260,10 @@ static int recovery_begin(struct node *node, const struct own_copy *own)
 
     if (!replica_is_part(node, own->shard))
         return store_set_born(node->store, own->shard, &position);
-    if (clock_size(&remains.hinted) > SPARED_HINTS_MAX)
+    if (clock_size(&remains.hinted) > node_limit(node, SPARED_HINTS_MAX))
         return ERR_AGAIN;
     clock_subtract(&remains.dots, &remains.hinted);
-    if (!remains_at_risk(&remains))
+    if (!remains_at_risk(node, &remains))
         clock_subtract(&remains.dots, &remains.elsewhere);
     return store_fill_begin(node->store, own->shard, &remains.dots, &position);
 }
