@@ -252,6 +252,25 @@ int lost_accept(struct node *node, const struct shard_set *shards)
     return 0;
 }
 
+// A clock compaction skips an empty clock, and would then not make the cluster discard the data of
+// an old disk. The replica therefore starts with a write that has no version and no key.
+static int complete_as_is(struct node *node, uint32_t shard)
+{
+    struct delta delta = {.context = clock_in(&node->arena)};
+    uint8_t unused[TREE_KEY_SIZE];
+    uint64_t position;
+    struct key key;
+    int err = store_set_born(node->store, shard, &position);
+
+    if (err || store_clock(node->store, shard)->count)
+        return err;
+    key_shard_first(shard, node->topology->shards, unused);
+    key = key_locate_tree(node, unused);
+    clock_add(&delta.context, store_mint(node->store, shard));
+    delta.dots = delta.context;
+    return store_apply(node->store, &key, &delta, &node->arena, &position);
+}
+
 // Returns ERR_AGAIN while anti-entropy has yet to fetch the writes of fallback nodes.
 static int recovery_begin(struct node *node, const struct own_copy *own)
 {
@@ -259,7 +278,7 @@ static int recovery_begin(struct node *node, const struct own_copy *own)
     uint64_t position;
 
     if (!replica_is_part(node, own->shard))
-        return store_set_born(node->store, own->shard, &position);
+        return complete_as_is(node, own->shard);
     if (clock_size(&remains.hinted) > node_limit(node, SPARED_HINTS_MAX))
         return ERR_AGAIN;
     clock_subtract(&remains.dots, &remains.hinted);
@@ -308,8 +327,8 @@ static void recovery_advance(struct node *node, struct own_copy *own, uint32_t *
     }
     if (err && err != ERR_AGAIN && err != ERR_OVERLOADED &&
         node_once_in(node, &node->repair->stall_warned_us, ALARM_US))
-        node_log(node, LOG_WARNING, "shard %" PRIu32 " cannot be made complete: %s", own->shard,
-                 err_text(err));
+        node_log(node, LOG_WARNING, "shard %" PRIu32 ": a step of its recovery failed: %s",
+                 own->shard, err_text(err));
     if (replica_born(node, own->shard)) {
         *recovery = RECOVERY_NONE;
         node->replicas->offers_due = true;
