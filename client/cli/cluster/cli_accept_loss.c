@@ -304,6 +304,10 @@ static int recovery_await(struct cli *cli, struct quorate_client *client,
         complain("cluster accept-loss: the loss may be partly accepted, and some replicas are not "
                  "complete yet; to see which shards remain: %s",
                  suggest_command("cluster accept-loss"));
+    if (code && first->lost.count)
+        complain("cluster accept-loss: later lists omit recovered shards, so once all have "
+                 "recovered, restore them with this command: %s",
+                 loss_restore_command(first));
     return code;
 }
 

@@ -83,7 +83,7 @@ static void step_add(struct cli *cli, struct buffer *json, const char *text, con
 
 // No backup can finish a restore point while a shard is lost, so the present time selects the last
 // point before the loss.
-static const char *restore_command(const struct loss_summary *summary)
+const char *loss_restore_command(const struct loss_summary *summary)
 {
     struct buffer time = {0};
     const char *command;
@@ -116,8 +116,10 @@ static void steps_add(const struct loss_summary *summary, struct cli *cli, struc
     bool has_removed = false;
 
     if (summary->lost.count)
-        step_add(cli, json, "before clients write again, restore a backup from before the loss",
-                 restore_command(summary));
+        step_add(cli, json,
+                 "before clients write again, restore a backup from before the loss (keep this "
+                 "command, because later lists omit recovered shards)",
+                 loss_restore_command(summary));
     for (uint32_t i = 0; i < report->count; i++) {
         const struct cluster_member *member = report->sorted[i];
 
@@ -194,6 +196,10 @@ static void summary_text(const struct loss_summary *summary, struct cli *cli, co
                         "look for the disks, unmounted volumes, disk images, files that --rebuild "
                         "set aside, and removed nodes that still run; any complete replica brings "
                         "its shard back");
+        if (report->topology->handover_count || report->topology->rows)
+            output_labelled(output, "warning",
+                            "do not abort the moves now, because pending replicas would erase "
+                            "what they have copied");
         output_format(output, "to give up their data: %s\n",
                       suggest_command("cluster accept-loss --confirm %s", id));
     }

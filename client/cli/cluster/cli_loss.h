@@ -20,6 +20,9 @@ struct loss_summary {
 // Fills in the buckets. A failure only sets `may_omit_names`.
 void loss_find_buckets(struct loss_summary *summary, struct quorate_client *client);
 
+// The command that restores all of the lost shards.
+const char *loss_restore_command(const struct loss_summary *summary);
+
 // Prints what is lost, and the operator's remaining steps.
 void loss_show(const struct loss_summary *summary, struct cli *cli);
 
