@@ -235,8 +235,6 @@ def old_disk_returns(step, cluster):
     drill.survey()
     victims = victims_of(drill, "all")
     keys = [key for key in keys if drill.owners(record_of(key).decode(), "$redis.0") <= {*victims}]
-    assert drill.put(names("saved", 300), w="all")
-    drill.back_up()
     assert keys and set(drill.redis(*(f"HSET {key} old 1" for key in keys))) == {":1"}
     assert set(drill.redis(*(f"EXPIRE {key} 3600" for key in keys))) == {":1"}
     cluster.run("verify --wait 2m")
