@@ -229,7 +229,7 @@ def restart_during_acceptance(cluster):
 
 def old_disk_returns(step, cluster):
     """After the printed steps, an old disk's expiry must not reach later hashes.
-    A clock compaction covers only shards that have been written, here by the restore."""
+    There is no backup, so no client writes to the shards before the clock compaction."""
     drill, keys = Drill(cluster), names("hash", 100)
     cluster.form(3 if step == "replace" else 5, 2, 16)
     drill.survey()
