@@ -433,7 +433,7 @@ fallback nodes during an outage.
 
 	*commit --wait* and *show --wait* exit with 7 if an abort or a later plan undoes a join, leave, replacement or
 	*copies* that was pending when they began. A superseded weight, move or balance gets a warning. A wait that begins after
-	the abort cannot know of the change. With *abort* or a step, *--wait* only waits until no replica moves.
+	the abort cannot know of the change, and *show --wait* takes a member's first replicas for a join. With *abort* or a step, *--wait* only waits until no replica moves.
 
 	*balance* is refused while a member is down, steps are staged or replicas are moving. It never undoes a
 	*move*. *replace* works only within a region, and *label --region* only on a member that owns nothing.

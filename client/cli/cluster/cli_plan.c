@@ -350,7 +350,9 @@ static int commit_report(struct cli *cli, struct quorate_client *client, const s
         output_labelled(&cli->output, "blocked", plan->blocked);
         output_write(&cli->output);
     }
-    code = plan_options.wait ? plan_wait(cli, client, survey, committed, PLAN_COMMIT) : 0;
+    code = plan_options.wait ? plan_wait(cli, client, survey, committed,
+                                         (struct plan_waiter){PLAN_COMMIT, plan->steps})
+                             : 0;
     if (!code && cli->format == FORMAT_JSON) {
         plan_json(cli, plan, survey);
     } else if (!code) {
@@ -566,7 +568,7 @@ static int action_run(struct cli *cli, struct quorate_client *client, enum plan_
         complain("cluster plan: warning: nothing was committed, so --wait waits only for the moves "
                  "of earlier plans");
     if (!code && plan_options.wait && action != PLAN_COMMIT) // for what moves already
-        code = plan_wait(cli, client, survey, result, action);
+        code = plan_wait(cli, client, survey, result, (struct plan_waiter){action, ""});
     if (!code && result) {
         struct preview plan = preview_of(result, survey);
 

@@ -34,28 +34,33 @@ static void copies_add(struct goals *goals, const char *region, uint32_t now, ui
         goal_add(goals, (struct goal){.kind = kind, .name = region, .target = target});
 }
 
-// A topology does not say which step began its moves. A member that has already received some
-// replicas counts as joining unless it is a founder, or a weight or a pin explains the other moves.
-static bool seems_to_join(const struct topology *topology, uint32_t member)
+// A topology does not say when its moves began. Between two rebalancings, however, at least two
+// epochs give no replica a new owner: one ends the last handoff, and one commits the next plan.
+// Returns the first epoch of the present run of changes.
+static uint64_t moves_began(const struct topology *topology)
 {
-    bool receives = false;
+    uint64_t began = topology->epoch + 1, earlier;
 
+    for (;; began = earlier) {
+        earlier = 0;
+        for (uint32_t i = 0; topology->since && i < topology->shards * topology->replicas; i++) {
+            if (topology->since[i] < began && topology->since[i] > earlier)
+                earlier = topology->since[i];
+        }
+        if (earlier <= 1 || began - earlier > 2)
+            return began;
+    }
+}
+
+// A member counts as joining if it owned nothing before the present moves.
+static bool is_joining(const struct topology *topology, uint32_t member, uint64_t began)
+{
     for (uint32_t place = 0; place < topology->shards * topology->replicas; place++) {
-        if (topology->owners[place] == member && (!topology->since || topology->since[place] == 1))
+        if (topology->owners[place] == member &&
+            (!topology->since || topology->since[place] < began))
             return false;
     }
-    for (uint32_t i = 0; i < topology->pin_count; i++) {
-        if (topology->pins[i].to == topology->members[member].id)
-            return false;
-    }
-    for (uint32_t i = 0; i < topology->handover_count; i++) {
-        const struct handover *move = &topology->handovers[i];
-        const struct member *from = &topology->members[topology->owners[move->place]];
-
-        receives |= move->heir == member && from->role == ROLE_MEMBER &&
-                    from->weight >= topology->members[member].weight;
-    }
-    return receives;
+    return true;
 }
 
 // NULL if the member is new, or the previous topology is unknown.
@@ -88,7 +93,8 @@ static void weights_add(struct goals *goals, const struct quorate_record *record
 
         if (topology->members[i].role == ROLE_MEMBER &&
             (was ? share->weight != was->weight
-                 : !goals->before && share->weight != WEIGHT_DEFAULT))
+                 : !goals->before &&
+                       (share->weight != WEIGHT_DEFAULT || share->copies < share->copies_after)))
             member_add(goals, GOAL_WEIGHT, share);
     }
 }
@@ -96,6 +102,8 @@ static void weights_add(struct goals *goals, const struct quorate_record *record
 static void goals_begin(struct goals *goals, const struct quorate_record *record,
                         const struct topology *topology)
 {
+    uint64_t began = moves_began(topology);
+
     for (uint32_t i = 0; i < record->member_count; i++) {
         const struct quorate_share *share = &record->members[i];
         const struct member *was = member_before(goals, share->id);
@@ -103,7 +111,8 @@ static void goals_begin(struct goals *goals, const struct quorate_record *record
         if (topology->members[i].role == ROLE_LEAVING)
             member_add(goals, GOAL_LEAVE, share);
         else if (share->copies < share->copies_after &&
-                 (!share->copies || (was ? was->role == ROLE_LEAVING : seems_to_join(topology, i))))
+                 (was ? was->role == ROLE_LEAVING || (goals->has_join && !share->copies)
+                      : is_joining(topology, i, began)))
             member_add(goals, GOAL_JOIN, share);
     }
     for (size_t i = 0; i < record->region_count; i++)

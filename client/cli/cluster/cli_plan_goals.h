@@ -9,6 +9,7 @@
 // A zeroed one is ready.
 struct goals {
     const struct topology *before; // the caller's: the topology before the commit; NULL: unknown
+    bool has_join;                 // the caller's: that commit had a join or a replacement
     struct goal *open;
     bool has_begun;
     uint64_t plan, members; // of the last update: its plan's id, and a hash of its members

@@ -61,7 +61,7 @@ static void watch_complain(struct watch *watch)
     if (survey.report.diagnosis.lost)
         buffer_add_format(&text,
                           "quorate: some shards have no complete replica, so their moves cannot "
-                          "finish; to list them: %s\n",
+                          "finish, and this command keeps waiting; to list them: %s\n",
                           suggest_command("cluster accept-loss"));
     for (size_t i = 0; i < moves.count; i++) {
         if (!moves.items[i].stuck)
@@ -162,12 +162,16 @@ static uint64_t epoch_committed(const struct cluster_report *report,
 }
 
 int plan_wait(struct cli *cli, struct quorate_client *client, const struct survey *survey,
-              const struct quorate_result *reply, enum plan_action action)
+              const struct quorate_result *reply, struct plan_waiter waiter)
 {
+    enum plan_action action = waiter.action;
+    const char *lines = arena_text(survey->report.arena, "\n%s", waiter.steps);
     struct watch watch = {.cli = cli,
                           .survey = survey,
                           .epoch = epoch_committed(&survey->report, reply),
-                          .goals.before = action == PLAN_COMMIT ? survey->report.topology : NULL};
+                          .goals.before = action == PLAN_COMMIT ? survey->report.topology : NULL,
+                          .goals.has_join =
+                              strstr(lines, "\njoin ") || strstr(lines, "\nreplace ")};
     int code;
 
     if (reply && !*reply->plan->steps && reply->plan->record->epoch == watch.epoch)

@@ -117,6 +117,22 @@ def late_join(cluster):
     wait.check(7, "n3 did not finish joining")
 
 
+def earlier_join(cluster):
+    """A member that has finished joining does not count as joining when its weight rises."""
+    prepare(cluster, 2, 1, 16)
+    cluster.start("n3")
+    cluster.plan("join n3", "weight n3 50", "commit --wait")
+    cell(cluster, "weight n3 100", ["abort"], 0, "warning: n3 did not reach its share")
+    cluster.plan("weight n3 0", "commit --wait")
+    cluster.limit_repair("64K")
+    cluster.plan("weight n3 100")
+    wait = Wait(cluster, "commit", "n1")
+    wait.await_moves()
+    cluster.plan("abort")
+    cluster.limit_repair(None)
+    wait.check(0, "warning: n3 did not reach its share")
+
+
 def pinned_move(cluster):
     prepare(cluster, 4, 2, 4)
     step = next(step for step in (f"move 0 {a} {b}" for a, b in permutations(OWNERS, 2))
@@ -134,5 +150,6 @@ def regions(cluster):
 
 cases = {cells[0]: partial(row, *cells) for cells in TABLE if IS_CI or cells[-1]}
 if IS_CI:
-    cases |= {"late join": late_join, "move": pinned_move, "regions": regions}
+    cases |= {"late join": late_join, "earlier join": earlier_join,
+              "move": pinned_move, "regions": regions}
 run_cases(cases, len(TABLE))
