@@ -121,10 +121,15 @@ int cli_survey(struct cli *cli, struct survey *out)
 
 void survey_warn_if_behind(struct cli *cli, const char *command)
 {
-    struct quorate_client *client = survey_client_open(cli);
+    uint32_t timeout_ms = cli->timeout_ms;
+    struct quorate_client *client;
     struct survey survey;
-    bool has_failed = survey_take(client, METHOD_STATUS, false, &survey), is_behind = false;
+    bool has_failed, is_behind = false;
 
+    cli->timeout_ms = 0; // a silent member must not cost the command's whole timeout
+    client = survey_client_open(cli);
+    cli->timeout_ms = timeout_ms;
+    has_failed = survey_take(client, METHOD_STATUS, false, &survey);
     for (uint32_t i = 0; !has_failed && i < survey.report.count; i++)
         is_behind |= survey.report.members[i].is_catching_up;
     if (is_behind)
