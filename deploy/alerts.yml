@@ -11,8 +11,9 @@ groups:
       # If the targets have a label "cluster", Prometheus renames the node's label to "exported_cluster".
       - alert: QuorateClusterDown
         expr: >
-          (count by (job) (max_over_time(quorate_node_info{cluster!=""}[1d]) unless on (cluster, exported_cluster) quorate_node_info)
-          unless on (job) quorate_node_info{cluster!=""})
+          (count by (job) ((max_over_time(quorate_node_info{cluster=~"[0-9a-f]+"}[1d]) or max_over_time(quorate_node_info{exported_cluster!=""}[1d]))
+          unless on (cluster, exported_cluster) quorate_node_info)
+          unless on (job) (quorate_node_info{cluster=~"[0-9a-f]+"} or quorate_node_info{exported_cluster!=""}))
           or max by (job) (up{job="quorate"}) == 0
         for: 1m
         labels: {severity: critical}
@@ -87,7 +88,7 @@ groups:
         expr: max by (job) (quorate_shards_lost) > 0
         labels: {severity: critical}
         annotations:
-          summary: "Some shards of the job {{ $labels.job }} have no complete replica, so their keys cannot be read."
+          summary: "Some shards of the job {{ $labels.job }} have no complete replica, so their keys appear absent or fail."
           action: Check that all volumes are mounted. Then run quorate cluster accept-loss, which lists the shards and changes nothing.
           manual: docs/guide/recover.md#recover-lost-shards
       - alert: QuorateKeysDamaged

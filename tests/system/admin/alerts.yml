@@ -239,6 +239,22 @@ tests:
         eval_time: 11m
         exp_samples:
           - {labels: '{alertname="QuorateClusterDown", job="shop", severity="critical"}', value: 1}
+  # With that label, one job is renamed after its node was scraped without a cluster, and another returns on an empty volume.
+  - interval: 1m
+    input_series:
+      - *backup
+      - {series: 'quorate_node_info{job="old", cluster="production"}', values: 1x2 stale}
+      - {series: 'quorate_node_info{job="old", cluster="production", exported_cluster="1"}', values: _x3 1x6 stale}
+      - {series: 'quorate_node_info{job="new", cluster="production", exported_cluster="1"}', values: _x10 1x20}
+      - {series: 'quorate_node_info{job="shop", cluster="production", exported_cluster="2"}', values: 1x19 stale}
+      - {series: 'quorate_node_info{job="shop", cluster="production"}', values: _x20 1x10}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 15m
+      - expr: *firing
+        eval_time: 22m
+        exp_samples:
+          - {labels: '{alertname="QuorateClusterDown", job="shop", severity="critical"}', value: 1}
   # Three clusters use the same pod name. One dies, and one returns on an empty volume and is later created again.
   - interval: 1m
     input_series:
