@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // The answer to each question. Load always counts all replicas, because a node serves them all.
-#include "sim/common/number/number.h"
 #include "sim/common/output/comparison.h"
 #include "sim/common/output/failures.h"
 #include "sim/common/output/idle.h"
@@ -100,7 +99,17 @@ static bool is_moved_by_nodes(const struct row *row)
            (strstr(step, "add") || strstr(step, "remove") || strstr(step, "nodes"));
 }
 
-// Each case has only its row of growth_moved, summed over the joins and leaves.
+static bool has_doubling_and_nodes(const struct view *view)
+{
+    bool has_nodes = false;
+
+    for (size_t i = 0; view->count && i < view->cases[0].count; i++)
+        has_nodes |= is_moved_by_nodes(view->cases[0].rows[i]);
+    return has_nodes && view_has(view, &(struct spot){.event = "double"});
+}
+
+// Each case has only its row of growth_moved, summed over the joins and leaves. The steps share
+// their keys and tokens, so the sum of their errors is the bound that holds.
 static struct comparison growth_by_nodes(const struct view *view)
 {
     struct view *rest = arena_new(view->arena, sizeof *rest);
@@ -111,16 +120,16 @@ static struct comparison growth_by_nodes(const struct view *view)
         const struct view_case *one = &view->cases[i];
         const struct row **rows = arena_new(view->arena, sizeof *rows);
         struct row *sum = arena_new(view->arena, sizeof *sum);
-        double mean = 0, variance = 0;
+        double mean = 0, error = 0;
 
         for (const struct row **row = one->rows; row < one->rows + one->count; row++) {
             if (!is_moved_by_nodes(*row))
                 continue;
             mean += (*row)->value.mean;
-            variance += (*row)->value.error * (*row)->value.error;
+            error += (*row)->value.error;
         }
         *sum = *view_find(one, &growth_moved.spot);
-        sum->value = (struct summary){.mean = mean, .error = number_sqrt(variance)};
+        sum->value = (struct summary){.mean = mean, .error = error};
         *rows = sum;
         rest->cases[i] = (struct view_case){rows, 1};
     }
@@ -142,7 +151,7 @@ static void growth(const struct view *view, struct answer *answer)
         "Data moved over all steps, and the busiest node's final load over the average";
     comparison_table(&comparison, measures, COUNT(measures), &answer->sheet);
     answer->sentence = comparison_verdict(&comparison, measures, &words);
-    if (view_has(view, &(struct spot){.event = "double"})) {
+    if (has_doubling_and_nodes(view)) {
         comparison = growth_by_nodes(view);
         answer->sentence =
             arena_text(view->arena, "In joins and leaves, %s. Including the doubling, %s",
@@ -398,8 +407,7 @@ struct answer answer_sequel(const struct view *view)
         strategies_costs(view, &answer);
     } else if (strcmp(view->question, "gossip") == 0) {
         failures_without_tcp(view, &answer);
-    } else if (strcmp(view->question, "growth") == 0 &&
-               view_has(view, &(struct spot){.event = "double"})) {
+    } else if (strcmp(view->question, "growth") == 0 && has_doubling_and_nodes(view)) {
         struct comparison comparison = growth_by_nodes(view);
 
         answer.heading = "Data moved by joins and leaves alone";
