@@ -47,8 +47,7 @@ void suggest_init(const struct cli *cli)
     else if (cli->session)
         buffer_add_format(&text, "%s", cli->session->endpoint_options);
     context.endpoints = text_take(&text);
-    buffer_add_format(&text, "%s%s", cli->session ? cli->session->credential_options : "",
-                      cli->tls ? " --tls" : "");
+    buffer_add_format(&text, "%s", cli->tls ? " --tls" : "");
     option_add(&text, "--secrets", cli->secrets);
     option_add(&text, "--tls-ca", cli->tls_files.ca);
     option_add(&text, "--tls-cert", cli->tls_files.certificate);
@@ -56,6 +55,10 @@ void suggest_init(const struct cli *cli)
     option_add(&text, "--user", cli->user);
     option_add(&text, "--password-file", cli->password_file);
     context.credentials = text_take(&text);
+    // A command that was pasted into the shell already has the shell's options.
+    if (cli->session && strcmp(context.credentials, cli->session->credential_options) != 0)
+        context.credentials = arena_text(&context.arena, "%s%s", cli->session->credential_options,
+                                         context.credentials);
 }
 
 void suggest_share(struct session *session)

@@ -376,7 +376,8 @@ struct diagnosis_text diagnosis_describe(const struct diagnosis *diagnosis)
 
     if (diagnosis->lost)
         note_add(&text, "impact",
-                 "the keys of lost shards cannot be read, even if their writes are acknowledged");
+                 "keys of lost shards appear absent or fail, even after acknowledged writes, and "
+                 "buckets or tables whose definitions were there can fail; stop the clients");
     if (*text.writes ||
         (diagnosis->shards && diagnosis->faults & ~(unsigned)FAULTS_BESIDE_QUORUMS)) {
         quorums_describe(diagnosis, &text);

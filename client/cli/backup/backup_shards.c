@@ -2,6 +2,8 @@
 #include "client/cli/backup/backup_shards.h"
 
 #include "client/cli/cli_output.h"
+#include "client/cli/cli_suggest.h"
+#include "client/cli/cli_survey.h"
 #include "client/cli/transfer/cli_order.h"
 #include "node/data/feed/cursor.h"
 
@@ -41,6 +43,25 @@ int backup_shards_bind(struct backup_shards *shards, const struct topology *topo
                  cursor.shards, topology->shards);
     arena_done(&arena);
     return 0;
+}
+
+int backup_shards_check(const struct backup_shards *shards, struct cli *cli)
+{
+    struct survey survey;
+    int code = cli_survey(cli, &survey);
+    const struct shard_set *lost = code ? NULL : survey.report.diagnosis.lost;
+
+    if (code)
+        return code;
+    for (uint32_t shard = 0; lost && !code && shard < lost->end; shard++) {
+        if (!shard_set_has(lost, shard) || !shard_set_has(&shards->listed, shard))
+            continue;
+        complain("restore: shard %" PRIu32 " is still lost, so nothing was restored; first see: %s",
+                 shard, suggest_command("cluster accept-loss"));
+        code = err_exit(ERR_PRECONDITION);
+    }
+    cli_survey_done(&survey);
+    return code;
 }
 
 // A malformed key counts as selected, so that the reader of the backup reports it.

@@ -10,6 +10,8 @@
 #include "node/data/shard_set.h"
 #include "node/data/topology.h"
 
+struct cli;
+
 // Zeroed at first.
 struct backup_shards {
     struct shard_set listed;
@@ -24,6 +26,9 @@ option_reader backup_shards_read;
 // shard count. Returns 0, or the exit code of a reported failure.
 int backup_shards_bind(struct backup_shards *shards, const struct topology *topology,
                        const struct backup_label *point);
+
+// Refuses shards that are still lost. Returns 0, or the exit code of a reported failure.
+int backup_shards_check(const struct backup_shards *shards, struct cli *cli);
 
 // Whether the cluster stores this key, or these bucket properties, in a listed shard.
 bool backup_shards_contain(const struct backup_shards *shards, const struct record *record);

@@ -447,6 +447,8 @@ static int restoration_check(struct restoration *restoration)
     if (!code && options.shards.listed.count)
         code = backup_shards_bind(&options.shards, client_topology(restoration->client),
                                   &restoration->label);
+    if (!code && options.shards.listed.count)
+        code = backup_shards_check(&options.shards, restoration->cli);
     if (!code && is_full())
         code = emptiness_check(restoration);
     if (!code && is_full())

@@ -105,8 +105,13 @@ int staging_complain(const struct quorate_result *result, const struct survey *s
     char *joined;
 
     if ((err != ERR_UNAVAILABLE && err != ERR_NOT_SERVING && err != ERR_TIMEOUT) ||
-        strstr(result->message, STEP_NOT_CONNECTED) || !majority_can_vote(&survey->report))
+        strstr(result->message, STEP_NOT_CONNECTED))
         return code;
+    if (!majority_can_vote(&survey->report)) {
+        complain("too few members can vote on a plan: start the others, or replace those that are "
+                 "permanently lost with quorate-node --replace");
+        return code;
+    }
     if (!steps) {
         complain("if the staged plan has lost its replicas, commit --inline 'STEP;STEP' changes "
                  "the topology without it");

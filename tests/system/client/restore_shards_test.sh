@@ -175,7 +175,10 @@ rm -r "n$n"
 node_start "$n" "$QUORATE_BIN/quorate-node" --replace "n$n"
 SOON_HAS='--confirm' soon 0 cluster accept-loss
 has '$tables'
-says 0 cluster accept-loss --confirm "$(sed -n 's/.*--confirm //p' <<<"$out")"
+id=$(sed -n 's/.*--confirm //p' <<<"$out")
+says 7 restore c --shards "$shard" --at 0s
+has 'is still lost'
+says 0 cluster accept-loss --confirm "$id"
 read -ra printed <<<"$(sed -n 's/.*restore BACKUP //p' <<<"$out")"
 says 0 backup c
 says 2 restore c "${printed[@]::2}"
