@@ -173,8 +173,9 @@ static const struct command commands[] = {
      OPTIONS_SHOW, 0, INT32_MAX, command_cluster_can_stop, &cluster_can_stop_table,
      .examples = "quorate cluster can-stop n3 --wait 1m"},
     {"cluster accept-loss", "",
-     "List or give up the shards that have no complete replica\v"
-     "Without --confirm, nothing changes. With it, those shards work again, and keep only the "
+     "List the lost shards, or give up their data\v"
+     "A shard is lost if no member has a complete replica of it. Without --confirm, nothing "
+     "changes. With it, those shards work again, and keep only the "
      "writes that running nodes still have. Requires admin permission for all buckets.",
      OPTIONS_SHOW, 0, 0, command_cluster_accept_loss, &cluster_accept_loss_table,
      .examples = "quorate cluster accept-loss"},
@@ -448,10 +449,13 @@ static bool group_usage(const char *name, FILE *to)
     (void)fprintf(to, "Examples:\n  quorate %s %s\n\nCommands:\n", name, group->example);
     for (int i = 0; i < COMMANDS; i++) {
         const char *word = word_of(&commands[i], group);
+        char head[64];
 
-        if (word)
-            (void)fprintf(to, "  %-9s%-19s%.*s\n", word, commands[i].arguments,
-                          (int)strcspn(commands[i].text, "\v\n"), commands[i].text);
+        if (!word)
+            continue;
+        (void)snprintf(head, sizeof head, "%-9s%s", word, commands[i].arguments);
+        (void)fprintf(to, "  %-28s%.*s\n", head, (int)strcspn(commands[i].text, "\v\n"),
+                      commands[i].text);
     }
     return true;
 }
