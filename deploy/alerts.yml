@@ -11,9 +11,9 @@ groups:
       # If the targets have a label "cluster", Prometheus renames the node's label to "exported_cluster".
       - alert: QuorateClusterDown
         expr: >
-          (count by (job) ((max_over_time(quorate_node_info{cluster=~"[0-9a-f]+"}[1d]) or max_over_time(quorate_node_info{exported_cluster!=""}[1d]))
+          (count by (job) ((max_over_time(quorate_node_info{cluster=~"[0-9a-f]{16}"}[1d]) or max_over_time(quorate_node_info{exported_cluster!=""}[1d]))
           unless on (cluster, exported_cluster) quorate_node_info)
-          unless on (job) (quorate_node_info{cluster=~"[0-9a-f]+"} or quorate_node_info{exported_cluster!=""}))
+          unless on (job) (quorate_node_info{cluster=~"[0-9a-f]{16}"} or quorate_node_info{exported_cluster!=""}))
           or max by (job) (up{job="quorate"}) == 0
         for: 1m
         labels: {severity: critical}

@@ -154,13 +154,13 @@ tests:
       - &backup {series: quorate_backup_complete_timestamp_seconds, values: 0+60x1500}
       - {series: 'up{job="shop", instance="a"}', values: 1x9 0x9 1x9}
       - {series: 'quorate_members{job="shop", instance="a"}', values: 2x9 stale _x9 2x9}
-      - {series: 'quorate_node_info{job="shop", instance="a", cluster="1"}', values: 1x9 stale _x9 1x9}
+      - {series: 'quorate_node_info{job="shop", instance="a", cluster="0000000000000001"}', values: 1x9 stale _x9 1x9}
       - {series: 'up{job="shop", instance="b"}', values: 1x9 0x9 1x9}
       - {series: 'quorate_members{job="shop", instance="b"}', values: 2x9 stale _x9 2x9}
-      - {series: 'quorate_node_info{job="shop", instance="b", cluster="1"}', values: 1x9 stale _x9 1x9}
+      - {series: 'quorate_node_info{job="shop", instance="b", cluster="0000000000000001"}', values: 1x9 stale _x9 1x9}
       - {series: 'up{job="quorate", instance="c"}', values: 1x30}
       - {series: 'quorate_members{job="quorate", instance="c"}', values: 1x30}
-      - {series: 'quorate_node_info{job="quorate", instance="c", cluster="2"}', values: 1x30}
+      - {series: 'quorate_node_info{job="quorate", instance="c", cluster="0000000000000002"}', values: 1x30}
       - {series: 'up{job="web", instance="d"}', values: 0x30}
     promql_expr_test:
       - expr: &firing 'count by (alertname, job, severity) (ALERTS{alertstate="firing"})'
@@ -189,10 +189,10 @@ tests:
       - *backup
       - {series: 'up{job="shop", instance="a"}', values: 1x4 stale}
       - {series: 'quorate_members{job="shop", instance="a"}', values: 2x4 stale}
-      - {series: 'quorate_node_info{job="shop", instance="a", cluster="1"}', values: 1x4 stale}
+      - {series: 'quorate_node_info{job="shop", instance="a", cluster="0000000000000001"}', values: 1x4 stale}
       - {series: 'up{job="shop", instance="b"}', values: 1x9 stale}
       - {series: 'quorate_members{job="shop", instance="b"}', values: 2x9 stale}
-      - {series: 'quorate_node_info{job="shop", instance="b", cluster="1"}', values: 1x9 stale}
+      - {series: 'quorate_node_info{job="shop", instance="b", cluster="0000000000000001"}', values: 1x9 stale}
       - {series: 'quorate_members_alive{job="shop", instance="b"}', values: 2x4 1x4 stale}
     promql_expr_test:
       - expr: *firing
@@ -217,10 +217,10 @@ tests:
       - *backup
       - {series: 'up{job="quorate", instance="a"}', values: 1x9 stale}
       - {series: 'quorate_members{job="quorate", instance="a"}', values: 1x9 stale}
-      - {series: 'quorate_node_info{job="quorate", instance="a", cluster="1"}', values: 1x9 stale}
+      - {series: 'quorate_node_info{job="quorate", instance="a", cluster="0000000000000001"}', values: 1x9 stale}
       - {series: 'up{job="shop", instance="a"}', values: _x10 1x20}
       - {series: 'quorate_members{job="shop", instance="a"}', values: _x10 1x20}
-      - {series: 'quorate_node_info{job="shop", instance="a", cluster="1"}', values: _x10 1x20}
+      - {series: 'quorate_node_info{job="shop", instance="a", cluster="0000000000000001"}', values: _x10 1x20}
     promql_expr_test:
       - expr: *firing
         eval_time: 12m
@@ -230,8 +230,8 @@ tests:
   - interval: 1m
     input_series:
       - *backup
-      - {series: 'quorate_node_info{job="stage", cluster="production", exported_cluster="1"}', values: 1x20}
-      - {series: 'quorate_node_info{job="shop", cluster="production", exported_cluster="2"}', values: 1x9 stale}
+      - {series: 'quorate_node_info{job="stage", cluster="db1", exported_cluster="0000000000000001"}', values: 1x20}
+      - {series: 'quorate_node_info{job="shop", cluster="db1", exported_cluster="0000000000000002"}', values: 1x9 stale}
     promql_expr_test:
       - expr: *firing
         eval_time: 9m
@@ -243,11 +243,11 @@ tests:
   - interval: 1m
     input_series:
       - *backup
-      - {series: 'quorate_node_info{job="old", cluster="production"}', values: 1x2 stale}
-      - {series: 'quorate_node_info{job="old", cluster="production", exported_cluster="1"}', values: _x3 1x6 stale}
-      - {series: 'quorate_node_info{job="new", cluster="production", exported_cluster="1"}', values: _x10 1x20}
-      - {series: 'quorate_node_info{job="shop", cluster="production", exported_cluster="2"}', values: 1x19 stale}
-      - {series: 'quorate_node_info{job="shop", cluster="production"}', values: _x20 1x10}
+      - {series: 'quorate_node_info{job="old", cluster="db1"}', values: 1x2 stale}
+      - {series: 'quorate_node_info{job="old", cluster="db1", exported_cluster="0000000000000001"}', values: _x3 1x6 stale}
+      - {series: 'quorate_node_info{job="new", cluster="db1", exported_cluster="0000000000000001"}', values: _x10 1x20}
+      - {series: 'quorate_node_info{job="shop", cluster="db1", exported_cluster="0000000000000002"}', values: 1x19 stale}
+      - {series: 'quorate_node_info{job="shop", cluster="db1"}', values: _x20 1x10}
     promql_expr_test:
       - expr: *firing
         eval_time: 15m
@@ -259,11 +259,11 @@ tests:
   - interval: 1m
     input_series:
       - *backup
-      - {series: 'quorate_node_info{job="stage", instance="a", cluster="1"}', values: 1x30}
-      - {series: 'quorate_node_info{job="shop", instance="a", cluster="2"}', values: 1x9 stale _x9 1x9}
-      - {series: 'quorate_node_info{job="empty", instance="a", cluster="3"}', values: 1x9 stale}
+      - {series: 'quorate_node_info{job="stage", instance="a", cluster="0000000000000001"}', values: 1x30}
+      - {series: 'quorate_node_info{job="shop", instance="a", cluster="0000000000000002"}', values: 1x9 stale _x9 1x9}
+      - {series: 'quorate_node_info{job="empty", instance="a", cluster="0000000000000003"}', values: 1x9 stale}
       - {series: 'quorate_node_info{job="empty", instance="a"}', values: _x10 1x9 stale}
-      - {series: 'quorate_node_info{job="empty", instance="a", cluster="4"}', values: _x20 1x9}
+      - {series: 'quorate_node_info{job="empty", instance="a", cluster="0000000000000004"}', values: _x20 1x9}
       - {series: 'quorate_node_info{job="new", instance="a"}', values: 1x30}
     promql_expr_test:
       - expr: *firing
@@ -281,13 +281,13 @@ tests:
       - *backup
       - {series: 'up{job="quorate", instance="a"}', values: 1x4 0x2 1x20}
       - {series: 'quorate_members{job="quorate", instance="a"}', values: 2x4 stale _x2 2x20}
-      - {series: 'quorate_node_info{job="quorate", instance="a", cluster="1"}', values: 1x4 stale _x2 1x20}
+      - {series: 'quorate_node_info{job="quorate", instance="a", cluster="0000000000000001"}', values: 1x4 stale _x2 1x20}
       - {series: 'up{job="quorate", instance="b"}', values: 1x9 stale}
       - {series: 'quorate_members{job="quorate", instance="b"}', values: 2x9 stale}
-      - {series: 'quorate_node_info{job="quorate", instance="b", cluster="1"}', values: 1x9 stale}
+      - {series: 'quorate_node_info{job="quorate", instance="b", cluster="0000000000000001"}', values: 1x9 stale}
       - {series: 'up{job="quorate", instance="c"}', values: _x13 1x20}
       - {series: 'quorate_members{job="quorate", instance="c"}', values: _x13 2x20}
-      - {series: 'quorate_node_info{job="quorate", instance="c", cluster="1"}', values: _x13 1x20}
+      - {series: 'quorate_node_info{job="quorate", instance="c", cluster="0000000000000001"}', values: _x13 1x20}
     promql_expr_test:
       - expr: *firing
         eval_time: 7m
