@@ -119,25 +119,32 @@ int cli_survey(struct cli *cli, struct survey *out)
     return code;
 }
 
-void survey_warn_if_behind(struct cli *cli, const char *command)
+bool cli_survey_briefly(struct cli *cli, struct survey *out)
 {
     uint32_t timeout_ms = cli->timeout_ms;
     struct quorate_client *client;
-    struct survey survey;
-    bool has_failed, is_behind = false;
+    bool has_failed;
 
-    cli->timeout_ms = 0; // a silent member must not cost the command's whole timeout
+    cli->timeout_ms = 0;
     client = survey_client_open(cli);
     cli->timeout_ms = timeout_ms;
-    has_failed = survey_take(client, METHOD_STATUS, false, &survey);
-    for (uint32_t i = 0; !has_failed && i < survey.report.count; i++)
+    has_failed = survey_take(client, METHOD_STATUS, false, out);
+    quorate_close(client);
+    return !has_failed;
+}
+
+void survey_warn_if_behind(struct cli *cli, const char *command)
+{
+    struct survey survey;
+    bool has_result = cli_survey_briefly(cli, &survey), is_behind = false;
+
+    for (uint32_t i = 0; has_result && i < survey.report.count; i++)
         is_behind |= survey.report.members[i].is_catching_up;
     if (is_behind)
         complain("warning: members are still fetching missed writes, so %s may miss keys; to be "
                  "sure, repeat it after: %s",
                  command, suggest_command("verify --wait 10m"));
     cli_survey_done(&survey);
-    quorate_close(client);
 }
 
 void cli_survey_done(struct survey *survey)

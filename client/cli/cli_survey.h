@@ -26,6 +26,10 @@ struct quorate_client *survey_client_open(struct cli *cli);
 int cli_survey(struct cli *cli, struct survey *out);
 void cli_survey_done(struct survey *survey);
 
+// For an optional check: ignores the command's timeout, so that a silent member causes little
+// delay, and prints no failure. Returns false after one. The caller frees the survey in any case.
+bool cli_survey_briefly(struct cli *cli, struct survey *out);
+
 // Warns if members are catching up, because they can form a quorum that lacks a key. Says nothing
 // if the survey fails.
 void survey_warn_if_behind(struct cli *cli, const char *command);

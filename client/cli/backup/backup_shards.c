@@ -48,11 +48,10 @@ int backup_shards_bind(struct backup_shards *shards, const struct topology *topo
 int backup_shards_check(const struct backup_shards *shards, struct cli *cli)
 {
     struct survey survey;
-    int code = cli_survey(cli, &survey);
-    const struct shard_set *lost = code ? NULL : survey.report.diagnosis.lost;
+    bool has_result = cli_survey_briefly(cli, &survey);
+    const struct shard_set *lost = has_result ? survey.report.diagnosis.lost : NULL;
+    int code = 0;
 
-    if (code)
-        return code;
     for (uint32_t shard = 0; lost && !code && shard < lost->end; shard++) {
         if (!shard_set_has(lost, shard) || !shard_set_has(&shards->listed, shard))
             continue;

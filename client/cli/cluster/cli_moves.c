@@ -114,7 +114,7 @@ static const char *progress_text(const struct survey *survey, const struct move 
         return arena_text(arena, "is handing off its remaining data (%u shards) before it leaves",
                           member->status.guest_shards);
     if (member->status.shards_lost)
-        return arena_text(arena, "%s cannot receive the shards that are lost", name);
+        return arena_text(arena, "%s is receiving only those whose shards are not lost", name);
     after = forecast_keys(survey, move->to);
     if (member->status.keys >= after) // it also gives up replicas, so its keys show no progress
         return arena_text(arena, "%s is receiving them", name);

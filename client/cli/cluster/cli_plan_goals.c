@@ -201,8 +201,8 @@ static void goal_complain(const struct goal *goal)
     else if (goal->kind == GOAL_JOIN)
         complain("cluster plan: %s did not finish joining: it owns %u replicas", name, goal->now);
     else if (goal->kind == GOAL_WEIGHT)
-        complain("cluster plan: warning: %s did not reach its share for the weight %u", name,
-                 goal->weight);
+        complain("cluster plan: warning: %s did not reach its share of the replicas (weight %u)",
+                 name, goal->weight);
     else if (goal->kind == GOAL_MOVE)
         complain("cluster plan: warning: shard %u did not move to %s", goal->target, name);
     else

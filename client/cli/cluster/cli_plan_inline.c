@@ -43,6 +43,24 @@ static uint64_t proposer_choose(const struct cluster_report *report)
     return best ? best->view.member.id : 0;
 }
 
+// Returns false, and says what to do, if too few members can vote on a plan.
+static bool majority_check(const struct cluster_report *report)
+{
+    uint32_t members = 0, votes = 0;
+
+    for (uint32_t i = 0; i < report->count; i++) {
+        const struct cluster_member *member = &report->members[i];
+
+        members += member->is_expected;
+        votes += member->is_expected && !member->err && !member->status.vote_lost &&
+                 !member->status.disk_stalled;
+    }
+    if (votes <= members / 2)
+        complain("too few members can vote on a plan: start the others, or replace those that are "
+                 "permanently lost with quorate-node --replace");
+    return votes > members / 2;
+}
+
 int inline_send(struct cli *cli, const struct survey *survey, const char *steps, const char *id,
                 struct quorate_result **out)
 {
@@ -58,6 +76,8 @@ int inline_send(struct cli *cli, const struct survey *survey, const char *steps,
     ask.request.plan.steps = buffer_slice(&text);
     ask_measure(&ask, "plan", text.size, STEPS_SIZE_MAX);
     code = ask_wait(client, ask, out) ? complain_result(*out) : 0;
+    if (code)
+        (void)majority_check(&survey->report);
     buffer_done(&text);
     quorate_close(client);
     return code;
@@ -84,20 +104,6 @@ int inline_preview(struct cli *cli, const struct survey *survey, const char *ste
     return inline_send(cli, survey, steps, NULL, out);
 }
 
-static bool majority_can_vote(const struct cluster_report *report)
-{
-    uint32_t members = 0, votes = 0;
-
-    for (uint32_t i = 0; i < report->count; i++) {
-        const struct cluster_member *member = &report->members[i];
-
-        members += member->is_expected;
-        votes += member->is_expected && !member->err && !member->status.vote_lost &&
-                 !member->status.disk_stalled;
-    }
-    return votes > members / 2;
-}
-
 int staging_complain(const struct quorate_result *result, const struct survey *survey,
                      const char *steps)
 {
@@ -105,13 +111,8 @@ int staging_complain(const struct quorate_result *result, const struct survey *s
     char *joined;
 
     if ((err != ERR_UNAVAILABLE && err != ERR_NOT_SERVING && err != ERR_TIMEOUT) ||
-        strstr(result->message, STEP_NOT_CONNECTED))
+        strstr(result->message, STEP_NOT_CONNECTED) || !majority_check(&survey->report))
         return code;
-    if (!majority_can_vote(&survey->report)) {
-        complain("too few members can vote on a plan: start the others, or replace those that are "
-                 "permanently lost with quorate-node --replace");
-        return code;
-    }
     if (!steps) {
         complain("if the staged plan has lost its replicas, commit --inline 'STEP;STEP' changes "
                  "the topology without it");
