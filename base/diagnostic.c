@@ -2,14 +2,11 @@
 #include "base/diagnostic.h"
 
 #include "base/check.h"
-#include "base/err.h"
 #include "base/text.h"
 
-#include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 void diagnostic_print(const char *format, ...)
 {
@@ -34,13 +31,4 @@ void diagnostic_print(const char *format, ...)
         (void)fwrite(out.data, 1, out.size, stderr);
     buffer_done(&out);
     free(text);
-}
-
-// After an earlier failure, errno no longer tells a pipe from a file.
-void diagnostic_check_output(void)
-{
-    if ((fflush(stdout) == 0 && !ferror(stdout)) || lseek(STDOUT_FILENO, 0, SEEK_CUR) < 0)
-        return;
-    diagnostic_print("%s: cannot write to standard output\n", program_invocation_short_name);
-    _exit(err_exit(ERR_IO));
 }

@@ -6,8 +6,4 @@
 // As fprintf to stderr, but escapes invalid UTF-8, and control characters other than line feeds.
 void diagnostic_print(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
-// For atexit: ends the program with exit code 8 if standard output could not be written. A reader
-// that has closed its pipe is no failure.
-void diagnostic_check_output(void);
-
 #endif

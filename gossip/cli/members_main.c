@@ -2,7 +2,6 @@
 // quorate-members: who is in the ring, and who answers. It asks as an observer, which tells the
 // other side nothing and leaves no trace there. Answers are laid side by side and printed once.
 #include "base/check.h"
-#include "base/diagnostic.h"
 #include "base/err.h"
 #include "base/sheet.h"
 #include "base/signals.h"
@@ -571,7 +570,7 @@ int main(int argc, char **argv)
 
     streams_hold();
     signals_init();
-    (void)atexit(diagnostic_check_output);
+    (void)atexit(streams_check_output);
     setlocale(LC_CTYPE, "C.UTF-8");
     members_options_read(argc, argv, &options);
     code = run(&options);

@@ -4,8 +4,8 @@
 #include "node/io/config/command_line.h"
 
 #include "base/check.h"
-#include "base/diagnostic.h"
 #include "base/err.h"
+#include "base/streams.h"
 #include "base/text.h"
 #include "base/text_file.h"
 #include "node/io/config/dev.h"
@@ -368,7 +368,7 @@ static int list_settings(const struct option_row *row, void *into, const char *t
                                      .tables = {{.rows = settings_table}}};
 
     (void)row, (void)into, (void)text, (void)why;
-    (void)atexit(diagnostic_check_output);
+    (void)atexit(streams_check_output);
     return option_read_line(&line, 2, arguments); // which ends the program
 }
 
