@@ -136,8 +136,8 @@ class Script(Case):
     def test_hints(self):
         self.fails(run('', 'get missing'), 1, 'line 2: get failed with exit code 1: not found')
         self.fails(run('! get new', 'put new 1 --if last'), 7, '--if-absent')
-        self.fails(run('set add tags red', 'del tags'), 0, "del -b '$redis.0' tags")
-        self.fails(run('counter add hits', 'expire hits --ttl 1h'), 1, "-b '$redis.0' hits")
+        self.fails(run('set add tags red', 'del tags'), 0, "del tags -b '$redis.0'")
+        self.fails(run('counter add hits', 'expire hits --ttl 1h'), 1, "hits -b '$redis.0'")
         self.fails(run('keys *'), 0, 'a prefix')
         self.fails(run('set add rooms lobby #general'), 0, "line 1: warning: ", "'#general'")
         self.fails(run('counter add tags'), 2, 'quorate: counter add')
