@@ -65,6 +65,11 @@ limiter_runs() {
     grep '^-' "$TMPDIR"/limiter? && fail 'the rate limiter got errors'
 }
 
+# Gossip can still doubt a member after the replicas are equal, and the node then refuses the level all.
+hits_delete() {
+    printf 'quorate level quorum all\ndel hits\n' | redis_at 7 | sed -n 2p | tee -a "$TMPDIR/deletes" | grep -q '^:'
+}
+
 node_kill() {
     kill -KILL "${net_pids[$1]}"
     wait "${net_pids[$1]}" 2>/dev/null
@@ -101,8 +106,9 @@ wan_node 5
 
 wan_heal
 net_wait 'equal replicas' 120 wan_in eu verify --wait 10s
-hits=$(printf 'get hits\nquorate level quorum all\ndel hits\n' | redis_at 7 | sed -n 2p)
+hits=$(echo 'get hits' | redis_at 7 | sed -n 2p)
 [ "$hits" = 120 ] || fail "the rate limiter has counted $hits of 120 requests"
+net_wait 'a delete on all replicas' 60 hits_delete
 wan_in eu dump --format tsv "${patient[@]}" 2>/dev/null | sort | diff - <(sort "$TMPDIR/expected") ||
     fail 'the cluster has other keys than were acknowledged'
 for region in "${wan_regions[@]}"; do
