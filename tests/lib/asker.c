@@ -95,6 +95,31 @@ void answer_nonsense(struct guest *guest, const struct wire_request *request)
     guest_say(guest, "HTTP/1.1 400 Bad Request\r\n", 26);
 }
 
+// ---- the clock ----------------------------------------------------------------------------------
+
+enum { TICK_MS = 10, NS_PER_MS = 1000000 };
+
+static uint64_t now_ns = 3600000 * (uint64_t)NS_PER_MS; // far from 0, which often means "never"
+
+uint64_t asker_now_ns(void)
+{
+    return now_ns += 1000; // no two readings are equal
+}
+
+void asker_sleep(struct asker *asker, uint32_t ms)
+{
+    uv_sleep(ms);
+    now_ns += ms * (uint64_t)NS_PER_MS;
+    uv_update_time(&asker->loop);
+    check(uv_timer_again(&asker->ticker) == 0);
+}
+
+static void clock_tick(uv_timer_t *timer)
+{
+    (void)timer;
+    now_ns += TICK_MS * (uint64_t)NS_PER_MS;
+}
+
 // ---- asking -------------------------------------------------------------------------------------
 
 void asker_done(void *data, const struct quorate_result *result)
@@ -125,6 +150,9 @@ void asker_open(struct asker *asker, answer_fn *answer)
 {
     *asker = (struct asker){0};
     check(uv_loop_init(&asker->loop) == 0);
+    check(uv_timer_init(&asker->loop, &asker->ticker) == 0);
+    check(uv_timer_start(&asker->ticker, clock_tick, TICK_MS, TICK_MS) == 0);
+    uv_unref((uv_handle_t *)&asker->ticker);
     fake_open(&asker->fakes[0], &asker->loop, answer);
     check(quorate_attach(&asker->loop, asker->fakes[0].address, NULL, &asker->client) == 0);
 }
@@ -143,6 +171,7 @@ void asker_close(struct asker *asker)
         if (asker->fakes[i].loop)
             fake_close(&asker->fakes[i]);
     }
+    uv_close((uv_handle_t *)&asker->ticker, NULL);
     (void)uv_run(&asker->loop, UV_RUN_DEFAULT);
     check(uv_loop_close(&asker->loop) == 0);
 }

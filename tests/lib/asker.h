@@ -8,6 +8,7 @@
 
 struct asker {
     uv_loop_t loop;
+    uv_timer_t ticker;
     struct quorate_client *client;
     struct fake fakes[3];
     uint32_t done;
@@ -34,6 +35,11 @@ bool asker_owns(const struct asker *asker, const char *key, int member);
 // Another client in the place of the first.
 void asker_reopen(struct asker *asker, const char *endpoints,
                   const struct quorate_client_options *options);
+
+// A clock that advances by at most 10 ms in each iteration of an asker's loop, so a
+// pause of the process cannot make a deadline pass. asker_clock.h makes it the library's clock.
+uint64_t asker_now_ns(void);
+void asker_sleep(struct asker *asker, uint32_t ms); // counts in full on that clock
 
 // Takes a result down.
 void asker_done(void *data, const struct quorate_result *result);

@@ -13,10 +13,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
 enum { NODES = 3, KEYS_MAX = 26 };
+// A listing that too few nodes can answer takes its whole timeout. Others run on a stopped clock.
+enum { TIMELESS = 0, HOPELESS_MS = 2000 };
 
 // What a node tells: letters, each followed by the number of the write that it comes from.
 struct told {
@@ -106,6 +110,8 @@ static void answer(struct guest *guest, const struct wire_request *request)
         topology_answer(guest, request->id);
     } else if (request->request.method == METHOD_KEYS) {
         keys_answer(guest, request);
+    } else if (request->request.method == METHOD_PING) { // the client checks on a slow node
+        fake_greet(guest, request);
     } else {
         stage.gets += request->request.method == METHOD_GET;
         reply.kv.found = request->request.key.size == 1 &&
@@ -157,16 +163,30 @@ static int nodes_end(void **state)
     return uv_thread_join(&stage.thread);
 }
 
-// All pages, "|" between two of them; returns the last error.
-static int list(struct quorate_keys_options options, char *out, char *message)
+static bool is_timeless;
+
+// Takes the place of libuv's function, which is the library's clock. A listing leaves out a node
+// that is 100 ms late, so a pause of the nodes' thread would otherwise change its result.
+uint64_t uv_hrtime(void)
 {
-    struct quorate_client_options client_options = {.timeout_ms = 300};
+    struct timespec now = {.tv_sec = 3600};
+
+    if (!is_timeless)
+        (void)clock_gettime(CLOCK_MONOTONIC, &now);
+    return (uint64_t)now.tv_sec * 1000000000 + (uint64_t)now.tv_nsec;
+}
+
+// All pages, "|" between two of them; returns the last error.
+static int list(struct quorate_keys_options options, uint32_t timeout_ms, char *out, char *message)
+{
+    struct quorate_client_options client_options = {.timeout_ms = timeout_ms};
     struct quorate_client *client;
     char after[8] = "";
     bool more = true;
     int err = 0;
 
     stage.gets = 0;
+    is_timeless = timeout_ms == TIMELESS;
     assert_int_equal(quorate_open(stage.fakes[0].address, &client_options, &client), 0);
     for (*out = 0; more && !err;) {
         struct quorate_result *page;
@@ -197,7 +217,7 @@ static void expect(uint32_t items, const char *wanted)
     char message[300];
     char found[200];
 
-    assert_int_equal(list(options, found, message), 0);
+    assert_int_equal(list(options, TIMELESS, found, message), 0);
     assert_string_equal(found, wanted);
 }
 
@@ -257,18 +277,18 @@ static void too_few_is_an_error(void **state)
     stage.told[0].err = ERR_METHOD;
     expect(0, "ab");
     stage.told[1].epoch = 2;
-    assert_int_equal(list(options, found, message), QUORATE_UNAVAILABLE);
+    assert_int_equal(list(options, HOPELESS_MS, found, message), QUORATE_UNAVAILABLE);
     assert_string_equal(found, "");
     assert_non_null(strstr(message, "n1 "));
     assert_non_null(strstr(message, "n2 "));
     assert_null(strstr(message, "n3 "));
     options.r = QUORATE_LEVEL_ONE;
-    assert_int_equal(list(options, found, message), 0);
+    assert_int_equal(list(options, TIMELESS, found, message), 0);
     assert_string_equal(found, "ab");
     stage.told[2].lacking = 1;
-    assert_int_equal(list(options, found, message), QUORATE_UNAVAILABLE);
+    assert_int_equal(list(options, HOPELESS_MS, found, message), QUORATE_UNAVAILABLE);
     options.r = 4;
-    assert_int_equal(list(options, found, message), QUORATE_INVALID);
+    assert_int_equal(list(options, TIMELESS, found, message), QUORATE_INVALID);
 }
 
 static void attached_clients_do_not_block(void **state)
@@ -296,5 +316,6 @@ int main(void)
     };
 
     (void)signal(SIGPIPE, SIG_IGN);
+    (void)alarm(300); // nothing here may hang
     return cmocka_run_group_tests(tests, nodes_begin, nodes_end);
 }

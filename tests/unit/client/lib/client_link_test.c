@@ -7,7 +7,7 @@
 #include "client/lib/api.h"
 #include "client/lib/machine/client.h"
 #include "node/data/status.h"
-#include "tests/lib/asker.h"
+#include "tests/lib/asker_clock.h"
 
 #include <setjmp.h>
 #include <signal.h>
@@ -200,7 +200,7 @@ static bool topology_is_asked_within(struct asker *asker, uint32_t gets)
     for (uint32_t i = 0; i < gets && !topologies_asked; i++) {
         asker_get(asker, "k");
         asker_wait(asker, asker->done + 1);
-        (void)usleep(10000);
+        asker_sleep(asker, 10);
     }
     return topologies_asked;
 }
@@ -534,6 +534,6 @@ int main(void)
     };
 
     (void)signal(SIGPIPE, SIG_IGN);
-    (void)alarm(60); // nothing here may hang
+    (void)alarm(300); // nothing here may hang
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

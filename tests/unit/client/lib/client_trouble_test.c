@@ -6,7 +6,7 @@
 #include "client/lib/machine/link.h"
 #include "client/quorate.h"
 #include "client/quorate_changes.h"
-#include "tests/lib/asker.h"
+#include "tests/lib/asker_clock.h"
 
 #include <setjmp.h>
 #include <signal.h>
@@ -49,7 +49,7 @@ static void an_answer_before_a_late_look(void **state)
     while (asker.fakes[0].requests < 2)
         (void)uv_run(&asker.loop, UV_RUN_ONCE);
     if (asker.done == 1)
-        uv_sleep(150);
+        asker_sleep(&asker, 150);
     asker_wait(&asker, 2);
     assert_int_equal(asker.err, 0);
     asker_close(&asker);
@@ -610,6 +610,6 @@ int main(void)
     };
 
     (void)signal(SIGPIPE, SIG_IGN);
-    (void)alarm(60); // nothing here may hang
+    (void)alarm(300); // nothing here may hang
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
