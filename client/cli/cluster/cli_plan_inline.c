@@ -43,6 +43,12 @@ static uint64_t proposer_choose(const struct cluster_report *report)
     return best ? best->view.member.id : 0;
 }
 
+// Whether members that are down can explain the error.
+static bool is_outage(int err)
+{
+    return err == ERR_UNAVAILABLE || err == ERR_NOT_SERVING || err == ERR_TIMEOUT;
+}
+
 // Returns false, and says what to do, if too few members can vote on a plan.
 static bool majority_check(const struct cluster_report *report)
 {
@@ -76,7 +82,10 @@ int inline_send(struct cli *cli, const struct survey *survey, const char *steps,
     ask.request.plan.steps = buffer_slice(&text);
     ask_measure(&ask, "plan", text.size, STEPS_SIZE_MAX);
     code = ask_wait(client, ask, out) ? complain_result(*out) : 0;
-    if (code)
+    if (id && (*out)->unknown) // a relay that gives up reports only the proposer's silence
+        complain("cluster plan: the outcome is unknown; to check it: %s",
+                 suggest_command("cluster status --moves"));
+    if (is_outage((*out)->err))
         (void)majority_check(&survey->report);
     buffer_done(&text);
     quorate_close(client);
@@ -107,11 +116,11 @@ int inline_preview(struct cli *cli, const struct survey *survey, const char *ste
 int staging_complain(const struct quorate_result *result, const struct survey *survey,
                      const char *steps)
 {
-    int code = complain_result(result), err = result->err;
+    int code = complain_result(result);
     char *joined;
 
-    if ((err != ERR_UNAVAILABLE && err != ERR_NOT_SERVING && err != ERR_TIMEOUT) ||
-        strstr(result->message, STEP_NOT_CONNECTED) || !majority_check(&survey->report))
+    if (!is_outage(result->err) || strstr(result->message, STEP_NOT_CONNECTED) ||
+        !majority_check(&survey->report))
         return code;
     if (!steps) {
         complain("if the staged plan has lost its replicas, commit --inline 'STEP;STEP' changes "

@@ -7,7 +7,7 @@ set -u
 cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=tests/lib/says.sh
 . tests/lib/says.sh
-node_count=4
+node_count=5
 # shellcheck source=tests/lib/nodes.sh
 . tests/lib/nodes.sh
 cd "${TMPDIR:?}" || exit 1
@@ -18,10 +18,14 @@ staged() {
     has "\"steps\":[$1]"
 }
 
-for n in 1 2 3 4; do
+for n in 1 2 3; do
     node_start "$n" "$QUORATE_BIN/quorate-node" --memory 64M
-    [ "$n" != 3 ] || nodes_found 4
 done
+node_ready 1 2 3 || exit 1
+says 3 cluster plan commit --inline double
+[[ $out != *--replace* ]] || fail "a node without a cluster advises a replacement: $out"
+nodes_found 4
+node_start 4 "$QUORATE_BIN/quorate-node" --memory 64M
 soon 0 cluster plan join n4 --dry-run
 
 for wrong in 'show --inline double' 'double --inline fold' 'commit --inline ;' 'commit --inline nothing' \
@@ -67,4 +71,15 @@ says 0 cluster plan commit --inline 'leave n4'
 says 0 cluster plan commit --inline 'remove n4 --dead;remove n4 --dead' --wait
 staged ''
 [[ $out != *n4* ]] || fail "n4 is still a member: $out"
+
+# Without a majority, a commit has an unknown outcome, even if the relay on n5 gives up before n1.
+node_start 5 "$QUORATE_BIN/quorate-node" --memory 64M
+relayed=(cluster plan commit -e "127.0.0.1:${node_clients[5]}" --inline)
+soon 0 "${relayed[@]}" 'weight n1 102' --dry-run
+node_stop 2 3
+says 2 "${relayed[@]}" nothing
+[[ $out != *--replace* ]] || fail "a mistyped step leads to advice on a replacement: $out"
+says 4 "${relayed[@]}" 'weight n1 102' --timeout 2s
+has 'the outcome is unknown'
+has 'too few members can vote'
 [ "$failures" -eq 0 ]
