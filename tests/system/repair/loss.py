@@ -265,7 +265,8 @@ def removed_member_runs(cluster):
     cut = cluster.nodes.pop("n2")
     try:
         cluster.await_status("partitioned")
-        drill.commit("remove n2 --dead")
+        # n2 may own the staged plan, and would then accept steps that it cannot commit.
+        cluster.plan("commit --inline 'remove n2 --dead'")
         assert "n2 was removed but is still running" in \
             cluster.run("cluster accept-loss --timeout 30s", code=7).stdout
     finally:
