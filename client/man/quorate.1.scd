@@ -393,6 +393,9 @@ fallback nodes during an outage.
 	nodes still have. It succeeds once their replicas are complete, and prints the remaining steps. It fails with 3
 	after a minute without progress, and can be repeated. An ID is refused with 7 once a member has restarted or was removed.
 
+	If a cancelled transfer has copied more of a shard than any owner or pending replica has, the list's line _keep_ gives a plan that
+	moves the shard back there. Commit it before you confirm. It is refused while that node is leaving or has a weight of 0.
+
 	Both forms need admin permission for all buckets. They fail with 3 while a member that is not removed is down or has a stalled
 	disk, and with 7 while a member runs a release before 1.1 or a removed member still answers.
 
@@ -918,7 +921,7 @@ _field_encoding_ for buckets and fields.
 
 *cluster accept-loss*
 	_lost_shards_ (a list such as 3,8-11), _shards_lost_ (their number), _id_ (if there are any), _accepted_, _continued_ (an earlier run
-	recovered further shards), _writes_at_risk_, _buckets_ (each with _bucket_), _buckets_approximate_ (small buckets may be missing),
+	recovered further shards), _writes_at_risk_, _keep_command_ (if a plan can save some of those), _buckets_ (each with _bucket_), _buckets_approximate_ (small buckets may be missing),
 	_defaults_ and _tables_ (whether the default properties and the DynamoDB table definitions are lost), and _steps_ (each with _text_ and _command_).
 
 *cluster status --moves*

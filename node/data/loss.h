@@ -35,10 +35,12 @@ struct loss_line {
 // The reports of all members about one shard. Zeroed at first.
 struct shard_loss {
     uint32_t counts[LOSS_STATES];
-    uint32_t member;        // the lost replica with the most progress, or the first of several
-    uint64_t progress;      // of that replica
-    uint64_t at_risk;       // if the recovery starts from that replica
-    uint64_t leftover_keys; // these are not recovered either
+    uint32_t member;          // the lost replica with the most progress, or the first of several
+    uint64_t progress;        // of that replica
+    uint64_t at_risk;         // if the recovery starts from that replica
+    uint64_t leftover_keys;   // these are not recovered either
+    uint32_t leftover_member; // the leftover with the most progress
+    uint64_t leftover_progress;
 };
 
 bool loss_step_is(struct slice steps);

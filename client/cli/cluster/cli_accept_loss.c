@@ -14,11 +14,12 @@
 #include "node/data/loss.h"
 
 #include <inttypes.h>
+#include <uv.h>
 
 enum {
     POLL_MS = 500,
     DECISION_POLLS = 60, // for the members to agree that a shard is lost, which takes ten seconds
-    IDLE_POLLS = 120,    // without any progress of the recovery
+    IDLE_SECONDS = 60,   // without any progress of the recovery
     COUNT_BITS = 17      // of an ID
 };
 
@@ -273,8 +274,9 @@ static bool look_accept(struct quorate_client *client, const struct look *look, 
 static int recovery_await(struct cli *cli, struct quorate_client *client,
                           const struct loss_summary *first)
 {
-    uint64_t progress = 0, last_progress = 0;
-    uint32_t awaited = 1, idle = 0;
+    uint64_t progress = 0, last_progress = 0, progress_ns = uv_hrtime();
+    uint32_t awaited = 1;
+    bool was_hindered = false;
     int code = 0;
 
     while (awaited && !code) {
@@ -288,10 +290,13 @@ static int recovery_await(struct cli *cli, struct quorate_client *client,
             code = err_exit(ERR_UNAVAILABLE);
         } else if (!look.err) {
             awaited = awaited_count(&look, first, &progress);
+        } else if (!was_hindered) {
+            complain("cluster accept-loss: waiting, because %s", look.obstacle);
         }
-        idle = progress == last_progress ? idle + 1 : 0;
+        was_hindered = look.err;
+        progress_ns = progress == last_progress ? progress_ns : uv_hrtime();
         last_progress = progress;
-        if (awaited && idle == IDLE_POLLS) {
+        if (awaited && (uv_hrtime() - progress_ns) / 1000000000 >= IDLE_SECONDS) {
             complain("cluster accept-loss: %s",
                      look.err ? look.obstacle : "the recovery has made no progress for a minute");
             code = err_exit(ERR_UNAVAILABLE);
@@ -373,6 +378,8 @@ int command_cluster_accept_loss(struct cli *cli)
         summary.id = options.id ? id : id_make(&summary);
         if (summary.lost.count)
             loss_find_buckets(&summary, client);
+        if (!options.id)
+            loss_find_moves_back(&summary, look.shards);
         code = options.id ? loss_confirm(cli, client, &summary) : 0;
         if (!code)
             loss_show(&summary, cli);

@@ -6,10 +6,11 @@
 #include "client/cli/cli_json.h"
 #include "client/cli/cli_sizes.h"
 #include "client/cli/cli_suggest.h"
+#include "client/cli/cluster/cli_plan_inline.h"
 #include "node/data/group.h"
 #include "node/dynamo/dynamo.h"
 
-enum { COUNT_POLLS = 30, COUNT_POLL_MS = 100 };
+enum { COUNT_POLLS = 30, COUNT_POLL_MS = 100, MOVES_TEXT_MAX = 4096 };
 
 // ---- what else is in the lost shards ------------------------------------------------------------
 
@@ -64,6 +65,40 @@ void loss_find_buckets(struct loss_summary *summary, struct quorate_client *clie
         if (must_wait)
             cli_pause(COUNT_POLL_MS);
     }
+}
+
+// A recovery starts only from an owner or a pending replica. A former pending replica keeps what it
+// has copied while an owner is dead, so a move can make it the pending replica again. A later list
+// has the moves that do not fit into this plan.
+void loss_find_moves_back(struct loss_summary *summary, const struct shard_loss *shards)
+{
+    const struct topology *topology = summary->report->topology;
+    struct buffer steps = {0};
+
+    for (uint32_t shard = 0; shard < topology->shards && steps.size < MOVES_TEXT_MAX; shard++) {
+        const uint16_t *owners = topology_owners(topology, shard);
+        const struct shard_loss *loss = &shards[shard];
+        uint32_t rank = 0;
+
+        while (rank < topology->replicas && topology->members[owners[rank]].role != ROLE_DEAD)
+            rank++;
+        if (!shard_awaits_acceptance(loss) || loss->leftover_progress <= loss->progress ||
+            rank == topology->replicas)
+            continue;
+        buffer_add_format(&steps, "%smove %" PRIu32 " ", steps.size ? ";" : "", shard);
+        step_word_quote(topology->members[owners[rank]].name, &steps);
+        buffer_add_u8(&steps, ' ');
+        step_word_quote(topology->members[loss->leftover_member].name, &steps);
+    }
+    if (steps.size)
+        summary->moves_back =
+            arena_text(summary->report->arena, "%.*s", (int)steps.size, (const char *)steps.data);
+    buffer_done(&steps);
+}
+
+static const char *keep_command(const struct loss_summary *summary)
+{
+    return suggest_command("cluster plan commit --inline %s --dry-run", summary->moves_back);
 }
 
 // ---- the remaining steps ------------------------------------------------------------------------
@@ -196,10 +231,17 @@ static void summary_text(const struct loss_summary *summary, struct cli *cli, co
                         "look for the disks, unmounted volumes, disk images, files that --rebuild "
                         "set aside, and removed nodes that still run; any complete replica brings "
                         "its shard back");
+        if (summary->moves_back)
+            output_labelled(output, "keep",
+                            arena_text(report->arena,
+                                       "cancelled transfers have copied keys that the recovery "
+                                       "would delete; to keep them, commit this plan, and list the "
+                                       "loss again: %s",
+                                       keep_command(summary)));
         if (report->topology->handover_count || report->topology->rows)
             output_labelled(output, "warning",
-                            "do not abort the moves now, because pending replicas would erase "
-                            "what they have copied");
+                            "an abort or any other plan can now make pending replicas erase what "
+                            "they have copied");
         output_format(output, "to give up their data: %s\n",
                       suggest_command("cluster accept-loss --confirm %s", id));
     }
@@ -224,6 +266,8 @@ static void summary_json(const struct loss_summary *summary, struct cli *cli, co
     json_bool(&out, "accepted", summary->is_accepted);
     json_bool(&out, "continued", summary->is_continued);
     json_number(&out, "writes_at_risk", summary->at_risk);
+    if (summary->moves_back)
+        json_text(&out, "keep_command", keep_command(summary));
     json_open(&out, "buckets", '[');
     for (struct reader names = reader_of(buffer_slice(&summary->names)); reader_left(&names);) {
         json_open(&out, NULL, '{');

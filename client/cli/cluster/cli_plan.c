@@ -393,17 +393,10 @@ static bool word_write(const char *word, struct buffer *out)
 {
     bool plain = word[0] && !word[strcspn(word, " \"\\")];
 
-    if (plain) {
+    if (plain)
         buffer_add_format(out, "%s", word);
-        return !word[strcspn(word, "\r\n")];
-    }
-    buffer_add_u8(out, '"');
-    for (const char *at = word; *at; at++) {
-        if (*at == '"' || *at == '\\')
-            buffer_add_u8(out, '\\');
-        buffer_add_u8(out, (uint8_t)*at);
-    }
-    buffer_add_u8(out, '"');
+    else
+        step_word_quote(word, out);
     return !word[strcspn(word, "\r\n")];
 }
 

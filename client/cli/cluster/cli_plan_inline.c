@@ -8,6 +8,17 @@
 
 #include <string.h>
 
+void step_word_quote(const char *word, struct buffer *out)
+{
+    buffer_add_u8(out, '"');
+    for (const char *at = word; *at; at++) {
+        if (*at == '"' || *at == '\\')
+            buffer_add_u8(out, '\\');
+        buffer_add_u8(out, (uint8_t)*at);
+    }
+    buffer_add_u8(out, '"');
+}
+
 // Appends a line for each step. A semicolon inside double quotes belongs to a name.
 static void steps_split(const char *steps, struct buffer *out)
 {

@@ -213,8 +213,9 @@ bool lost_describe(struct node *node, uint32_t shard, struct loss_line *out)
 
         out->state = is_durable && node_serves(node, shard) ? LOSS_SERVING : LOSS_COMPLETE;
     } else if (!own || !own->owned) {
+        if (!replica.fills)
+            return false;
         *out = (struct loss_line){shard, LOSS_LEFTOVER, .at_risk = replica.keys};
-        return replica.fills > 0;
     } else if (own->repair->recovery != RECOVERY_NONE) {
         out->state = LOSS_ACCEPTED;
     } else if (is_lost(node, own)) {

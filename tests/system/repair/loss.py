@@ -13,7 +13,7 @@ from pathlib import Path
 
 from loss_drill import PATIENT, Drill, names
 from quorate._types import record_of
-from real_cluster import BIN, free_port, printed, run_cases, until
+from real_cluster import BIN, PATIENCE, free_port, printed, run_cases, until
 
 # replicas, nodes, how many owners of one shard are lost, and the operator's first step.
 # "plan" takes the shard of the staged plan; other cells spare as many of its owners as they can.
@@ -207,6 +207,29 @@ def hints_survive(cluster):
     drill.check_service()
 
 
+def cancelled_transfer(cluster):
+    """A plan gives a lost shard another pending replica. The former one has copied some keys."""
+    drill = Drill(cluster)
+    cluster.form(3, 1, 1)
+    drill.survey()
+    (owner,) = drill.rows[0]
+    receiver, other = sorted(set(cluster.nodes) - {owner})
+    load(cluster, "key", 20000)
+    cluster.limit_repair("64K")
+    cluster.plan(f"move 0 {owner} {receiver}", "commit")
+    until("the transfer to begin", lambda: drill.status(receiver)["keys"] > 500)
+    drill.lose([owner])
+    copied = drill.status(receiver)["keys"]
+    cluster.plan(f"commit --inline 'remove {owner} --dead;move 0 {owner} {other}'")
+    cluster.limit_repair(None)
+    assert "at risk" in drill.list_loss() and not drill.status(other)["keys"], drill.lost_list
+    drill.follow(drill.follow(drill.lost_list, "keep"), "to apply")
+    drill.recover()
+    assert "at risk" not in drill.lost_list, drill.lost_list
+    assert len(cluster.run("dump --format tsv --timeout 30s").stdout.split("v" * 100)) > copied
+    drill.check_service()
+
+
 def restart_during_acceptance(cluster):
     """The command may fail, but its success must be true."""
     drill = Drill(cluster)
@@ -338,6 +361,24 @@ def member_is_paused(cluster):
     drill.check_service()
 
 
+def pause_during_acceptance(cluster):
+    """A slow transfer keeps the command waiting. It must name the paused member, and give up."""
+    drill = Drill(cluster)
+    _, bystander = lose_during_transfer(drill)
+    cluster.limit_repair("64K")
+    confirmation = cluster.spawn(printed(drill.lost_list, "to give up")[0])
+    until("the acceptance", lambda: any("has accepted the loss" in log.read_text()
+                                        for log in cluster.folder.glob("n*.log")))
+    cluster.nodes[bystander].send_signal(signal.SIGSTOP)
+    out = confirmation.communicate(timeout=PATIENCE)[0]
+    assert confirmation.returncode == 3, out
+    assert f"waiting, because {bystander} does not answer" in out and "--shards 0" in out, out
+    cluster.nodes[bystander].send_signal(signal.SIGCONT)
+    cluster.limit_repair(None)
+    drill.recover()
+    drill.check_service()
+
+
 def member_is_old(cluster):
     drill = Drill(cluster)
     cluster.form(3, 1, 16)
@@ -359,7 +400,9 @@ def member_is_old(cluster):
 
 CASES = {
     "hints survive": hints_survive,
+    "a cancelled transfer": cancelled_transfer,
     "a restart during the acceptance": restart_during_acceptance,
+    "a pause during the acceptance": pause_during_acceptance,
     "an old disk after a replacement": partial(old_disk_returns, "replace"),
     "an old disk after a removal": partial(old_disk_returns, "remove"),
     "a removed member runs": removed_member_runs,

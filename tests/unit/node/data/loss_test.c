@@ -70,16 +70,19 @@ static struct shard_loss reported(const struct loss_line *lines, uint32_t count)
 static void the_furthest_transfer_is_chosen(void **state)
 {
     const struct loss_line lines[] = {{0, LOSS_LOST, 5, 900},
-                                      {0, LOSS_LEFTOVER, 0, 7},
+                                      {0, LOSS_LEFTOVER, 9, 7},
                                       {0, LOSS_LOST, UINT64_MAX, 40},
-                                      {0, LOSS_LOST, UINT64_MAX, 41}};
-    struct shard_loss loss = reported(lines, 4);
+                                      {0, LOSS_LOST, UINT64_MAX, 41},
+                                      {0, LOSS_LEFTOVER, 3, 2}};
+    struct shard_loss loss = reported(lines, 5);
 
     (void)state;
     assert_true(shard_awaits_acceptance(&loss));
     assert_int_equal(loss.member, 2);
     assert_int_equal(loss.at_risk, 40);
-    assert_int_equal(loss.leftover_keys, 7);
+    assert_int_equal(loss.leftover_keys, 9);
+    assert_int_equal(loss.leftover_member, 1);
+    assert_int_equal(loss.leftover_progress, 9);
 }
 
 static void any_other_replica_prevents_an_acceptance(void **state)
