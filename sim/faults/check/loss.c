@@ -133,7 +133,7 @@ static void roles_change(struct running *run, uint64_t nodes, const char *step, 
         buffer_add_u8(&steps, 0);
         steps_commit(run, (const char *)steps.data);
         buffer_done(&steps);
-        pass(run, SECOND_US / 8 << tries % 4);
+        pass(run, (uint64_t)SECOND_US / 8 << tries % 4);
     }
     verdict_add(&run->verdict, VERDICT_STATE, "a majority of the members cannot commit '%s'", step);
 }
