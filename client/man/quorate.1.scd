@@ -394,7 +394,8 @@ fallback nodes during an outage.
 	after a minute without progress, and can be repeated. An ID is refused with 7 once a member has restarted or was removed.
 
 	If a cancelled transfer has copied more of a shard than any owner or pending replica has, the list's line _keep_ gives a plan that
-	moves the shard back there. Commit it before you confirm. It is refused while that node is leaving or has a weight of 0.
+	moves the shard back there. Commit it before you confirm. If such a node is leaving or has a weight of 0, put a *join* or
+	*weight* step first.
 
 	Both forms need admin permission for all buckets. They fail with 3 while a member that is not removed is down or has a stalled
 	disk, and with 7 while a member runs a release before 1.1 or a removed member still answers.

@@ -18,6 +18,17 @@ static bool owners_cover(const struct own_copy *own, const struct clock *known)
     return all;
 }
 
+// Only a complete replica can pass on a write that has left the dot log, by a shard transfer. An
+// incomplete one may become a fallback node, so it keeps its log until an owner is complete.
+static bool has_complete_owner(const struct own_copy *own)
+{
+    for (uint32_t i = 0; i < own->other_count; i++) {
+        if (own->others[i]->owner && own->others[i]->offer.flags & OFFER_SERVES)
+            return true;
+    }
+    return false;
+}
+
 static void dots_drain(struct node *node, struct own_copy *own)
 {
     struct clock known = clock_in(&node->arena);
@@ -25,7 +36,8 @@ static void dots_drain(struct node *node, struct own_copy *own)
 
     own->has_new_offers = false;
     store_shard(node->store, own->shard, &shard);
-    if (!shard.dots || !owners_common_clock(own, &known))
+    if (!shard.dots || (!shard.born && !has_complete_owner(own)) ||
+        !owners_common_clock(own, &known))
         return;
     check_slow(owners_cover(own, &known));
     own->has_new_offers = store_prune(node->store, own->shard, &known, PRUNE_DOTS);

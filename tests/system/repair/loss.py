@@ -208,7 +208,8 @@ def hints_survive(cluster):
 
 
 def cancelled_transfer(cluster):
-    """A plan gives a lost shard another pending replica. The former one has copied some keys."""
+    """A plan gives a lost shard another pending replica. The former one has copied some keys, and
+    the new one takes a write."""
     drill = Drill(cluster)
     cluster.form(3, 1, 1)
     drill.survey()
@@ -216,17 +217,23 @@ def cancelled_transfer(cluster):
     receiver, other = sorted(set(cluster.nodes) - {owner})
     load(cluster, "key", 20000)
     cluster.limit_repair("64K")
-    cluster.plan(f"move 0 {owner} {receiver}", "commit")
+    cluster.plan(f"commit --inline 'move 0 {owner} {receiver}'")  # a staged plan would be a key
     until("the transfer to begin", lambda: drill.status(receiver)["keys"] > 500)
     drill.lose([owner])
     copied = drill.status(receiver)["keys"]
     cluster.plan(f"commit --inline 'remove {owner} --dead;move 0 {owner} {other}'")
     cluster.limit_repair(None)
-    assert "at risk" in drill.list_loss() and not drill.status(other)["keys"], drill.lost_list
+    assert "at risk" in drill.list_loss(), drill.lost_list
+    cluster.environment["QUORATE_DISCOVER"] = "no"
+    cluster.run("put later value --timeout 30s", via=[other])
+    del cluster.environment["QUORATE_DISCOVER"]
+    assert drill.status(other)["keys"] == 1
+    time.sleep(5)  # for it to prune its dot log, if it would
     drill.follow(drill.follow(drill.lost_list, "keep"), "to apply")
     drill.recover()
     assert "at risk" not in drill.lost_list, drill.lost_list
     assert len(cluster.run("dump --format tsv --timeout 30s").stdout.split("v" * 100)) > copied
+    drill.expect("later writes", ["later"], "value")
     drill.check_service()
 
 
