@@ -5,12 +5,14 @@
 #include "node/data/planner/step.h"
 #include "node/store/engine.h"
 #include "sim/cluster/world/host.h"
+#include "sim/cluster/world/net.h"
 #include "sim/faults/check/running.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
 enum { SECOND_US = 1000000, PATIENCE_US = 600 * SECOND_US, TICKETS = 3 << 29, NO_ROLE = -1 };
+enum { CORRUPT_TOLERATED = 10000 }; // messages per million
 
 struct survivor {
     uint32_t key;
@@ -172,7 +174,8 @@ static void shard_accept(struct running *run, uint32_t shard, const struct shard
         host_stop(run->sim, victim, HOST_POWER_OFF);
 }
 
-// Accepts losses until all owners of all shards serve.
+// Accepts losses until all owners of all shards serve. Frequent corruption can break the links so
+// often that the members never answer for ten seconds. The operator then repairs the network.
 static bool losses_accept(struct running *run)
 {
     for (uint64_t end_us = sim_now_us(run->sim) + PATIENCE_US; sim_now_us(run->sim) < end_us;) {
@@ -186,6 +189,9 @@ static bool losses_accept(struct running *run)
         }
         if (is_done)
             return true;
+        if (run->knobs.at[KNOB_CORRUPT] > CORRUPT_TOLERATED &&
+            sim_now_us(run->sim) > end_us - PATIENCE_US / 2)
+            net_heal(run->sim);
         pass(run, 2 * SECOND_US);
     }
     verdict_add(&run->verdict, VERDICT_STATE, "the cluster does not recover from its lost disks");
@@ -256,8 +262,16 @@ static void transfer_await(struct running *run, uint32_t shard)
     sim_counts(run->sim)->probes[PROBE_LOST_IN_TRANSFER] += !pages;
 }
 
-// Appends the values that the running nodes store, apart from those that expire.
-static void values_collect(struct running *run, struct buffer *out)
+// A fallback node erases its replica once the owners have all of its writes, even if they have lost
+// their disks since they said so. `delivered` has a clock for each shard, or is NULL.
+static bool is_delivered(const struct replica_state *at, const struct replica_object *it,
+                         struct dot dot, const struct clock *delivered)
+{
+    return delivered && !at->owner && !it->fill && clock_contains(&delivered[at->shard], dot);
+}
+
+// Appends the values that the running nodes store, apart from those that expire or were delivered.
+static void values_collect(struct running *run, const struct clock *delivered, struct buffer *out)
 {
     const struct replica_states *states = &run->inspect.states;
 
@@ -266,17 +280,48 @@ static void values_collect(struct running *run, struct buffer *out)
         for (uint32_t n = 0; n < at->object_count; n++) {
             const struct replica_object *it = &at->objects[n];
 
-            for (uint32_t i = 0; i < it->object->count; i++)
-                buffer_add(out,
-                           &(struct survivor){it->key, it->values[i], it->object->versions[i].dot},
-                           it->object->versions[i].expires_ms ? 0 : sizeof(struct survivor));
+            for (uint32_t i = 0; i < it->object->count; i++) {
+                const struct version *version = &it->object->versions[i];
+                bool counts =
+                    !version->expires_ms && !is_delivered(at, it, version->dot, delivered);
+
+                buffer_add(out, &(struct survivor){it->key, it->values[i], version->dot},
+                           counts ? sizeof(struct survivor) : 0);
+            }
         }
     }
 }
 
-static void survivors_note(struct running *run)
+// The writes that all of the shard's owners among `nodes` have.
+static struct clock owners_clock(struct running *run, uint32_t shard, uint64_t nodes,
+                                 struct arena *arena)
 {
-    values_collect(run, &run->loss.survivors);
+    struct clock common = clock_in(arena);
+    uint64_t owners = owners_of(run, shard) & nodes;
+
+    for (uint64_t rest = owners; rest; rest &= rest - 1) {
+        const struct store *store = host_store(run->sim, (uint32_t)__builtin_ctzll(rest));
+
+        if (!store)
+            return clock_in(arena);
+        if (rest == owners)
+            clock_copy(&common, store_clock(store, shard));
+        clock_intersect(&common, store_clock(store, shard));
+    }
+    return common;
+}
+
+// Destroys the disks of the last owners, and notes what the other nodes have.
+static void destroy_last(struct running *run, uint64_t last)
+{
+    struct clock delivered[LOSS_SHARDS_MAX];
+    struct arena arena = {0};
+
+    for (uint32_t shard = 0; shard < run->loss.shards; shard++)
+        delivered[shard] = owners_clock(run, shard, last, &arena);
+    destroy(run, last);
+    values_collect(run, delivered, &run->loss.survivors);
+    arena_done(&arena);
     for (uint32_t node = 0; node < sim_nodes(run->sim); node++) {
         const struct store *store = host_store(run->sim, node);
 
@@ -292,7 +337,7 @@ static void survivors_check(struct running *run)
     struct table settled = {0}; // the values that are stored, or have been counted as missing
     struct buffer stored = {0};
 
-    values_collect(run, &stored);
+    values_collect(run, NULL, &stored);
     for (size_t i = 0; i < stored.size / sizeof *list; i++)
         table_set(&settled, ((const struct survivor *)(void *)stored.data)[i].value, loss);
     for (size_t i = 0; i < loss->survivors.size / sizeof *list; i++) {
@@ -341,8 +386,7 @@ bool loss_run(struct running *run)
             roles_change(run, last, "leave", ROLE_MEMBER);
         transfer_await(run, shard);
     }
-    destroy(run, last);
-    survivors_note(run);
+    destroy_last(run, last);
     outage_end(run, last, removes);
     if (!losses_accept(run))
         return false;
@@ -354,6 +398,8 @@ bool loss_run(struct running *run)
     running_converge(run);
     roles_change(run, owners, "join", NO_ROLE);
     running_converge(run);
+    for (uint32_t node = 0; node < sim_nodes(run->sim); node++)
+        running_retire_actor(run, node); // it may have handed a hinted write to a lost disk
     states_converged(&run->inspect.states, run->moves.newest->replicas, &run->verdict);
     survivors_check(run);
     loss->alarms = sim_counts(run->sim)->lost_alarms;

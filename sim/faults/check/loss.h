@@ -2,9 +2,10 @@
 // The knob `lost-shards`: before the ordinary faults, all owners of a shard lose their disks while
 // native clients run. An operator replaces or removes those nodes, and accepts the loss.
 //
-// Every acknowledged value that a running node has at that moment must survive, apart from as many
-// as the accepting node reports as at risk. The other checkers judge the rest of the run, but treat
-// the outcome of an earlier write as unknown if the guarantees allow its loss.
+// Every acknowledged value that a running node has at that moment must survive, apart from hinted
+// writes that the owners already had, and as many as the accepting node reports as at risk. The
+// other checkers judge the rest of the run, but treat the outcome of an earlier write as unknown if
+// the guarantees allow its loss.
 #ifndef SIM_FAULTS_CHECK_LOSS_H
 #define SIM_FAULTS_CHECK_LOSS_H
 

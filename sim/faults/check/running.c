@@ -75,6 +75,15 @@ void running_converge(struct running *run)
         sim_run(run->sim, sim_now_us(run->sim) + ROUND_US);
 }
 
+void running_retire_actor(struct running *run, uint32_t node)
+{
+    if (!running_differences(run) || !inspect_names_lost(&run->inspect, run->sim, node))
+        return;
+    host_stop(run->sim, node, HOST_KILLED);
+    running_settle(run);
+    running_converge(run);
+}
+
 // A link that stalls for half a second makes its node look silent, and a write then fails when its
 // lease ends.
 static uint64_t failure_earliest_us(const struct running *run, const struct reply *reply)

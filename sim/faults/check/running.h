@@ -57,6 +57,10 @@ uint64_t running_differences(struct running *run);
 // Lets time pass until there is no such difference, or too much of it has passed.
 void running_converge(struct running *run);
 
+// A key's extra context keeps the dot of a lost write for as long as its actor runs. This restarts
+// the node if such a dot is its own, and lets the cluster converge.
+void running_retire_actor(struct running *run, uint32_t node);
+
 // What the world is to call, with the run as their data.
 struct sim_calls running_calls(const struct running *run);
 

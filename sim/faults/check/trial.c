@@ -195,14 +195,8 @@ static void count_once_more(struct running *run)
 // that name such writes keep their extra contexts until that life ends.
 static void buried_restart(struct running *run)
 {
-    uint32_t victim = run->faults->victim;
-
-    if (!run->knobs.at[KNOB_BURY] || !running_differences(run) ||
-        !inspect_names_lost(&run->inspect, run->sim, victim))
-        return;
-    host_stop(run->sim, victim, HOST_KILLED);
-    running_settle(run);
-    running_converge(run);
+    if (run->knobs.at[KNOB_BURY])
+        running_retire_actor(run, run->faults->victim);
 }
 
 // Nodes delete expired members and resets by writes of their own. Those must end, also because the
