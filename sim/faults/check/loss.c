@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sim/faults/check/loss.h"
 
+#include "node/data/era.h"
 #include "node/data/loss.h"
 #include "node/data/planner/step.h"
 #include "node/store/engine.h"
@@ -328,6 +329,23 @@ static void destroy_last(struct running *run, uint64_t last)
         for (uint32_t shard = 0; store && shard < store_shards(store); shard++)
             run->loss.by_shard[shard].has_survived |= store_is_born(store, shard);
     }
+}
+
+// A leader can combine several conditional writes in one delta, which then counts as the last one.
+void loss_applied(struct running *run, uint32_t node, const struct key *key,
+                  const struct delta *delta)
+{
+    const struct store *store = host_store(run->sim, node);
+    struct delta write = *delta;
+    struct run last;
+
+    if (store && delta->dots.count == 1 &&
+        era_actor_is_of(delta->dots.runs[0].actor, store_life(store))) {
+        last = delta->dots.runs[0];
+        last.first = last.last;
+        write.dots = (struct clock){&last, 1, 1, NULL};
+    }
+    replaced_note(&run->loss.replaced, key, &write);
 }
 
 static void survivors_check(struct running *run)

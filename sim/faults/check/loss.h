@@ -41,6 +41,10 @@ struct loss {
 // Runs the phase. False: the cluster has not recovered, which is a finding.
 bool loss_run(struct running *run);
 
+// A store is about to apply a delta, during the phase.
+void loss_applied(struct running *run, uint32_t node, const struct key *key,
+                  const struct delta *delta);
+
 // Takes the reply if it is the operator's.
 bool loss_reply(struct loss *loss, uint64_t ticket, const struct reply *reply);
 

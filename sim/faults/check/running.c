@@ -322,7 +322,7 @@ static void on_applied(void *data, uint32_t node, const struct key *key, const s
 
     if (run->moves.newest) {
         if (run->loss.is_running)
-            replaced_note(&run->loss.replaced, key, delta);
+            loss_applied(run, node, key, delta);
         see_batch(run, node, key, delta);
         users_applied(run->users, node, key, delta);
         recorder_applied(&run->recorder, node, key, delta);
