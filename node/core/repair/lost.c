@@ -336,6 +336,22 @@ static void recovery_advance(struct node *node, struct own_copy *own, uint32_t *
     }
 }
 
+// A complete replica can lose its last source too, in a transfer that was to catch up. It would
+// then never finish a move. A transfer with an empty clock replaces that one, and deletes nothing.
+static void transfer_abandon(struct node *node, uint32_t shard, uint32_t *pages_left)
+{
+    struct clock none = {0};
+    uint64_t position;
+    int err = ERR_AGAIN;
+
+    if (!*pages_left || store_fill_begin(node->store, shard, &none, &position))
+        return;
+    *pages_left -= 1;
+    for (uint32_t keys = 0; err == ERR_AGAIN && keys < PAGE_ITEMS; keys += STORE_FILL_STEP)
+        err = store_fill_end(node->store, shard, &none, &position);
+    node->replicas->offers_due |= !err;
+}
+
 // ---- the turn -----------------------------------------------------------------------------------
 
 void lost_turn(struct node *node)
@@ -345,20 +361,28 @@ void lost_turn(struct node *node)
     bool has_lost = false;
     uint64_t epoch;
 
-    // Only an owner with an incomplete replica, or a pending replica, has to look.
+    // A healthy node looks only once in each epoch, which may have removed a transfer's source.
     if (!repair->is_searching && !repair->incomplete && !node->topology->handover_count &&
-        !node->topology->rows)
+        !node->topology->rows && repair->searched_epoch == node->topology->epoch)
         return;
     epoch = answered_epoch(node);
     repair->searched_us = node->now_us;
+    repair->searched_epoch = node->topology->epoch;
     repair->is_searching = false;
     for (uint32_t shard = 0; shard < node->replicas->shards; shard++) {
         struct own_copy *own = node->replicas->copies[shard];
 
-        if (!is_incomplete(node, own))
+        if (!own || !own->owned)
             continue;
+        if (replica_born(node, shard) && !replica_is_transferring(node, shard)) {
+            own->repair->search = (struct search){0};
+            continue;
+        }
         search_update(node, own, epoch);
-        recovery_advance(node, own, &pages_left);
+        if (!replica_born(node, shard))
+            recovery_advance(node, own, &pages_left);
+        else if (own->repair->search.is_lost)
+            transfer_abandon(node, shard, &pages_left);
         repair->is_searching |= own->repair->search.epoch > 0;
         has_lost |= is_lost(node, own) && own->repair->recovery == RECOVERY_NONE;
     }
