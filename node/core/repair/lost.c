@@ -349,7 +349,13 @@ static void transfer_abandon(struct node *node, uint32_t shard, uint32_t *pages_
     *pages_left -= 1;
     for (uint32_t keys = 0; err == ERR_AGAIN && keys < PAGE_ITEMS; keys += STORE_FILL_STEP)
         err = store_fill_end(node->store, shard, &none, &position);
-    node->replicas->offers_due |= !err;
+    if (err)
+        return;
+    node->replicas->offers_due = true;
+    node_log(node, LOG_WARNING,
+             "shard %" PRIu32 ": its transfer has no source left and was abandoned; the writes "
+             "that only that source had are missing",
+             shard);
 }
 
 // ---- the turn -----------------------------------------------------------------------------------
