@@ -88,7 +88,8 @@ class Cluster:
         """Also ends the other processes of a node that has several."""
         for node in [self.nodes.pop(name) for name in names]:
             children = Path(f"/proc/{node.pid}/task/{node.pid}/children")
-            others = children.read_text().split() if how == signal.SIGKILL else []
+            has_others = how == signal.SIGKILL and node.returncode is None
+            others = children.read_text().split() if has_others else []
             node.send_signal(how)
             for pid in others:
                 subprocess.run(["kill", "-KILL", pid], stderr=subprocess.DEVNULL)

@@ -41,6 +41,8 @@ def victims_of(drill, lost):
 def first_step(drill, victims, step):
     cluster, first = drill.cluster, victims[0]
     if step == "rebuild":
+        until("the nodes to save their peers, which a rebuild needs", lambda: all(
+            "member " in (cluster.folder / name / "ring").read_text() for name in victims))
         cluster.kill(*victims)
         for name in victims:
             cluster.start(name, "--rebuild")
