@@ -6,7 +6,7 @@
 #define NODE_REPORT_DIAGNOSIS_H
 
 #include "base/arena.h"
-#include "node/data/shard_set.h"
+#include "node/data/loss/shard_set.h"
 #include "node/data/standing.h"
 
 // The result of asking a member.

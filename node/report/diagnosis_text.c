@@ -4,7 +4,7 @@
 #include "base/check.h"
 #include "base/json.h"
 #include "base/plural.h"
-#include "node/data/loss.h"
+#include "node/data/loss/loss.h"
 #include "node/data/message.h"
 #include "node/data/status.h"
 

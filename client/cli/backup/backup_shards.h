@@ -7,7 +7,7 @@
 #include "base/option.h"
 #include "client/cli/backup/backup_file.h"
 #include "client/cli/cli_record.h"
-#include "node/data/shard_set.h"
+#include "node/data/loss/shard_set.h"
 #include "node/data/topology.h"
 
 struct cli;

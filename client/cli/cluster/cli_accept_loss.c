@@ -11,7 +11,7 @@
 #include "client/cli/cluster/cli_loss.h"
 #include "client/lib/api.h"
 #include "node/data/hash.h"
-#include "node/data/loss.h"
+#include "node/data/loss/loss.h"
 
 #include <inttypes.h>
 #include <uv.h>

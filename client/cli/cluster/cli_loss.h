@@ -4,8 +4,8 @@
 #define CLIENT_CLI_CLUSTER_CLI_LOSS_H
 
 #include "client/cli/cli_survey.h"
-#include "node/data/loss.h"
-#include "node/data/shard_set.h"
+#include "node/data/loss/loss.h"
+#include "node/data/loss/shard_set.h"
 
 struct loss_summary {
     const struct cluster_report *report; // from before the loss was accepted

@@ -26,7 +26,7 @@
 #include "node/core/runtime/reply.h"
 #include "node/core/shard/copies.h"
 #include "node/core/topology/api.h"
-#include "node/data/loss.h"
+#include "node/data/loss/loss.h"
 #include "node/data/planner/next.h"
 #include "node/data/planner/step.h"
 #include "node/data/region.h"

@@ -8,7 +8,7 @@
 #include "node/core/auth/users.h"
 #include "node/core/runtime/action.h"
 #include "node/data/group.h"
-#include "node/data/loss.h"
+#include "node/data/loss/loss.h"
 #include "node/data/security/access_key.h"
 
 // What only shows is for all users; and everybody may change his own password.

@@ -4,8 +4,8 @@
 #define NODE_CORE_REPAIR_API_H
 
 #include "node/core/runtime/machine.h"
-#include "node/data/loss.h"
-#include "node/data/shard_set.h"
+#include "node/data/loss/loss.h"
+#include "node/data/loss/shard_set.h"
 
 // `status` has the store's totals already.
 void repair_status(struct node *node, struct status *status);

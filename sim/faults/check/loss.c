@@ -2,7 +2,7 @@
 #include "sim/faults/check/loss.h"
 
 #include "node/data/era.h"
-#include "node/data/loss.h"
+#include "node/data/loss/loss.h"
 #include "node/data/planner/step.h"
 #include "node/store/engine.h"
 #include "sim/cluster/world/host.h"

@@ -2,8 +2,8 @@
 // Lists of shards, and the choice of the replica from which a lost shard recovers.
 #include "base/err.h"
 #include "base/rng.h"
-#include "node/data/loss.h"
-#include "node/data/shard_set.h"
+#include "node/data/loss/loss.h"
+#include "node/data/loss/shard_set.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

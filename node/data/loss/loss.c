@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A line of a report has the four numbers of struct loss_line, separated by spaces.
-#include "node/data/loss.h"
+#include "node/data/loss/loss.h"
 
 #include "base/err.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/data/shard_set.h"
+#include "node/data/loss/shard_set.h"
 
 #include "base/buffer.h"
 #include "base/err.h"

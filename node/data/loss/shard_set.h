@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A set of shard numbers, and its text form: numbers and ranges such as 3,8-11.
-#ifndef NODE_DATA_SHARD_SET_H
-#define NODE_DATA_SHARD_SET_H
+#ifndef NODE_DATA_LOSS_SHARD_SET_H
+#define NODE_DATA_LOSS_SHARD_SET_H
 
 #include "base/arena.h"
 #include "node/data/key.h"

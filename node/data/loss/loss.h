@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // What the members report about their replicas when an operator considers giving up lost shards,
 // and which replica the recovery starts from. core/repair/lost.c explains the recovery.
-#ifndef NODE_DATA_LOSS_H
-#define NODE_DATA_LOSS_H
+#ifndef NODE_DATA_LOSS_LOSS_H
+#define NODE_DATA_LOSS_LOSS_H
 
 #include "base/buffer.h"
 
