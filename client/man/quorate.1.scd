@@ -393,6 +393,9 @@ fallback nodes during an outage.
 	nodes still have. It succeeds once their replicas are complete, and prints the remaining steps. It fails with 3
 	after a minute without progress, and can be repeated. An ID is refused with 7 once a member has restarted or was removed.
 
+	Until the confirmation, the owners keep a lost shard's new writes in their dot logs. Once such a log has reached *sync-log-max*, its node
+	refuses those writes, and hinted writes of other shards too. The error can wrongly blame the disk.
+
 	If a cancelled transfer has copied more of a shard than any owner or pending replica has, the list's line _keep_ gives a plan that
 	moves the shard back there. Commit it before you confirm. If such a node is leaving or has a weight of 0, put a *join* or
 	*weight* step first.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// An entry leaves the dot log when all other owners have its dot on disk. Nothing is ever dropped
-// from a key's causal context: orphaned dots are adopted instead (adopt.c).
+// An entry leaves the dot log when all other owners have its dot on disk, and some owner is
+// complete. Nothing is ever dropped from a key's causal context: orphaned dots are adopted instead
+// (adopt.c).
 #include "node/core/prune/prune.h"
 
 #include "node/core/prune/adopt.h"

@@ -15,6 +15,9 @@
 //   this replica                 it finishes the transfer from its own records
 //   a fallback node              a sync fetches them first, because that node's dot log is whole
 //   another incomplete replica   up to SPARED_MAX stay out of the clock; more are reported at risk
+//
+// The same search ends a complete replica's transfer that has no source left. That needs no
+// operator, because the shard is not lost and the replica deletes nothing.
 #include "node/core/repair/lost.h"
 
 #include "node/core/repair/api.h"
