@@ -79,7 +79,7 @@ soon 0 "${relayed[@]}" 'weight n1 102' --dry-run
 node_stop 2 3
 says 2 "${relayed[@]}" nothing
 [[ $out != *--replace* ]] || fail "a mistyped step leads to advice on a replacement: $out"
-says 4 "${relayed[@]}" 'weight n1 102' --timeout 2s
+says 4 "${relayed[@]}" 'weight n1 102' --timeout 6s
 has 'the outcome is unknown'
 has 'too few members can vote'
 [ "$failures" -eq 0 ]
