@@ -20,12 +20,12 @@ budget() {
 for guide in docs/guide/*.md; do
     case ${guide##*/} in
     guarantees.md) budget 800 "$guide" "$guide" ;;
-    deploy.md | redis.md | secure.md | simulate.md) budget 1600 "$guide" "$guide" ;;
+    deploy.md | recover.md | redis.md | secure.md | simulate.md) budget 1600 "$guide" "$guide" ;;
     *) budget 1250 "$guide" "$guide" ;;
     esac
 done
-budget 20000 docs/guide docs/guide/*.md
-budget 64500 docs docs/*.md docs/*/*.md
+budget 20700 docs/guide docs/guide/*.md
+budget 65500 docs docs/*.md docs/*/*.md
 
 pages=$(all_files | grep '\.md$')
 all_files | awk -f tests/check/docs.awk - $pages && exit $status
