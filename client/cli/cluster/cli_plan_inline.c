@@ -19,21 +19,23 @@ void step_word_quote(const char *word, struct buffer *out)
     buffer_add_u8(out, '"');
 }
 
-// Appends a line for each step. A semicolon inside double quotes belongs to a name.
+// Appends a line for each step. A semicolon inside double quotes belongs to a name. Outside them,
+// tabs and CR become blanks.
 static void steps_split(const char *steps, struct buffer *out)
 {
     bool is_quoted = false, is_begun = false;
 
     for (const char *at = steps; *at; at++) {
         bool ends = *at == '\n' || (*at == ';' && !is_quoted);
+        bool is_blank = !is_quoted && strchr(" \t\r", *at);
 
-        if (!is_begun && (ends || *at == ' '))
+        if (!is_begun && (ends || is_blank))
             continue;
         is_begun = !ends;
         is_quoted ^= *at == '"';
         if (is_quoted && *at == '\\' && at[1])
             buffer_add_u8(out, (uint8_t)*at++);
-        buffer_add_u8(out, ends ? '\n' : (uint8_t)*at);
+        buffer_add_u8(out, ends ? '\n' : is_blank ? ' ' : (uint8_t)*at);
     }
     if (is_begun)
         buffer_add_u8(out, '\n');

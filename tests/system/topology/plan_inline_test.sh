@@ -45,6 +45,11 @@ has $'applied weight n1 101 \napplied label n2 --zone "a;b"\nepoch'
 staged ''
 has '"zone":"a;b"'
 
+# Tabs and CR are blanks, except in double quotes.
+says 0 cluster plan commit --inline $'\tweight\tn1 103\r\n\r\n\tweight n2 104\r' --wait
+has $'applied weight n1 103 \napplied weight n2 104 \nepoch'
+says 2 cluster plan commit --inline $'label n2 --zone "a\tb"'
+
 # The staged plan stays staged. A preview's command applies once, even through a node that is no member.
 says 0 cluster plan copies 1
 SOON_HAS='16 shards instead of 8' soon 0 cluster plan commit --inline double --dry-run \
