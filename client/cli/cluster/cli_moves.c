@@ -24,6 +24,7 @@ size_t copies_moving(const struct quorate_record *record)
 // all replicas; the first change also needs every other member. A replacement needs none of that.
 const char *lost_advice(const struct cluster_report *report, const char *name)
 {
+    const struct topology *topology = report->topology;
     uint32_t members = 0, votes = 0, staying = 0;
     const char *node = name, *advice;
     struct buffer text = {0};
@@ -43,8 +44,8 @@ const char *lost_advice(const struct cluster_report *report, const char *name)
     }
     buffer_add_format(&text, "start a new node with quorate-node --replace ");
     text_add_quoted(&text, node);
-    if (votes > members / 2 && staying >= report->topology->replicas &&
-        report->topology->epoch != 1)
+    if (votes > members / 2 && staying >= topology->replicas && staying >= topology->copies &&
+        topology->epoch != 1)
         buffer_add_format(&text, ", or run: %s",
                           suggest_command("cluster plan remove %s --dead", name));
     advice = arena_text(report->arena, "%.*s", (int)text.size, (const char *)text.data);

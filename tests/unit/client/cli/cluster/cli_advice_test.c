@@ -13,11 +13,10 @@
 #include <cmocka.h>
 
 // A letter for each member: u is up, d down, n has a new disk, l is leaving, r was removed.
-static bool advises_removal(const char *members, uint64_t epoch)
+static bool advises_removal_in(const char *members, struct topology topology)
 {
     struct cluster_member rows[8] = {0};
     struct arena arena = {0};
-    struct topology topology = {.epoch = epoch, .replicas = 3};
     struct cluster_report report = {&arena, &topology, rows, .count = (uint32_t)strlen(members)};
     const char *advice;
     bool removal;
@@ -36,6 +35,11 @@ static bool advises_removal(const char *members, uint64_t epoch)
     return removal;
 }
 
+static bool advises_removal(const char *members, uint64_t epoch)
+{
+    return advises_removal_in(members, (struct topology){.epoch = epoch, .replicas = 3});
+}
+
 static void removal_needs_a_majority_of_votes(void **state)
 {
     (void)state;
@@ -48,7 +52,11 @@ static void removal_needs_a_majority_of_votes(void **state)
 
 static void removal_needs_members_for_all_replicas(void **state)
 {
+    struct topology rising = {.epoch = 2, .replicas = 3, .copies = 4};
+
     (void)state;
+    assert_false(advises_removal_in("uudu", rising));
+    assert_true(advises_removal_in("uuduu", rising));
     assert_false(advises_removal("uud", 2));
     assert_false(advises_removal("uudl", 2));
 }
