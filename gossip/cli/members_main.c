@@ -14,6 +14,7 @@
 #include "gossip/cli/terminal.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <locale.h>
 #include <stdio.h>
@@ -570,7 +571,10 @@ int main(int argc, char **argv)
 
     streams_hold();
     signals_init();
-    (void)atexit(streams_check_output);
+    // A caller that has closed standard output needs only the verdict. streams_hold, here or in
+    // `quorate members`, has made such a stream read-only.
+    if ((fcntl(STDOUT_FILENO, F_GETFL) & O_ACCMODE) != O_RDONLY)
+        (void)atexit(streams_check_output);
     setlocale(LC_CTYPE, "C.UTF-8");
     members_options_read(argc, argv, &options);
     code = run(&options);

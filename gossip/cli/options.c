@@ -182,7 +182,8 @@ void members_options_read(int argc, char **argv, struct options *options)
             "state on which the answers disagree.\n\n"
             "Exit status: 0 healthy (--wait: COUNT members are alive; --diff: no differences); 2 "
             "usage error; 3 a fault is named, a member is suspect or dead, epochs or views "
-            "differ, or an address does not answer; 5 no address answers.",
+            "differ, or an address does not answer; 5 no address answers; 8 standard output "
+            "cannot be written.",
         .examples = "quorate-members 127.0.0.1:7401    # show the members, and name any fault\n"
                     "quorate-members --all -f json     # ask every member, for a script",
         .outline = "watch all diff wait format\nFilters: state zone region name\n"

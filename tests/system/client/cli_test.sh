@@ -248,6 +248,8 @@ check_streams() {
     [ $? = 8 ] || fail 'quorate-node --settings does not notice /dev/full'
     "$quorate" members >/dev/full 2>err
     [ $? = 8 ] || fail 'quorate-members does not notice /dev/full'
+    "$quorate" members >&- 2>err
+    [ $? != 8 ] || fail 'a closed standard output hides the verdict of quorate members'
     "$quorate" get binary | head -c 1 >/dev/null
     case ${PIPESTATUS[0]} in
     0 | 141) ;;

@@ -62,12 +62,14 @@ check_usage() {
     has "$err" 'base64'
     run 2 "$(address 1)" --key-file "$ring_folder/none"
     run 0 --help
+    tr -s ' \n' ' ' <"$out" | grep -qF '8 standard output' || fail 'the help omits exit code 8'
     run 0 --version
 }
 
 check_ring() {
     run 0 --wait 3 --timeout 50s "$(address 1)" "$(address 2)" "$(address 3)"
     has "$out" 'healthy: 3 members, 3 alive' 'the 3 queried members agree'
+    "$asker" --wait 3 --timeout 50s "$(address 1)" >&- || fail "exit code $? with a closed output"
     rows 3
     run 0 --zone 'z[12]' "$(address 1)"
     has "$out" '3 members' '2 shown'
