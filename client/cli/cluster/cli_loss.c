@@ -152,8 +152,8 @@ static void steps_add(const struct loss_summary *summary, struct cli *cli, struc
 
     if (summary->lost.count)
         step_add(cli, json,
-                 "before clients write again, restore a backup from before the loss (keep this "
-                 "command, because later lists omit recovered shards)",
+                 "pause the clients, and restore a backup from before the loss, which also undoes "
+                 "later deletes (keep this command, because later lists omit recovered shards)",
                  loss_restore_command(summary));
     for (uint32_t i = 0; i < report->count; i++) {
         const struct cluster_member *member = report->sorted[i];
@@ -209,6 +209,10 @@ static void losses_text(const struct loss_summary *summary, struct output *outpu
     output_labelled(output, "warning",
                     "once the loss is accepted, never start a node on an old disk: if all of a "
                     "shard's old disks are mounted again, its later writes are lost");
+    if (!summary->is_accepted)
+        output_labelled(output, "warning",
+                        "mounting a found disk before the confirmation also loses the writes since "
+                        "its replacement: keep the replacement's disk, which has them");
 }
 
 static void summary_text(const struct loss_summary *summary, struct cli *cli, const char *id)

@@ -175,6 +175,9 @@ rm -r "n$n"
 node_start "$n" "$QUORATE_BIN/quorate-node" --replace "n$n"
 SOON_HAS='--confirm' soon 0 cluster accept-loss
 has '$tables'
+has "keep the replacement's disk"
+has 'pause the clients'
+has 'undoes later deletes'
 id=$(sed -n 's/.*--confirm //p' <<<"$out")
 says 7 restore c --shards "$shard" --at 0s
 has 'is still lost'
