@@ -218,7 +218,8 @@ int complain_result(const struct quorate_result *result)
     const char *todo = next_step(result->err);
 
     // Some sentences say it already.
-    if (strstr(message, "cluster init") || strstr(message, "use another node"))
+    if (strstr(message, "cluster init") || strstr(message, "use another node") ||
+        strstr(message, "see its log"))
         todo = "";
     complain("%s%s", message, todo);
     // Whoever sees another code may take it that nothing was written.

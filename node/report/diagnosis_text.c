@@ -26,7 +26,7 @@ static const struct {
                            "are mounted; to give up their data, see quorate cluster accept-loss"},
     [FAULT_PARTITION] = {"partition", "partitioned: ", "", "",
                          "repair the network between the sides; their nodes are running, so do "
-                         "not replace them"},
+                         "not replace them; for a new node, check --join"},
     [FAULT_DOWN] = {"down", "", " is down", " are down",
                     "read the log and restart the node; if its disk is lost, replace it"},
     [FAULT_SILENT] = {"silent", "", " is down or cut off", " are down or cut off",

@@ -100,7 +100,8 @@ def options_of(**given: Any) -> dict[str, Any]:
         elif value in LEVELS or type(value) is int and 0 <= value <= 7:
             options[name] = value
         else:
-            raise Error("INVALID", f"{name} is {value!r}: use 0 to 7 or one of {LEVELS}")
+            raise Error("INVALID",
+                        f"{name} is {value!r}: use a number of replicas or one of {LEVELS}")
     return options
 
 

@@ -54,6 +54,7 @@ static int unknown_scheme(const char *word, struct buffer *why)
         buffer_add_format(why, "%s %s", i ? "," : "", scheme_kinds[i]->name);
     for (size_t i = 0; scheme_key_kinds[i]; i++)
         buffer_add_format(why, ", %s", scheme_key_kinds[i]->name);
+    buffer_add_format(why, "; consistent hashing is ring");
     return ERR_INVALID;
 }
 

@@ -84,6 +84,7 @@ start 1 --config n1.conf "${founder[@]}"
 logged 1 'HTTP at https://' || fail 'the log gives an address that the node refuses'
 says 3 --secrets s/admin cluster status
 has 'no cluster yet'
+[[ $out != *'see quorate cluster status'* ]] || fail "the status refers to itself: $out"
 says 3 get key "${login[@]}" --timeout 2s
 has 'no cluster yet'
 for port in client http; do

@@ -713,6 +713,8 @@ class Use(unittest.TestCase):
             with self.subTest(number), self.assertRaises(quorate.Error) as caught:
                 call()
             self.assertEqual(caught.exception.code, "INVALID")
+        with self.assertRaisesRegex(quorate.Error, "use a number of replicas"):
+            client.get("a", r="majority")
         client.close()
         self.assertEqual(self.fake.guests, [])
 

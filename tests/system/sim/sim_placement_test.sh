@@ -108,6 +108,7 @@ grep -q "$(printf '\033')" out && fail 'colour into a file'
 # ---- what is refused
 refused 2 'unknown question' balance -- speed
 refused 2 'unknown scheme' static rendezvous -- --scheme circle
+refused 2 'consistent hashing is ring' -- --scheme consistent-hashing
 refused 2 'unknown workload' zipf hotspot -- --workload gauss
 refused 2 'power of two' -- --shards 100 --keys 100
 refused 2 2 3 -- --nodes 2 --keys 100

@@ -243,12 +243,15 @@ static void a_restart_does_not_explain_a_partition(void **state)
     struct truth truth = {.count = 4, .part = {1, 1}};
     struct arena arena = {0};
     struct diagnosis diagnosis = observe(&truth, UINT64_MAX, &arena);
+    struct diagnosis_text text;
 
     (void)state;
     diagnosis.members[0].uptime_ms = 100;
     diagnosis.members[1].uptime_ms = 60000;
     diagnose(&diagnosis);
-    assert_string_equal(diagnosis_describe(&diagnosis).summary, "partitioned: n1, n2 | n3, n4");
+    text = diagnosis_describe(&diagnosis);
+    assert_string_equal(text.summary, "partitioned: n1, n2 | n3, n4");
+    assert_non_null(strstr(text.notes[text.note_count - 1].text, "for a new node, check --join"));
     arena_done(&arena);
 }
 
