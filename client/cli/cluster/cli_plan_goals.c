@@ -81,7 +81,10 @@ static void member_add(struct goals *goals, enum goal_kind kind, const struct qu
                                   .target = share->copies_after});
 }
 
-// Without the previous topology, weights count as goals only if nothing else explains the moves.
+// Adds a goal for each staying member whose weight may be the cause of the moves. With the previous
+// topology, those are the members whose weight the commit has changed. Without it, weights count as
+// goals only if nothing else explains the moves. The candidates are then the members with a weight
+// other than the default, and those that gain replicas, whose weight may have been reset.
 static void weights_add(struct goals *goals, const struct quorate_record *record,
                         const struct topology *topology)
 {
@@ -99,6 +102,14 @@ static void weights_add(struct goals *goals, const struct quorate_record *record
     }
 }
 
+// A topology records moves, but not the steps that caused them, so this infers the goals:
+// - Leave: the member has the role ROLE_LEAVING.
+// - Join: the member gains replicas. If the previous topology has the member, it was also leaving
+//   there, or it owns nothing and the commit had a join or a replacement, because otherwise only
+//   its weight has risen. If not, it owned nothing before the present moves.
+// - Replication factor: the target of a region, or of the cluster, differs from its present value.
+// - Move: a pinned member is still a pending replica of its shard.
+// Weights come last, because weights_add checks whether another goal was found.
 static void goals_begin(struct goals *goals, const struct quorate_record *record,
                         const struct topology *topology)
 {
