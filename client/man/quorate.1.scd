@@ -66,6 +66,9 @@ Scripts should read the formats _json_, _raw_, _tsv_ and _csv_, which are stable
 format _text_ is for people. Its piped tables keep their columns, but its other lines vary. For example, they name
 fallback nodes during an outage.
 
+A command that *quorate* prints for you to paste repeats your connection options, but not your environment variables.
+If you set *QUORATE_ENDPOINTS* for one command only, set it for the pasted one too, or that command reaches your default cluster.
+
 *get* KEY...
 	Reads keys in parallel. Concurrent writes leave several values, called siblings, which are shown
 	with their timestamps and one causal context. If the output can hold only one value (a pipe, or *--format*
@@ -344,6 +347,9 @@ fallback nodes during an outage.
 	down is shown as _cut off_. Like *keys*, *dump* and *verify*, the command needs only one reachable
 	endpoint, which relays its requests to the other members.
 
+	The table omits a node that is not in the topology, has no link, and has been gone for 30 seconds. Every member
+	keeps its row, including one that was removed with *--dead* and is still on the member list.
+
 	A terminal also shows each node's free disk space and release. It omits the zones if there are none, the
 	epochs if they are all current, and the bytes if the table does not fit. In JSON, the two additions are _disk_free_bytes_ and _build_.
 
@@ -394,7 +400,10 @@ fallback nodes during an outage.
 	after a minute without progress, and can be repeated. An ID is refused with 7 once a member has restarted or was removed.
 
 	Until the confirmation, the owners keep a lost shard's new writes in their dot logs. Once such a log has reached *sync-log-max*, its node
-	refuses those writes, and hinted writes of other shards too. The error can wrongly blame the disk.
+	refuses those writes, and hinted writes of other shards too. The error is _OVERLOADED_, and names the lost shard if that node knows of the loss.
+
+	A found disk that is mounted before the confirmation brings its shards back, but can lose the writes since its replacement.
+	Keep the replacement's disk, which has them. Otherwise, erase or detach the old disks before you confirm.
 
 	If a cancelled transfer has copied more of a shard than any owner or pending replica has, the list's line _keep_ gives a plan that
 	moves the shard back there. Commit it before you confirm. If such a node is leaving or has a weight of 0, put a *join* or
@@ -434,7 +443,8 @@ fallback nodes during an outage.
 	plan. Without it, a commit on a terminal asks before it lowers the replication factor.++
 *commit --inline* 'STEP;STEP' [*--dry-run*]: apply these steps, each with one node, instead of the staged steps, which stay staged.
 	This works even if the staged plan has lost its replicas. It needs a majority of the members, and release 1.1 on all
-	that are up. *--dry-run* previews the steps, and prints an ID for *--plan*.++
+	that are up. *--dry-run* previews the steps, and prints an ID for *--plan*. A line break also ends a step. Outside double
+	quotes, tabs and CR count as blanks.++
 *abort*: discard the staged steps. If nothing is staged, cancel the unfinished moves, except those from a
 	dead owner. If those belong to a *copies* step, nothing is cancelled.
 

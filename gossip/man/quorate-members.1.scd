@@ -176,7 +176,7 @@ _differences_
 |  5
 :< no address answers
 |  8
-:< standard output cannot be written
+:< standard output cannot be written, as on a full disk; if it was closed from the start, the other codes apply
 
 # EXAMPLE
 
