@@ -37,7 +37,7 @@ spec:
                 - |
                   set -- "$BACKUP_LOCATION" --key-file /etc/quorate/backup.key
                   quorate backup "$@"
-                  quorate backup prune "$@" --keep-daily 7 --keep-weekly 4 || pruned=$?
+                  quorate backup prune "$@" --before 2d --keep-daily 7 --keep-weekly 4 || pruned=$?
                   quorate backup verify "$@"
                   exit "${pruned:-0}"
               envFrom:

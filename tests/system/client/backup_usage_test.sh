@@ -66,6 +66,9 @@ unit_run 0 '--keep-daily 7 --keep-weekly 4'
 has '1 intact restore points'
 unit_run 2 --wrong
 has '2 intact restore points'
+# After a loss, the recovery needs an earlier point of the same day.
+unit_run 0 "$(sed -n 's/^Environment="BACKUP_KEEP=\(.*\)"$/\1/p' "$unit")"
+has '3 intact restore points'
 kill "${node_pids[@]}"
 wait
 unit_run 5 '--keep-daily 7'
