@@ -78,7 +78,7 @@ static const struct command commands[] = {
      "Remove old restore points\vA point is kept if any option selects it, and the newest point is "
      "always kept. Days, weeks and months are in UTC. A backup may run at the same time.",
      OPTIONS_SHOW, 1, 1, command_backup_prune, &backup_prune_table,
-     .examples = "quorate backup prune backups --keep-daily 7 --keep-weekly 4"},
+     .examples = "quorate backup prune backups --before 2d --keep-daily 7 --keep-weekly 4"},
     {"backup", "DIR",
      "Add a restore point to the backup in DIR\v"
      "The first run copies all data, bucket properties and users; later runs copy only changes. An "
@@ -92,7 +92,9 @@ static const struct command commands[] = {
      "Restore a cluster, a bucket, a table or shards from a backup\v"
      "Without --bucket, --prefix, --to, --table or --shards, everything is restored into an empty "
      "cluster, including users. With them, missing keys are restored into a live cluster. No key "
-     "is ever deleted. The files are verified before anything is written, and sorted in TMPDIR.",
+     "is ever deleted. The files are verified before anything is written, and sorted in TMPDIR. "
+     "Pause writers during a restore; it also undoes later deletes. --shards adds the missing "
+     "entries of hashes, sets and sorted sets, and names the counters that have restarted.",
      OPTIONS_SHOW, 1, 1, command_restore, &restore_table,
      .examples = "quorate restore backups --bucket users --to old-users",
      .common = "at point bucket table shards to dry-run"},

@@ -236,9 +236,13 @@ If you set *QUORATE_ENDPOINTS* for one command only, set it for the pasted one t
 
 	*--shards* LIST does the same for all keys, bucket properties and table definitions in the listed shards,
 	such as _3,8-11_, after *cluster accept-loss*. The numbers refer to the live cluster, even if the backup
-	is from before a doubling or from another cluster. Tables that were deleted or created again are skipped,
-	and the cluster repairs the indexes of the others in its next periodic check. If the backup has several generations,
-	*--at* or *--point* is required. The exit code is 1 if the point has nothing that the shards lack.
+	is from before a doubling or from another cluster. The cluster repairs the indexes of tables in its next periodic check.
+	If the backup has several generations, *--at* or *--point* is required. Pause the clients during the restore. It undoes
+	later deletes. After a doubling, it names the shards that are still to restore.
+
+	Unless *--overwrite* is given, *--shards* also adds the missing entries of existing hashes, sets and sorted sets,
+	and names what it cannot restore; see _Lost shards_ below. A deleted table is skipped. If a table was created again, the
+	exit code is 7, but everything else is restored. Otherwise it is 1 if nothing was written.
 
 *keys* [PREFIX] [*--limit* COUNT] [*--after* KEY]
 	Lists the keys of one bucket (*--bucket*) that begin with PREFIX, in byte order. Every member lists
@@ -770,11 +774,26 @@ Encryption
 
 Existing data
 	A restore keeps existing bucket properties and passwords, and lowers levels that the target cannot
-	meet. It keeps an existing set or hash whole, or with *--overwrite* removes its newer members.
+	meet. Without *--shards*, it keeps an existing set or hash whole. With *--overwrite*, it removes the newer members.
 	It leaves a key of another type alone. A table keeps its current definition, which must not change
 	during the restore. A table that was created again needs *--to*. A restore of one bucket sets its
 	properties only if it is empty. A user who has another password in the target gets no grants or keys.
 	Expired values are skipped.
+
+Lost shards
+	Entries that *--shards* adds to an existing key share its current deadline. An existing DynamoDB item is kept whole.
+	Standard error names the keys below, and they do not change the exit code. With *--format json*, the array _not_restored_ lists
+	them instead, with _reason_, _bucket_, _key_, _saved_ and, where they apply, _field_ and _current_. Bytes that are not
+	UTF-8 are in base64, as a member such as _key_encoding_ then says. *--dry-run* gives the same list.
+
+	_counter_: a counter or hash field has only increments, so it has probably restarted. The saved total is not added.
+	The counter stays on the list after you have added it.
+
+	_number_: a client has overwritten a saved number or score, or has changed the key's type. A float increment counts as an overwrite.
+
+	_deadline_: a hash or set had the deadline _saved_, and has none now.
+
+	_expired_: a hash or set exists, but saved entries of it have expired and are not restored.
 
 Incomplete restores
 	*cluster status* reports one until it succeeds. To accept it, run *bucket set '$table.$restore' --reset*.

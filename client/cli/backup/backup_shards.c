@@ -38,9 +38,11 @@ int backup_shards_bind(struct backup_shards *shards, const struct topology *topo
                  point->cluster);
     else if (!cursor_decode(buffer_slice(&point->cursor), &arena, &cursor) &&
              cursor.shards < topology->shards)
+        shards->saved_count = cursor.shards;
+    if (shards->saved_count)
         complain("restore: the shard count has grown from %" PRIu32 " to %" PRIu32 " since this "
                  "point; --shards refers to the current numbers",
-                 cursor.shards, topology->shards);
+                 shards->saved_count, topology->shards);
     arena_done(&arena);
     return 0;
 }
@@ -61,6 +63,26 @@ int backup_shards_check(const struct backup_shards *shards, struct cli *cli)
     }
     cli_survey_done(&survey);
     return code;
+}
+
+// The list does not say at which shard count it was printed, so each possible count gets a line.
+void backup_shards_report_split(const struct backup_shards *shards)
+{
+    for (uint32_t count = shards->saved_count; count && count < shards->count; count *= 2) {
+        struct shard_set rest = {0};
+        struct arena arena = {0};
+
+        if (shards->listed.end > count)
+            continue;
+        for (uint32_t shard = count; shard < shards->count; shard++) {
+            if (shard_set_has(&shards->listed, shard % count))
+                shard_set_add(&rest, shard);
+        }
+        complain("restore: if the cluster had %" PRIu32 " shards at the time of the loss, more "
+                 "shards are still to restore; repeat the command with --shards %s",
+                 count, shard_set_text(&rest, SHARDS_MAX, &arena));
+        arena_done(&arena);
+    }
 }
 
 // A malformed key counts as selected, so that the reader of the backup reports it.

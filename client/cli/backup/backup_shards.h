@@ -15,8 +15,9 @@ struct cli;
 // Zeroed at first.
 struct backup_shards {
     struct shard_set listed;
-    uint32_t count; // of the live cluster's shards
-    uint64_t seed;  // of its key hash
+    uint32_t count;       // of the live cluster's shards
+    uint32_t saved_count; // of the shards at the restore point, if it has grown since; else 0
+    uint64_t seed;        // of its key hash
 };
 
 // Adds a list such as 3,8-11 to a struct shard_set.
@@ -29,6 +30,9 @@ int backup_shards_bind(struct backup_shards *shards, const struct topology *topo
 
 // Refuses shards that are still lost. Returns 0, or the exit code of a reported failure.
 int backup_shards_check(const struct backup_shards *shards, struct cli *cli);
+
+// Names the shards that doublings since the restore point have split from the listed ones.
+void backup_shards_report_split(const struct backup_shards *shards);
 
 // Whether the cluster stores this key, or these bucket properties, in a listed shard.
 bool backup_shards_contain(const struct backup_shards *shards, const struct record *record);

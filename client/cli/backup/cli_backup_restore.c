@@ -80,7 +80,9 @@ struct restoration {
     struct reader unread; // the part of `ahead` that the load has yet to take
     uint64_t table_id;
     struct table tables; // with --shards: the ids of the tables whose items are restored
-    uint64_t changes;    // see struct load_supply
+    bool has_skipped_table;
+    struct buffer recreated; // the ways to restore the tables that were created again, in lines
+    struct load_outcome outcome;
 };
 
 static bool is_full(void)
@@ -332,8 +334,9 @@ static int emptiness_check(struct restoration *restoration)
     quorate_result_free(result);
     if (code || !keys || options.overwrite)
         return code;
-    complain("restore: the cluster is not empty. Use --bucket or --table to restore a part, or "
-             "--overwrite to replace existing values or to continue an interrupted restore");
+    complain("restore: the cluster is not empty. Use --bucket, --table or, after a loss, --shards "
+             "to restore a part, or --overwrite to replace existing values or to continue an "
+             "interrupted restore");
     return err_exit(ERR_PRECONDITION);
 }
 
@@ -355,13 +358,30 @@ static int table_check(struct restoration *restoration, struct record *descripti
         if (restore_id_of(result->values[i].value) ==
             restore_id_of(record_value(description, description->count - 1)))
             continue;
-        complain("restore: another table named %.*s has been created; delete it first, or choose a "
-                 "new name with --table and --to",
+        complain("restore: another table named %.*s has been created; delete it first, with all "
+                 "its items, or choose a new name with --table and --to",
                  (int)name.size, (const char *)name.data);
         code = err_exit(ERR_PRECONDITION);
     }
     quorate_result_free(result);
     return code;
+}
+
+// Deleting the new table helps only if the saved description is in the listed shards.
+static void recreated_note(struct restoration *restoration, const struct record *description)
+{
+    struct slice name = restore_name_of(description);
+    struct buffer *out = &restoration->recreated;
+
+    buffer_add_format(out,
+                      "%stable %.*s was not restored, because it has been created again. To get "
+                      "its saved items in a separate table, use --table %.*s --to NEW_NAME --point "
+                      "%" PRIu64 " instead of --shards and --at",
+                      out->size ? "\n" : "", (int)name.size, (const char *)name.data,
+                      (int)name.size, (const char *)name.data, restoration->label.number);
+    if (backup_shards_contain(&options.shards, description))
+        buffer_add_format(out, ". Or delete the new table, which deletes every item written to it, "
+                               "and repeat this command");
 }
 
 // With --shards, a table is restored if it still exists, or if its description was in one of those
@@ -381,6 +401,9 @@ static int table_select(struct restoration *restoration, const struct record *de
     else if (!code)
         complain("restore: table %.*s is skipped, because it has been %s", (int)name.size,
                  (const char *)name.data, live->found ? "created again" : "deleted");
+    if (!*out_is_selected && live->found)
+        recreated_note(restoration, description);
+    restoration->has_skipped_table |= !*out_is_selected;
     quorate_result_free(live);
     return code;
 }
@@ -480,17 +503,36 @@ static int mark_set(struct cli *cli, unsigned change)
 }
 
 // A point from after the loss has only keys that the cluster has too.
+static void unchanged_report(const struct restoration *restoration)
+{
+    const char *finding = "this point has nothing that those shards lack (existing bucket "
+                          "properties are kept)";
+
+    if (restoration->outcome.has_kept || restoration->has_skipped_table)
+        finding = "nothing was written, because all that differs was kept or skipped";
+    complain("restore: %s. If the shards have not been restored already, check that this point is "
+             "from before their loss; --at or --point selects another",
+             finding);
+    if (restoration->outcome.has_kept)
+        complain("restore: if an older point was restored by mistake, --overwrite replaces its "
+                 "values, but also discards the later writes to all saved keys of those shards");
+}
+
 static int shards_report(const struct restoration *restoration)
 {
-    if (!restoration->changes) {
-        complain("restore: this point has nothing that those shards lack. If they have not been "
-                 "restored already, choose a point from before their loss with --at or --point");
-        return err_exit(ERR_NOT_FOUND);
-    }
-    if (restoration->tables.count && !options.dry_run)
+    const struct buffer *recreated = &restoration->recreated;
+
+    if (!restoration->outcome.changes)
+        unchanged_report(restoration);
+    else if (restoration->tables.count && !options.dry_run)
         complain("restore: the indexes of DynamoDB tables are incomplete until the cluster's next "
                  "periodic check has repaired them");
-    return 0;
+    backup_shards_report_split(&options.shards);
+    if (recreated->size) {
+        complain("restore: %.*s", (int)recreated->size, (const char *)recreated->data);
+        return err_exit(ERR_PRECONDITION);
+    }
+    return restoration->outcome.changes ? 0 : err_exit(ERR_NOT_FOUND);
 }
 
 static int restoration_run(struct restoration *restoration)
@@ -507,6 +549,12 @@ static int restoration_run(struct restoration *restoration)
     cli->set = options.overwrite ? 0 : CLI_IF_ABSENT;
     load_options.dry_run = options.dry_run;
     load_options.go_on = options.go_on;
+    restoration->supply.until_ms = restoration->label.until_ms;
+    if (options.shards.listed.count)
+        complain("restore: clients must pause while the restore writes. It undoes the deletes that "
+                 "followed this point, %s",
+                 options.overwrite ? "and --overwrite also discards later writes to the saved keys"
+                                   : "and keeps later values");
     if (!code && restores_users)
         code = mark_set(cli, QUORATE_BUCKET_STRICT);
     if (!code)
@@ -540,7 +588,7 @@ int command_restore(struct cli *cli)
                                                  .take = record_take,
                                                  .data = &restoration,
                                                  .is_of_shards = options.shards.listed.count,
-                                                 .out_changes = &restoration.changes}};
+                                                 .outcome = &restoration.outcome}};
     int code;
 
     if (!refusal && !is_chosen)
@@ -554,6 +602,7 @@ int command_restore(struct cli *cli)
         code = restoration_run(&restoration);
     quorate_close(restoration.client);
     buffer_done(&restoration.ahead);
+    buffer_done(&restoration.recreated);
     table_done(&restoration.tables);
     backup_users_done(&restoration.users);
     backup_state_done(&restoration.state);

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "client/cli/cli_output.h"
 #include "client/lib/api.h"
+#include "node/data/expiry/lifetime.h"
 #include "node/data/hash.h"
 
 #include <stdio.h>
@@ -38,7 +39,8 @@ uint64_t collections_hash(struct quorate_key key)
 static int members_read(struct collections *all, struct quorate_client *client,
                         struct quorate_key key, enum group_kind kind, size_t limit)
 {
-    struct quorate_fields_options options = {.r = QUORATE_LEVEL_QUORUM, .items_max = limit == 1};
+    struct quorate_fields_options options = {.r = QUORATE_LEVEL_QUORUM,
+                                             .items_max = limit == 1 && !all->reads_deadlines};
     int err = 0;
 
     table_done(&all->surplus);
@@ -53,6 +55,9 @@ static int members_read(struct collections *all, struct quorate_client *client,
         for (size_t i = 0; i < page->field_count; i++) {
             struct slice *name = arena_alloc(&all->arena, sizeof *name);
 
+            if (!all->surplus.count ||
+                (all->expires_ms && deadline_outlasts(page->fields[i].expires_ms, all->expires_ms)))
+                all->expires_ms = page->fields[i].expires_ms;
             *name = arena_copy(&all->arena, slice_of_bytes(page->fields[i].name));
             table_set(&all->surplus, hash_64(*name), name);
         }
@@ -64,20 +69,23 @@ static int members_read(struct collections *all, struct quorate_client *client,
     return err;
 }
 
-int collections_existed(struct collections *all, struct quorate_client *client,
-                        struct quorate_key key, enum group_kind kind, bool *out)
+int collections_before(struct collections *all, struct quorate_client *client,
+                       struct quorate_key key, enum group_kind kind, struct collection_before **out)
 {
-    static bool answers[] = {false, true};
     uint64_t hash = collections_hash(key);
-    bool *answer = table_find(&all->existed, hash);
-    int err = answer ? 0 : members_read(all, client, key, kind, 1);
+    struct collection_before *before = table_find(&all->existed, hash);
+    int err = before ? 0 : members_read(all, client, key, kind, 1);
 
     if (err)
         return err;
-    answer = answer ? answer : &answers[all->surplus.count > 0];
-    table_set(&all->existed, hash, answer);
+    if (!before) {
+        before = arena_alloc(&all->befores, sizeof *before);
+        *before = (struct collection_before){.exists = all->surplus.count > 0,
+                                             .expires_ms = all->expires_ms};
+        table_set(&all->existed, hash, before);
+    }
     table_done(&all->surplus);
-    *out = *answer;
+    *out = before;
     return 0;
 }
 
@@ -145,5 +153,6 @@ void collections_done(struct collections *all)
     table_done(&all->existed);
     table_done(&all->visited);
     table_done(&all->surplus);
+    arena_done(&all->befores);
     arena_done(&all->arena);
 }

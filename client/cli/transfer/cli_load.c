@@ -13,6 +13,7 @@
 #include "client/cli/transfer/cli_definition.h"
 #include "client/cli/transfer/cli_import.h"
 #include "client/cli/transfer/cli_load_report.h"
+#include "client/cli/transfer/cli_merge.h"
 #include "client/cli/transfer/cli_redis.h"
 
 #include <stdlib.h>
@@ -166,17 +167,22 @@ static void collection_end(struct load *load)
 }
 
 // Only a restore replaces whole collections, because only there do their records come together.
-static void member_load(struct load *load, const struct record *record)
+static void member_load(struct load *load, struct record *record)
 {
     struct collections *all = &load->collections;
     struct quorate_key key = record_key(record);
     uint64_t expires_ms = record->values[0].expires_ms;
+    struct collection_before *before;
     int err = 0;
 
     if (load->writer.bucket)
         key.bucket = quorate_text(load->writer.bucket);
     if (load->writer.if_absent) {
-        err = collections_existed(all, load->reader, key, record->kind, &load->writer.compares);
+        err = collections_before(all, load->reader, key, record->kind, &before);
+        if (!err && before->exists && is_of_shards(load))
+            merge_entry(load, record, before);
+        else if (!err)
+            load->writer.compares = before->exists;
     } else if (load->supply && (!expires_ms || expires_ms > cli_wall_ms())) {
         if (!collections_is_current(all, record))
             collection_end(load);
@@ -192,7 +198,7 @@ static void member_load(struct load *load, const struct record *record)
 // The descriptions of tables have been written by now.
 static void record_send(struct load *load, uint64_t line)
 {
-    const struct record *record = &load->source.record;
+    struct record *record = &load->source.record;
 
     load->line = line;
     if (!load->writer.bucket && restore_is_of_table(record))
@@ -442,6 +448,10 @@ static void writer_prepare(struct load *load)
         writer->is_new = load->supply->is_new && !load_options.dry_run;
         writer->keeps_expiry = true;
     }
+    if (is_of_shards(load) && writer->if_absent) {
+        writer->occupied = merge_check_number;
+        load->collections.reads_deadlines = true;
+    }
     load_report_begin(load);
     writer_init(writer, &load->loop);
 }
@@ -489,6 +499,7 @@ static void load_free(struct load *load)
     restore_done(&load->restore);
     collections_done(&load->collections);
     table_done(&load->lacking);
+    buffer_done(&load->named_json);
     sorter_done(&load->keys);
     order_done(&load->order);
     source_close(&load->source);
@@ -527,8 +538,9 @@ int load_supplied(struct cli *cli, const struct load_supply *supply)
     load->source.cli = cli;
     load->source.input.name = supply->name;
     code = load_all(load);
-    *supply->out_changes = counts->written + counts->would_create + counts->would_replace +
-                           load->removed + load->rules.applied;
+    supply->outcome->has_kept = counts->kept || load->named;
+    supply->outcome->changes = counts->written + counts->would_create + counts->would_replace +
+                               load->removed + load->rules.applied;
     load_free(load);
     return code;
 }

@@ -5,6 +5,11 @@
 
 #include "client/cli/transfer/cli_source.h"
 
+struct load_outcome {
+    uint64_t changes; // values and properties that were written, or planned
+    bool has_kept;    // some saved value or deadline differs from the cluster's, which was kept
+};
+
 struct load_supply {
     const char *name; // for messages
     // As source_take. Each key comes once, in the order of order_position. The function sets
@@ -17,7 +22,8 @@ struct load_supply {
     // Only some shards are restored. A restored table then keeps the items that it still has. Index
     // entries may belong to other shards, so they are left to the cluster's index check.
     bool is_of_shards;
-    uint64_t *out_changes; // gets the number of values and properties written, or planned
+    uint64_t until_ms; // no saved value was written after this time
+    struct load_outcome *outcome;
 };
 
 // Writes the records with the options in `cli`, prints the summary and returns the exit code.

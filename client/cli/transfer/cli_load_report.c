@@ -23,7 +23,7 @@ static uint64_t now_us(void)
     return uv_hrtime() / 1000;
 }
 
-static void progress_clear(const struct load *load)
+void load_report_clear(const struct load *load)
 {
     if (load->shown_us)
         (void)fprintf(stderr, "\r\33[K");
@@ -44,7 +44,7 @@ static void load_failed(struct load *load, uint64_t line, int err, const char *w
         load->failed[load->complaints] = line;
     if (++load->complaints > LOAD_COMPLAINTS_MAX || is_told)
         return;
-    progress_clear(load);
+    load_report_clear(load);
     if (line)
         complain("%s:%" PRIu64 ": %s", load->source.input.name, line, why);
     else
@@ -95,8 +95,11 @@ static void record_failed(void *data, uint64_t line, struct quorate_key key,
         key_add(&why, key, ' ', false);
         buffer_add_format(&why, ": ");
     }
-    buffer_add_format(&why, "%s%s", failure_text(result),
-                      result->err == ERR_KIND ? "; delete the key first to change its type" : "");
+    buffer_add_format(
+        &why, "%s%s", failure_text(result),
+        result->err == ERR_KIND
+            ? "; delete the key first to change its type, which discards its current value"
+            : "");
     buffer_add_u8(&why, 0);
     load_failed(data, line, result->unknown ? ERR_TIMEOUT : result->err, (const char *)why.data);
     buffer_done(&why);
@@ -113,7 +116,7 @@ static void record_omitted(void *data, struct quorate_key key)
     if (load->lacking.count == before || before >= LOAD_COMPLAINTS_MAX)
         return;
     key_add(&name, key, ' ', false);
-    progress_clear(load);
+    load_report_clear(load);
     complain("%.*s exists, so its missing members or fields are not added", (int)name.size,
              (const char *)name.data);
     buffer_done(&name);
@@ -123,7 +126,7 @@ static void record_waits(void *data, const struct quorate_result *result)
 {
     struct load *load = data;
 
-    progress_clear(load);
+    load_report_clear(load);
     complain("%s: the load continues and retries failed writes for %d s; for example: %s",
              load->source.input.name, WRITER_PATIENCE_MS / 1000, failure_text(result));
 }
@@ -207,6 +210,11 @@ static void summary_json(struct load *load, const struct summary *summary)
     json_number(&json, "filtered", load->source.filtered);
     if (load->supply)
         json_number(&json, "removed", load->removed);
+    if (load->writer.occupied) {
+        json_open(&json, "not_restored", '[');
+        buffer_add_slice(&json, buffer_slice(&load->named_json));
+        json_close(&json, ']');
+    }
     if (load->source.redis)
         json_number(&json, "unsupported", load->source.unsupported);
     if (load_options.dry_run) {
@@ -394,11 +402,17 @@ static void end_tell(struct load *load)
 
 void load_report_end(struct load *load)
 {
-    progress_clear(load);
+    load_report_clear(load);
     if (load->lacking.count)
         complain("%zu existing sets or hashes lack members or fields. If an interrupted run wrote "
-                 "them, delete them and repeat the command",
+                 "them, delete them and repeat the command; that also deletes any later writes to "
+                 "them",
                  load->lacking.count);
+    if (load->named)
+        complain("restore: saved numbers and deadlines that are not restored: %" PRIu64 ". Check "
+                 "each counter before you add its saved total, and add it only once. With --format "
+                 "json, \"not_restored\" has the whole list",
+                 load->named);
     if (load->supply)
         return;
     if (load->source.redis && load->writer.counts.replaced)

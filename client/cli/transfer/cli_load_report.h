@@ -23,9 +23,11 @@ struct load {
     struct table lacking; // kept sets and hashes that lack a record, by collections_hash
     struct collections collections;
     struct quorate_client *reader; // blocking, for the reads that decide how records are written
-    struct sorter keys; // the hash of each key with that of its value, to find repeated keys
-    uint64_t line;      // of the record that is being sent
-    uint64_t removed;   // members and fields that the restore point lacks
+    struct sorter keys;       // the hash of each key with that of its value, to find repeated keys
+    uint64_t line;            // of the record that is being sent
+    uint64_t removed;         // members and fields that the restore point lacks
+    uint64_t named;           // totals and deadlines that were not restored (cli_merge.h)
+    struct buffer named_json; // the same, as the elements of an array
     const struct load_supply *supply; // NULL: the records come from `source`
     bool is_second_pass;              // see cli_restore.h
     bool stop;
@@ -44,6 +46,9 @@ struct load {
 void load_report_begin(struct load *load);
 
 void load_report_progress(struct load *load);
+
+// Erases the progress line before a message.
+void load_report_clear(const struct load *load);
 
 // The source has failed with source.why.
 void load_report_line(struct load *load);

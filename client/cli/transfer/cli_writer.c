@@ -8,6 +8,7 @@
 #include "client/cli/transfer/cli_import.h"
 #include "client/lib/api.h"
 #include "client/lib/machine/retry.h"
+#include "client/lib/machine/types.h"
 #include "node/data/hash.h"
 
 #include <stdlib.h>
@@ -234,6 +235,16 @@ static bool is_kept_type(const struct delivery *delivery, const struct quorate_r
            bucket_is_redis(slice_of_bytes(delivery->key.bucket));
 }
 
+static void occupied_report(const struct delivery *delivery, const struct quorate_item *stored,
+                            const struct quorate_value *current)
+{
+    struct writer_entry saved = {delivery->key, delivery->kind, slice_of_bytes(delivery->field),
+                                 slice_of_bytes(value_of(delivery, 0))};
+
+    if (delivery->writer->occupied)
+        delivery->writer->occupied(delivery->writer->data, &saved, stored, current);
+}
+
 static void properties_answered(void *data, const struct quorate_result *result)
 {
     struct delivery *delivery = data;
@@ -283,6 +294,8 @@ static void put_answered(void *data, const struct quorate_result *result)
     struct writer *writer = delivery->writer;
 
     writer->last_us = now_us();
+    if (is_kept_type(delivery, result))
+        occupied_report(delivery, &(struct quorate_item){0}, NULL);
     if ((result->err == ERR_PRECONDITION && result->found && is_conditional(delivery)) ||
         is_kept_type(delivery, result)) {
         delivery_skip(delivery, &writer->counts.kept, 1);
@@ -484,6 +497,7 @@ static void get_answered(void *data, const struct quorate_result *result)
 
     writer->last_us = now_us();
     if (is_kept_type(delivery, result)) {
+        occupied_report(delivery, &(struct quorate_item){0}, NULL);
         delivery_skip(delivery, &writer->counts.kept, 1);
         return;
     }
@@ -528,6 +542,37 @@ static void get_answered(void *data, const struct quorate_result *result)
     delivery_put(delivery);
 }
 
+// Continues with the result that a plain get would have had.
+static void versions_answered(void *data, const struct quorate_result *result)
+{
+    struct quorate_item stored = {.values = result->values, .value_count = result->value_count};
+    struct quorate_result shown = *result;
+    struct quorate_value current;
+    struct arena arena = {0};
+
+    shown.found =
+        !result->err && stored.value_count && types_show_values(&stored, &arena, &current);
+    shown.values = &current;
+    shown.value_count = shown.found;
+    if (shown.found)
+        occupied_report(data, &stored, &current);
+    get_answered(data, result->err ? result : &shown);
+    arena_done(&arena);
+}
+
+// Reads a Redis record as it is stored, with the base value and the increments of a counter apart.
+static void versions_ask(struct delivery *delivery)
+{
+    struct ask get = ask_get(delivery->key, &delivery->writer->get);
+    struct buffer key = {0};
+
+    get = ask_field(delivery->kind, delivery->field, get);
+    types_encode(&get, &key);
+    get.is_record = true;
+    ask(delivery, get, versions_answered);
+    buffer_done(&key);
+}
+
 static void delivery_go_on(struct delivery *delivery)
 {
     struct writer *writer = delivery->writer;
@@ -537,6 +582,8 @@ static void delivery_go_on(struct delivery *delivery)
         delivery_put(delivery);
     else if (delivery->outcome)
         ask(delivery, ask_get_latest(NULL, delivery->key, NULL), get_answered);
+    else if (writer->occupied && bucket_is_redis(slice_of_bytes(delivery->key.bucket)))
+        versions_ask(delivery);
     else
         ask(delivery, ask_get(delivery->key, &writer->get), get_answered);
 }

@@ -35,6 +35,13 @@ struct writer_counts {
     uint64_t unknown;                     // of these: they may have taken effect, or still do
 };
 
+// A string, field or member of a Redis database.
+struct writer_entry {
+    struct quorate_key key;
+    enum group_kind kind;
+    struct slice field, value;
+};
+
 struct writer {
     // filled by the caller
     struct quorate_client *client;
@@ -59,6 +66,10 @@ struct writer {
     void (*would_write)(void *data, struct quorate_key key, bool replaces);
     // A record that is only compared is missing from the cluster.
     void (*omitted)(void *data, struct quorate_key key);
+    // Not NULL, with if_absent: called if the place of a Redis record is taken. `stored` has the
+    // versions there, and `current` is their value, or NULL if the key has another type.
+    void (*occupied)(void *data, const struct writer_entry *saved,
+                     const struct quorate_item *stored, const struct quorate_value *current);
     void (*failed)(void *data, uint64_t line, struct quorate_key key,
                    const struct quorate_result *result);
     void (*waits)(void *data, const struct quorate_result *result); // once: it is tried again

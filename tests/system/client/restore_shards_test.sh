@@ -15,10 +15,13 @@ cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib/solo.sh
 # shellcheck source=tests/lib/dynamo.sh
 . tests/lib/dynamo.sh
+# shellcheck source=tests/lib/redis.sh
+. tests/lib/redis.sh
 cd "${TMPDIR:?}" || exit 1
 
 port=$("$QUORATE_BIN/../tests/system/free_port_main")
-node_start 1 "$QUORATE_BIN/quorate-node" --http "127.0.0.1:$port"
+redis_port=$("$QUORATE_BIN/../tests/system/free_port_main")
+node_start 1 "$QUORATE_BIN/quorate-node" --http "127.0.0.1:$port" --redis "127.0.0.1:$redis_port"
 node_start 2 "$QUORATE_BIN/quorate-node"
 node_start 3 "$QUORATE_BIN/quorate-node"
 nodes_found 4
@@ -43,6 +46,14 @@ keys_are_in() { # PATTERN
         fi
     done
     ((found > 0 && found < 40)) || fail "$found of 40 keys are in the shards $1"
+}
+
+lacks() { # WORDS
+    [[ $out != *"$1"* ]] || fail "'$1' in: $out"
+}
+
+redis() { # COMMAND WANTED
+    redis_says "$redis_port" "$@"
 }
 
 item_put() { # TABLE CODE OWNER
@@ -78,6 +89,10 @@ has -secrets
 
 says 1 restore b --shards 0-3
 has 'nothing that those shards lack'
+has 'clients must pause'
+has 'undoes the deletes'
+says 7 restore b
+has '--shards to restore a part, or --overwrite'
 keys_delete
 says 0 restore b --shards 0,2-3 --dry-run
 says 0 restore b --shards 0 --shards 2-3
@@ -117,6 +132,144 @@ has '"conflict":"lww"'
 says 0 bucket show --default --format json
 has '"r":"3"'
 
+says 1 restore b --shards 0-3
+has 'kept or skipped'
+has 'discards the later writes'
+lacks 'nothing that those shards lack'
+
+# ---- Redis keys that clients have written since the loss -------------------------------------------
+
+saved_ms=4102444800000 later_ms=4133980800000 long=$(printf 'é%.0s' {1..40})
+for key in plain gains moves loses untouched; do redis "HSET $key old 1 both saved" 2; done
+for key in moves loses untouched; do redis "PEXPIREAT $key $saved_ms" 1; done
+redis 'SADD members old' 1
+redis 'ZADD scores 1 old 2 both' 2
+redis 'HSET to-string old 7' 1
+redis 'SADD to-hash old' 1
+redis 'SET to-set text' OK
+for key in total intact whole replaced '"odd\xff\n\x00%s"' "$long"; do redis "INCRBY $key 1000" 1000; done
+redis 'INCR equal' 1
+redis 'HINCRBY plain visits 50' 50
+redis 'HSET brief old 1' 1
+redis 'EXPIRE brief 5' 1
+says 0 backup r
+brief_end=$((SECONDS + 6))
+
+for key in plain gains moves loses untouched members scores to-string to-hash to-set total whole replaced \
+    '"odd\xff\n\x00%s"' "$long" equal brief; do
+    redis "DEL $key" 1
+done
+for key in plain gains moves loses brief; do redis "HSET $key new 2 both later" 2; done
+for key in gains moves; do redis "PEXPIREAT $key $later_ms" 1; done
+redis 'SADD members new' 1
+redis "PEXPIREAT members $later_ms" 1
+redis 'ZADD scores 3 new 4 both' 2
+redis 'SET to-string later' OK
+redis 'HSET to-hash new 2' 1
+redis 'SADD to-set new' 1
+for key in total equal '"odd\xff\n\x00%s"' "$long"; do redis "INCR $key" 1; done
+redis 'SET replaced 5' OK
+redis 'HINCRBY plain visits 2' 2
+while ((SECONDS <= brief_end)); do sleep 0.2; done
+
+list_is_whole() {
+    local start='{"reason":' bucket='"bucket":"$redis.0","key"'
+    has "$start\"counter\",$bucket"':"total","saved":"1000","current":"1"}'
+    has "$start\"counter\",$bucket"':"equal","saved":"1","current":"1"}'
+    has "$start\"counter\",$bucket"':"plain","field":"visits","saved":"50","current":"2"}'
+    has "$start\"counter\",$bucket:\"$long\""
+    has "$start\"counter\",$bucket"':"b2Rk/woAJXM=","key_encoding":"base64","saved":"1000"'
+    has "$start\"number\",$bucket"':"replaced","saved":"1000","current":"5"}'
+    has "$start\"number\",$bucket"':"scores","field":"both","saved":"2","current":"4"}'
+    has "$start\"number\",$bucket"':"to-string","field":"old","saved":"7"}'
+    has "$start\"deadline\",$bucket"':"loses","saved":"2100-01-01T00:00:00.000Z"}'
+    has "$start\"expired\",$bucket"':"brief"'
+    [ "$(grep -o '"reason"' <<<"$out" | wc -l)" = 10 ] || fail "other keys are named too: $out"
+}
+
+says 0 restore r --shards 0-3 --dry-run --format json
+list_is_whole
+redis 'HLEN plain' 3
+says 0 restore r --shards 0-3
+has '$redis.0 total: the counter has restarted without its saved total of 1000; it is now 1'
+has '$redis.0 plain, field visits: the counter has restarted without its saved total of 50'
+has '$redis.0 odd\xff\x0a\x00%s: the counter'
+has "\$redis.0 $long: the counter"
+has '$redis.0 loses: the key has no deadline now'
+lacks 'delete them'
+redis 'INCR whole' 1001
+says 1 restore r --shards 0-3 --format json
+list_is_whole
+lacks 'nothing that those shards lack'
+
+# With only the merged entry left, the key's deadline is that of the entry.
+for expected in plain=-1 loses=-1 "gains=$later_ms" "moves=$later_ms"; do
+    key=${expected%=*}
+    redis "HGET $key old" 1
+    redis "HGET $key both" later
+    redis "PEXPIRETIME $key" "${expected#*=}"
+    redis "HDEL $key new both" 2
+    redis "PEXPIRETIME $key" "${expected#*=}"
+done
+redis 'SREM members new' 1
+redis 'PEXPIRETIME members' "$later_ms"
+redis 'PEXPIRETIME untouched' "$saved_ms"
+redis 'HEXISTS brief old' 0
+redis 'ZCARD scores' 3
+redis 'ZSCORE scores both' 4
+redis 'GET to-string' later
+redis 'HLEN to-hash' 1
+redis 'SCARD to-set' 1
+redis 'GET total' 1
+redis 'HGET plain visits' 2
+
+redis 'DEL to-string to-hash to-set' 3
+says 0 restore r --shards 0-3 --overwrite --format json
+has 'discards later writes'
+lacks not_restored
+redis 'GET total' 1000
+redis 'ZCARD scores' 2
+
+# ---- a large collection, and many counters ---------------------------------------------------------
+
+seq 3000 | sed 's/.*/{"bucket":"$redis.1","hash":"large","field":"f&","value":"&"}/' >large.json
+says 0 load large.json
+says 0 backup r
+{
+    printf 'SELECT 1\r\nDEL large\r\n'
+    seq 1500 | sed 's/.*/HINCRBY large f& 1\r/'
+    printf 'QUIT\r\n'
+} >increments
+exec 8<>"/dev/tcp/127.0.0.1/$redis_port"
+cat increments >&8
+[ "$(grep -c '^:1' <&8)" = 1501 ] || fail 'the increments have failed'
+says 0 restore r --shards 0-3 --format json
+has '"written":1500,'
+[ "$(grep -o '"reason":"counter"' <<<"$out" | wc -l)" = 1500 ] || fail 'the JSON list is incomplete'
+says 1 restore r --shards 0-3
+[ "$(grep -c 'large, field .* has restarted' <<<"$out")" = 1500 ] || fail 'the printed list is incomplete'
+
+# ---- a table that was created again ----------------------------------------------------------------
+
+dynamo_ask DeleteTable '{"TableName":"gone"}' 200 gone
+dynamo_ask CreateTable "${dynamo_links/links/gone}" 200 gone
+item_put gone new bob
+keys_delete
+says 7 restore b --shards "$(IFS=,; echo "${skipping[*]}")" --dry-run
+lacks 'delete the new table'
+says 7 restore b --shards 0-3
+has 'use --table gone --to NEW_NAME --point 1'
+has 'delete the new table, which deletes every item'
+for key in k{1..40}; do says 0 get "$key"; done
+dynamo_ask Scan '{"TableName":"gone","ConsistentRead":true}' 200 '"Count":1,'
+says 7 restore b --shards 0-3
+lacks 'nothing that those shards lack'
+says 0 restore b --table gone --to saved --point 1
+dynamo_ask Scan '{"TableName":"saved","ConsistentRead":true}' 200 '"Count":20'
+dynamo_ask DeleteTable '{"TableName":"gone"}' 200 gone
+says 0 restore b --shards 0-3
+dynamo_ask Scan '{"TableName":"gone","ConsistentRead":true}' 200 '"Count":20'
+
 # ---- a point from after the loss, and one from before a doubling -----------------------------------
 
 keys_delete
@@ -128,7 +281,14 @@ has 'may be from after the loss'
 says 1 restore b --shards 1,6 --at 0s
 says 0 restore b --shards 1,6 --point 1
 has 'grown from 4 to 8'
+lacks 'still to restore'
 keys_are_in '[16]'
+keys_delete
+says 0 restore b --shards 1,3 --point 1
+has 'still to restore; repeat the command with --shards 5,7'
+says 0 restore b --shards 5,7 --point 1
+lacks 'still to restore'
+keys_are_in '[1357]'
 
 # ---- another cluster, which has another hash seed --------------------------------------------------
 

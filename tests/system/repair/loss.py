@@ -1,17 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 """Loses disks of real nodes, and recovers by running the commands that the tools print."""
 import itertools
-import json
 import os
 import re
 import shutil
 import signal
 import time
-import urllib.request
 from functools import partial
 from pathlib import Path
 
 from loss_drill import PATIENT, Drill, names
+from loss_writers import clients_keep_writing
 from quorate._types import record_of
 from real_cluster import BIN, PATIENCE, free_port, printed, run_cases, until
 
@@ -25,7 +24,8 @@ TABLE = """
     3 5 plan-most remove  3 5 all replace       3 5 plan-all replace  3 5 all image
 """
 PLAIN = ["1 3 plan-one remove"]
-IN_CI = [*PLAIN, "2 3 all replace", "3 5 plan-most remove", "secure", "a removed member runs"]
+IN_CI = [*PLAIN, "2 3 all replace", "3 5 plan-most remove", "secure", "a removed member runs",
+         "clients keep writing, 1 replica"]
 
 
 # ---- the table
@@ -314,24 +314,13 @@ def removed_member_runs(cluster):
 
 def table_definitions(cluster):
     """The restore brings the table back, and reverts only the items of the lost shards."""
-    def dynamo(operation, **body):
-        request = urllib.request.Request(
-            f"http://{cluster.address(min(cluster.nodes), 'http')}/",
-            json.dumps({"TableName": "items", **body}).encode(),
-            {"X-Amz-Target": f"DynamoDB_20120810.{operation}",
-             "Content-Type": "application/x-amz-json-1.0"})
-        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request) as reply:
-            return json.load(reply)
-
     def write(version):
         for key in names("item", 100):
-            dynamo("PutItem", Item={"id": {"S": key}, "version": {"S": version}})
+            drill.dynamo("PutItem", Item={"id": {"S": key}, "version": {"S": version}})
 
     drill = Drill(cluster)
     cluster.form(3, 1, 16)
-    dynamo("CreateTable", KeySchema=[{"AttributeName": "id", "KeyType": "HASH"}],
-           AttributeDefinitions=[{"AttributeName": "id", "AttributeType": "S"}],
-           BillingMode="PAY_PER_REQUEST")
+    drill.create_table()
     write("saved")
     drill.back_up()
     write("updated")
@@ -339,7 +328,8 @@ def table_definitions(cluster):
     first_step(drill, list(drill.owners("tables", "$tables")), "replace")
     drill.recover()
     assert "DynamoDB table definitions" in drill.lost_list
-    versions = [item["version"]["S"] for item in dynamo("Scan", ConsistentRead=True)["Items"]]
+    items = drill.dynamo("Scan", ConsistentRead=True)["Items"]
+    versions = [item["version"]["S"] for item in items]
     assert len(versions) == 100 and 0 < versions.count("saved") < 70, versions
 
 
@@ -423,6 +413,8 @@ CASES = {
     "regions": regions,
     "secure": secure,
     "Redis counters": redis_counters,
+    "clients keep writing, 1 replica": partial(clients_keep_writing, 1),
+    "clients keep writing, 2 replicas": partial(clients_keep_writing, 2),
     "stuck before the upgrade": stuck_before_upgrade,
 } | {row: partial(cell, *row.split()) for row in re.findall(r"\d \d \S+ \S+", TABLE)}
 

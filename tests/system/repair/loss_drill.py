@@ -2,9 +2,11 @@
 """The parts of a disk loss test: the clients' data, the loss, and an operator who runs only the
 commands that the tools print."""
 import asyncio
+import json
 import re
 import shlex
 import socket
+import urllib.request
 
 import quorate
 from quorate._topology import Topology
@@ -26,7 +28,7 @@ class Drill:
 
     def call(self, work):
         async def run():
-            endpoints = map(self.cluster.address, self.cluster.nodes)
+            endpoints = map(self.cluster.address, list(self.cluster.nodes))
             async with quorate.AsyncClient(endpoints, timeout=30, secrets=self.secrets) as client:
                 return await work(client)
         return asyncio.run(run())
@@ -54,6 +56,20 @@ class Drill:
                 line = stream.readline().strip()
                 return stream.readline().strip() if re.match(r"\$\d", line) else line
             return [ask(command) for command in commands]
+
+    def dynamo(self, operation, **body):
+        request = urllib.request.Request(
+            f"http://{self.cluster.address(min(self.cluster.nodes), 'http')}/",
+            json.dumps({"TableName": "items", **body}).encode(),
+            {"X-Amz-Target": f"DynamoDB_20120810.{operation}",
+             "Content-Type": "application/x-amz-json-1.0"})
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request) as reply:
+            return json.load(reply)
+
+    def create_table(self):
+        self.dynamo("CreateTable", KeySchema=[{"AttributeName": "id", "KeyType": "HASH"}],
+                    AttributeDefinitions=[{"AttributeName": "id", "AttributeType": "S"}],
+                    BillingMode="PAY_PER_REQUEST")
 
     def status(self, name):
         return self.call(lambda client: client.status(self.cluster.address(name)))
@@ -133,15 +149,19 @@ class Drill:
         return self.lost_list
 
     def finish(self, accepted):
-        """Runs the steps that follow an acceptance. Without a backup, it skips the restore."""
+        """Runs the steps that follow an acceptance, and returns the output of the restore.
+        Without a backup, it skips the restore."""
+        restored = None
         for command in printed(accepted, "next"):
             if "BACKUP" in command and self.has_backup:
-                self.cluster.execute([{"BACKUP": "saved"}.get(word, word) for word in command])
+                words = [{"BACKUP": "saved"}.get(word, word) for word in command]
+                restored = self.cluster.execute(words).stdout
             elif "plan" in command and "show" not in command:
                 self.commit(commands=[command])
             elif "BACKUP" not in command:
                 self.cluster.execute(command)
         self.cluster.await_health()
+        return restored
 
     def recover(self):
         if listed := self.list_loss():
