@@ -404,7 +404,8 @@ If you set *QUORATE_ENDPOINTS* for one command only, set it for the pasted one t
 	after a minute without progress, and can be repeated. An ID is refused with 7 once a member has restarted or was removed.
 
 	Until the confirmation, the owners keep a lost shard's new writes in their dot logs. Once such a log has reached *sync-log-max*, its node
-	refuses those writes, and hinted writes of other shards too. The error is _OVERLOADED_, and names the lost shard if that node knows of the loss.
+	refuses those writes, and hinted writes of other shards too. The error is _OVERLOADED_. It names the lost shard if that node knows of the loss,
+	and can otherwise wrongly blame the disk.
 
 	A found disk that is mounted before the confirmation brings its shards back, but can lose the writes since its replacement.
 	Keep the replacement's disk, which has them. Otherwise, erase or detach the old disks before you confirm.
