@@ -17,6 +17,7 @@
 #include "node/core/quorum/guest.h"
 #include "node/core/quorum/pool.h"
 #include "node/core/relay/relay.h"
+#include "node/core/repair/api.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/park.h"
@@ -150,7 +151,8 @@ static void write_dispatch(struct node *node, struct put *put, struct attempt *a
     if (!err)
         err = put_apply(node, put, &records, &position);
     if (err == ERR_OVERLOADED) {
-        park_for_room(node, &put->poll.op.origin, attempt->request);
+        park_for_dot_log(node, &put->poll.op.origin, attempt->request,
+                         lost_in_dot_log(node, attempt->key->shard, attempt->count));
         poll_end(node, &put->poll);
         return;
     }
@@ -207,10 +209,15 @@ static const char *siblings_refusal(struct node *node, const struct attempt *att
     return text;
 }
 
-static const char *refusal_text(struct node *node, int err)
+static const char *refusal_text(struct node *node, const struct attempt *attempt, int err)
 {
+    int32_t lost_shard;
+
     if (err != ERR_OVERLOADED)
         return err_text(err);
+    lost_shard = lost_in_dot_log(node, attempt->key->shard, attempt->count);
+    if (lost_shard >= 0)
+        return dot_log_refusal(node, attempt->request->method, lost_shard);
     return arena_text(
         &node->arena,
         "no owner is reachable from %s, and its space for hinted handoff is full: nothing was "
@@ -233,7 +240,7 @@ static void write_start(struct node *node, const struct origin *origin, struct a
         err = guest_refusal(node);
     put = attempt_begin(node, origin, attempt);
     if (err)
-        text = refusal_text(node, err);
+        text = refusal_text(node, attempt, err);
     else if (attempt->count > 1)
         err = commit_validate(node, attempt->writes, attempt->count, &text);
     else

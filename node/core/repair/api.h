@@ -28,6 +28,10 @@ struct slice lost_list(struct node *node, uint32_t *out_count);
 // Returns false if this node has no replica that matters for the shard's recovery.
 bool lost_describe(struct node *node, uint32_t shard, struct loss_line *out);
 
+// For the text of a refusal. If a write of this many records to the shard finds the dot log full,
+// mostly of shards of which no owner has a complete replica, returns the largest of those, else -1.
+int32_t lost_in_dot_log(const struct node *node, uint32_t shard, uint32_t records);
+
 // Starts to make these replicas complete with what they have. ERR_PRECONDITION: one of them is not
 // lost, and nothing was done.
 int lost_accept(struct node *node, const struct shard_set *shards);
