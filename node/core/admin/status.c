@@ -233,6 +233,15 @@ const struct member_view *peer_view(const struct node *node, uint64_t id)
     return peer ? &peer->view : NULL;
 }
 
+// A former member or candidate stays in the table of peers, but its address may be out of use.
+static bool has_departed(const struct node *node, const struct peer *peer)
+{
+    enum { DEPARTED_US = 30000000 };
+
+    return !peer->linked && state_is_gone(peer->view.state) &&
+           node->now_us >= peer->changed_us + DEPARTED_US;
+}
+
 void topology_request(struct node *node, const struct origin *origin, const struct request *request)
 {
     struct reply *reply = reply_new(node, request->method);
@@ -254,7 +263,7 @@ void topology_request(struct node *node, const struct origin *origin, const stru
         view_self(node, &reply->cluster.members[count++]);
     others = count;
     while ((peer = table_next(&node->peers, &at))) {
-        if (topology && topology_member(topology, peer->id) >= 0)
+        if ((topology && topology_member(topology, peer->id) >= 0) || has_departed(node, peer))
             continue;
         reply->cluster.members[count] = peer->view;
         reply->cluster.members[count].linked = peer->linked;

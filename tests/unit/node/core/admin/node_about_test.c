@@ -110,6 +110,39 @@ static void who_stops_answers_no_ping(void **state)
     world_free(world);
 }
 
+static uint32_t rows_after(struct world *world, uint64_t seconds)
+{
+    world_run(world, seconds * 1000000);
+    return ask(world, METHOD_TOPOLOGY, 0).reply->cluster.member_count;
+}
+
+static void a_departed_node_is_omitted_but_a_dead_member_is_not(void **state)
+{
+    struct world_settings settings = {.nodes = 4, .seed = 5, .delay_us_max = 500};
+    struct world *world = world_new(&settings);
+    struct request init;
+
+    (void)state;
+    world_crash(world, 3);
+    world_tell_members(world, 3);
+    request_init(&init, METHOD_CLUSTER_INIT);
+    init.init.nodes = init.init.replicas = 3;
+    init.init.shards = 4;
+    assert_int_equal(query(world, 0, &init).err, 0);
+    world_restart(world, 3);
+    assert_int_equal(rows_after(world, 60), 4);
+    for (uint32_t node = 2; node < 4; node++) {
+        world_crash(world, node);
+        world_tell_members(world, node);
+    }
+    assert_int_equal(rows_after(world, 29), 4);
+    assert_int_equal(rows_after(world, 2), 3);
+    assert_int_equal(rows_after(world, 60), 3);
+    world_restart(world, 3);
+    assert_int_equal(rows_after(world, 1), 4);
+    world_free(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -117,6 +150,7 @@ int main(void)
         cmocka_unit_test(listings_are_relayed),
         cmocka_unit_test(looking_on_is_no_load),
         cmocka_unit_test(who_stops_answers_no_ping),
+        cmocka_unit_test(a_departed_node_is_omitted_but_a_dead_member_is_not),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
