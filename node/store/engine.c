@@ -43,6 +43,7 @@ struct store_settings store_settings_default(void)
         .tally_bytes = 4 << 20,
         .expiry_bytes = 4 << 20,
         .rank_members = 32,
+        .strip_runs_max = 16,
         .map_bytes = 1 << 30,
         .ballast_bytes = 64 << 20,
         .retry_ms = 1000,

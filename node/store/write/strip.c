@@ -37,6 +37,17 @@ static void key_strip(struct store *store, const uint8_t *tree_key)
         memtable_rest_push(store->active, found.entry);
 }
 
+// A fallback node misses the conditional writes, and each of those leaves a gap in its clock. Its
+// records store all these gaps, so examining them costs much and gains nothing. Such a replica is
+// erased as a whole, or else a later change of its clock or state has the records examined again.
+static bool is_fragmented(struct store *store, const uint8_t *tree_key)
+{
+    const struct replica *replica = replica_of(store, tree_key);
+
+    return !replica->born && !replica->filling &&
+           replica->clock.count > store->settings.strip_runs_max;
+}
+
 static void memory_strip(struct store *store)
 {
     for (int i = 0; i < STRIP_MEMORY; i++) {
@@ -48,7 +59,7 @@ static void memory_strip(struct store *store)
         if (!entry->has_rest || entry_find(store, store->active, entry->tree_key) != entry)
             continue;
         changes = replica_of(store, entry->tree_key)->changes;
-        if (entry->tried == changes) {
+        if (entry->tried == changes || is_fragmented(store, entry->tree_key)) {
             memtable_rest_push(store->active, entry);
             continue;
         }
@@ -95,7 +106,8 @@ static void tree_strip(struct store *store)
             return;
         }
         memcpy(store->writes->strip_at, record[0].data, TREE_KEY_SIZE);
-        if (!memtable_find(store->active, store->writes->strip_at))
+        if (!is_fragmented(store, store->writes->strip_at) &&
+            !memtable_find(store->active, store->writes->strip_at))
             key_strip(store, store->writes->strip_at);
     }
 }

@@ -356,6 +356,7 @@ static void settings_make(struct sim *sim, struct host *host, struct store_setti
     out->retry_ms = 200;
     out->recount_ms = 10000;
     out->rank_members = 1; // sorted sets have few members
+    out->strip_runs_max >>= sim->settings.limit_shift;
     out->tally_bytes = host->index % 2 ? 800 * host->index : 1 << 20;
     out->expiry_bytes = host->index % 3 == 1 ? 100 : 1 << 20;
     out->sum_pieces = 1; // few keys: they share blocks
