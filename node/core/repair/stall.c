@@ -19,15 +19,24 @@ static bool is_stalled(const struct stall *stall)
     return stall->failures >= STALL_FAILURES && stall->last_us - stall->first_us >= STALL_US;
 }
 
+static const char *stall_cause(struct node *node, int err)
+{
+    if (err == ERR_AGAIN)
+        return "it does not supply the missing writes";
+    if (err == ERR_TOO_LARGE)
+        return "the shard clock would have too many gaps; see \"A replica that was catching up "
+               "cannot be copied\" in the known bugs";
+    if (err == ERR_DAMAGED || err == ERR_COLLISION)
+        return arena_text(&node->arena, "%s; see the logs of both nodes for the key",
+                          err_text(err));
+    return err_text(err);
+}
+
 static const char *stall_text(struct node *node, const struct own_copy *own)
 {
-    int err = own->repair->stall.err;
-    bool is_key = err == ERR_TOO_LARGE || err == ERR_DAMAGED || err == ERR_COLLISION;
-
-    return arena_text(&node->arena, "shard %" PRIu32 " cannot be fetched from %s: %s%s", own->shard,
+    return arena_text(&node->arena, "shard %" PRIu32 " cannot be fetched from %s: %s", own->shard,
                       node_name_of(node, own->repair->stall.source),
-                      err == ERR_AGAIN ? "it does not supply the missing writes" : err_text(err),
-                      is_key ? "; see the logs of both nodes for the key" : "");
+                      stall_cause(node, own->repair->stall.err));
 }
 
 void stall_note(struct node *node, struct own_copy *own, uint64_t source, int err)
