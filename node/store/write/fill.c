@@ -173,10 +173,49 @@ static void came_apply(struct store *store, struct meeting *meeting, uint64_t po
     change_put(store, change, &meeting->next, position);
 }
 
+// Dots that the start clock lacks enter one by one. When the source has seen much since, they are a
+// run each until all have come, here and in the rests of the keys that came with them. Before there
+// is no room for more a new fill must begin, with a start clock that has them.
+static bool is_scattered(const struct replica *replica, const struct change *change)
+{
+    struct clock beyond = clock_in(change->arena);
+
+    if (change->dots.count == 0 || replica->clock.count < SCATTERED_RUNS)
+        return false;
+    clock_copy(&beyond, &replica->clock);
+    clock_subtract(&beyond, &replica_fill(replica)->start);
+    return beyond.count >= SCATTERED_RUNS;
+}
+
 // ---------------------------------------------------------------- what is here alone
 
-// Merges all keys here up to `upto` with nothing. Whatever is empty by now, though it may still be
-// stored, is passed by: whether it is stored depends on when it was stripped.
+// Merges a key here with nothing, in the store's arena. Whatever is empty by now, though it may
+// still be stored, is passed by: whether it is stored depends on when it was stripped.
+static bool alone_merge(struct store *store, const struct walk_item *walk,
+                        const struct clock *context, struct meeting *out)
+{
+    struct key key = key_of_tree(walk->tree_key, store->shards);
+
+    arena_reset(&store->arena);
+    if (walk->damaged || change_begin(store, &key, &store->arena, &out->change) ||
+        object_is_empty(&out->change.old))
+        return false;
+    came_merge(store, &(struct log_record){.clock = *context}, out);
+    return true;
+}
+
+// The dots that an earlier transfer has copied also enter one by one, if this source lacks them.
+static bool alone_is_scattered(struct store *store, const struct walk_item *walk,
+                               const struct clock *context)
+{
+    const struct replica *replica = replica_of(store, walk->tree_key);
+    struct meeting meeting;
+
+    return replica->clock.count >= SCATTERED_RUNS && alone_merge(store, walk, context, &meeting) &&
+           is_scattered(replica, &meeting.change);
+}
+
+// Merges all keys here up to `upto` with nothing. A replay does the same, so this has no limit.
 static int stretch_apply(struct store *store, const uint8_t *upto, const struct clock *context,
                          uint64_t position)
 {
@@ -185,16 +224,10 @@ static int stretch_apply(struct store *store, const uint8_t *upto, const struct 
     int err;
 
     while (!(err = walk_next(store, &left, &walk))) {
-        struct key key = key_of_tree(walk.tree_key, store->shards);
-        struct log_record nothing = {.clock = *context};
         struct meeting meeting;
 
-        arena_reset(&store->arena);
-        if (walk.damaged || change_begin(store, &key, &store->arena, &meeting.change) ||
-            object_is_empty(&meeting.change.old))
-            continue;
-        came_merge(store, &nothing, &meeting);
-        came_apply(store, &meeting, position);
+        if (alone_merge(store, &walk, context, &meeting))
+            came_apply(store, &meeting, position);
     }
     if (err != ERR_NOT_FOUND)
         return err;
@@ -214,8 +247,11 @@ static int stretch_step(struct store *store, const struct log_record *wanted, bo
     int end;
     int err;
 
-    for (; !(end = walk_next(store, &left, &walk)) && count < STORE_FILL_STEP; count++)
+    for (; !(end = walk_next(store, &left, &walk)) && count < STORE_FILL_STEP; count++) {
+        if (alone_is_scattered(store, &walk, &record.clock))
+            return ERR_TOO_LARGE;
         memcpy(record.tree_key, walk.tree_key, TREE_KEY_SIZE);
+    }
     if (end && end != ERR_NOT_FOUND)
         return end;
     if (end)
@@ -303,20 +339,6 @@ static int item_merge(struct store *store, const struct log_record *came, struct
                    context_too_large(&out->change, &out->context)
                ? ERR_TOO_LARGE
                : 0;
-}
-
-// Dots that the start clock lacks enter one by one. When the source has seen much since, they are a
-// run each until all have come, here and in the rests of the keys that came with them. Before there
-// is no room for more a new fill must begin, with a start clock that has them.
-static bool is_scattered(const struct replica *replica, const struct change *change)
-{
-    struct clock beyond = clock_in(change->arena);
-
-    if (change->dots.count == 0 || replica->clock.count < SCATTERED_RUNS)
-        return false;
-    clock_copy(&beyond, &replica->clock);
-    clock_subtract(&beyond, &replica_fill(replica)->start);
-    return beyond.count >= SCATTERED_RUNS;
 }
 
 // What lies in front of the item has been passed before, by a record of its own. But where the tree
