@@ -788,7 +788,8 @@ Lost shards
 	UTF-8 are in base64, as a member such as _key_encoding_ then says. *--dry-run* gives the same list.
 
 	_counter_: a counter or hash field has only increments, so it has probably restarted. The saved total is not added.
-	The counter stays on the list after you have added it.
+	The counter stays on the list after you have added it. A counter that survived and was incremented since the point looks the same,
+	as in a listed shard that was not lost.
 
 	_number_: a client has overwritten a saved number or score, or has changed the key's type. A float increment counts as an overwrite.
 

@@ -104,7 +104,7 @@ void merge_check_number(void *data, const struct writer_entry *saved,
         has_restarted = false;
     }
     entry_name(load, has_restarted ? "counter" : "number",
-               has_restarted ? "the counter has restarted without its saved total of"
+               has_restarted ? "the counter has probably restarted without its saved total of"
                              : "another value is kept in place of the saved number",
                saved, current);
 }

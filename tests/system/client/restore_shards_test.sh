@@ -150,13 +150,16 @@ redis 'SET to-set text' OK
 for key in total intact whole replaced '"odd\xff\n\x00%s"' "$long"; do redis "INCRBY $key 1000" 1000; done
 redis 'INCR equal' 1
 redis 'HINCRBY plain visits 50' 50
-redis 'HSET brief old 1' 1
-redis 'EXPIRE brief 5' 1
-says 0 backup r
-brief_end=$((SECONDS + 6))
+for ttl in 2 8 32; do # this hash must outlast the backup, even on a busy machine
+    redis 'HSET brief old 1' 1
+    redis "EXPIRE brief $ttl" 1
+    brief_end=$((SECONDS + ttl + 1))
+    says 0 backup r
+    [ -n "$(redis 'DEL brief' 1)" ] || break
+done
 
 for key in plain gains moves loses untouched members scores to-string to-hash to-set total whole replaced \
-    '"odd\xff\n\x00%s"' "$long" equal brief; do
+    '"odd\xff\n\x00%s"' "$long" equal; do
     redis "DEL $key" 1
 done
 for key in plain gains moves loses brief; do redis "HSET $key new 2 both later" 2; done
@@ -191,8 +194,8 @@ says 0 restore r --shards 0-3 --dry-run --format json
 list_is_whole
 redis 'HLEN plain' 3
 says 0 restore r --shards 0-3
-has '$redis.0 total: the counter has restarted without its saved total of 1000; it is now 1'
-has '$redis.0 plain, field visits: the counter has restarted without its saved total of 50'
+has '$redis.0 total: the counter has probably restarted without its saved total of 1000; it is now 1'
+has '$redis.0 plain, field visits: the counter has probably restarted without its saved total of 50'
 has '$redis.0 odd\xff\x0a\x00%s: the counter'
 has "\$redis.0 $long: the counter"
 has '$redis.0 loses: the key has no deadline now'
@@ -247,7 +250,7 @@ says 0 restore r --shards 0-3 --format json
 has '"written":1500,'
 [ "$(grep -o '"reason":"counter"' <<<"$out" | wc -l)" = 1500 ] || fail 'the JSON list is incomplete'
 says 1 restore r --shards 0-3
-[ "$(grep -c 'large, field .* has restarted' <<<"$out")" = 1500 ] || fail 'the printed list is incomplete'
+[ "$(grep -c 'large, field .* restarted' <<<"$out")" = 1500 ] || fail 'the printed list is incomplete'
 
 # ---- a table that was created again ----------------------------------------------------------------
 
