@@ -6,6 +6,7 @@
 #include "node/core/prune/adopt.h"
 
 #include "node/core/conditional/api.h"
+#include "node/core/runtime/action.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/shard/ahead.h"
 #include "node/core/shard/copies.h"
@@ -14,11 +15,14 @@
 #include "node/core/shard/reports.h"
 #include "node/core/shard/table.h"
 
+#include <inttypes.h>
+
 enum { ADOPT_AGAIN_US = 2000000, VERSIONS_PAGE = 512 };
 
 struct adoption {
     uint64_t next_us; // when rests are looked at again
-    bool versions;    // rests have been: those that fills brought are next
+    uint64_t warned_us;
+    bool versions; // rests have been: those that fills brought are next
     bool has_after;
     uint8_t after[TREE_KEY_SIZE];
 };
@@ -65,13 +69,32 @@ static void fills_dead(struct node *node, const struct own_copy *own, struct clo
     dead_dots(node, own->shard, &passed, out);
 }
 
+// Versions are adopted in the order of their hashes, which leaves up to a run for each key, or for
+// every fourth dot. A clock with more runs than a client's context may have would block writes.
+static int versions_admit(struct node *node, struct own_copy *own, const struct clock *dead)
+{
+    struct store_shard replica;
+
+    store_shard(node->store, own->shard, &replica);
+    if (replica.keys <= TOKEN_RUNS_MAX || clock_size(dead) / 4 <= TOKEN_RUNS_MAX)
+        return 0;
+    if (node_once_in(node, &own->adoption->warned_us, ALARM_US))
+        node_log(node, LOG_WARNING,
+                 "shard %" PRIu32 ": the writes of an unfinished transfer stay outside the shard "
+                 "clock, which would have too many gaps; they remain readable",
+                 own->shard);
+    return ERR_TOO_LARGE;
+}
+
 // A version that such a fill brought, and nobody else has now: it is written again, as it is.
-static int item_adopt(struct node *node, const struct store_item *item, const struct clock *dead)
+static int item_adopt(struct node *node, struct own_copy *own, const struct store_item *item,
+                      const struct clock *dead)
 {
     struct key key = key_locate_tree(node, item->tree_key);
     struct object object = item->object;
     struct delta delta = {.context = clock_in(&node->arena), .dots = clock_in(&node->arena)};
     uint64_t position;
+    int err;
 
     key.bucket = item->bucket;
     key.key = item->key;
@@ -82,7 +105,10 @@ static int item_adopt(struct node *node, const struct store_item *item, const st
         delta.versions[delta.count++] = object.versions[i];
         clock_add(&delta.context, object.versions[i].dot);
     }
-    return delta.count ? store_apply(node->store, &key, &delta, &node->arena, &position) : 0;
+    if (!delta.count)
+        return 0;
+    err = versions_admit(node, own, dead);
+    return err ? err : store_apply(node->store, &key, &delta, &node->arena, &position);
 }
 
 // The keys of the other dots are unknown, so they are entered for a hash that no key has. The
@@ -101,7 +127,7 @@ static void fills_adopt(struct node *node, struct own_copy *own)
     fills_dead(node, own, &dead);
     err = dead.count ? store_scan(node->store, &scan, &node->arena, &page) : 0;
     for (uint32_t i = 0; dead.count && !err && i < page.count; i++)
-        err = item_adopt(node, &page.items[i], &dead);
+        err = item_adopt(node, own, &page.items[i], &dead);
     if (dead.count && !err && adopt_moves(node, own, &page))
         return;
     fills_dead(node, own, &dead);
