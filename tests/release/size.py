@@ -1,0 +1,198 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Sizes and repetitions at which a shard clock or a causal context can get too many gaps."""
+import os
+from functools import partial
+from pathlib import Path
+
+import long_context
+from catch_up_drill import CatchUpDrill
+from real_cluster import BIN, run_cases, until
+
+GROWTH_MAX = 64 << 20  # a compaction and new log segments need some space
+
+
+def disk_bytes(folder):
+    total = 0
+    for path in folder.rglob("*"):
+        try:
+            total += path.stat().st_blocks * 512
+        except FileNotFoundError:
+            pass
+    return total
+
+
+def survivor_stays_intact(cluster):
+    """The copied keys would add about 70,000 runs to the shard clock, which cannot be decoded."""
+    drill = CatchUpDrill(cluster, 3, 2, 1)
+    drill.interrupt_owner(400000, 92000)
+    before = drill.dump(1)
+    copied, folder = drill.copied_in(before), cluster.folder / drill.receiver
+    size = disk_bytes(folder)
+
+    def check_size():
+        grown = disk_bytes(folder) - size
+        assert grown <= GROWTH_MAX, f"the survivor has written {grown >> 20} MiB"
+
+    drill.remove_source()
+    (pending,) = set(cluster.nodes) - {drill.receiver}
+    until("the pending replica to stall",
+          lambda: check_size() or drill.status(pending)["shards_stalled"])
+    cluster.kill(drill.receiver)
+    cluster.start(drill.receiver)
+    cluster.await_status(rf"(?m)^{drill.receiver} +alive .* MiB")
+    assert drill.dump(1) == before, "the restart has changed the data"
+    check_size()
+    check_until_return(drill, copied)
+
+
+def check_until_return(drill, copied):
+    """The copied keys take writes, and the cluster heals when the source returns."""
+    cluster = drill.cluster
+    updated, deleted = drill.write_sample(copied)
+    cluster.start(drill.source)
+    cluster.await_health()
+    cluster.run("verify --wait 2m --timeout 30s")
+    assert set(drill.copied_in(drill.dump("all"))) == set(drill.missed) - {*updated, *deleted}
+    drill.expect("updated keys", updated, "updated")
+    drill.expect("deleted keys", deleted)
+
+
+# ---- the workarounds in docs/reference/known-bugs.md
+
+def stalled_copy(step, cluster):
+    drill = CatchUpDrill(cluster, 3, 2, 16)
+    cluster.plan("commit --inline 'label n1 --host other' --wait")  # votes are simpler in epoch 1
+    drill.survey()
+    drill.write_kinds()
+    drill.interrupt_owner(60000, 20000)
+    if step == "replace":
+        drill.move_disk(drill.source, "lost")
+        drill.replace([drill.source])
+    else:
+        drill.remove_source()
+    rebuilt = [drill.receiver, drill.await_stall()]
+    if step == "remove":  # without two other voters, the rebuilt nodes would never vote again
+        for name in ("n8", "n9"):
+            cluster.start(name, "--weight=0")
+            cluster.await_status(rf"(?m)^{name} .*alive")
+        cluster.plan("commit --inline 'join n8;join n9'")
+
+    before = drill.dump(1)
+    cluster.stop(*rebuilt)
+    for name in rebuilt:
+        cluster.start(name, "--rebuild")
+    listed = drill.list_loss()
+    assert " 1 of 16 shards" not in listed, "the rebuilt nodes share no other shard"
+    accepted = drill.follow(listed, "to give up")
+    cluster.run("load dump.json --timeout 30s")
+    drill.finish(accepted)
+    cluster.run("verify --wait 1m --timeout 30s")
+    assert drill.dump("all") == before, "the data differs from the dump"
+
+    assert all(any((cluster.folder / name).glob("aside-*")) for name in rebuilt)
+    drill.check_kinds()
+    drill.check_copied()
+
+
+def endless_move(cluster, missed, copied):
+    drill = CatchUpDrill(cluster, 4, 1, 8)
+    drill.write_kinds()
+    drill.back_up()
+    drill.interrupt_move(missed, copied)
+    cluster.await_status("writes to fetch")
+    drill.remove_source()
+    drill.await_idle_move()
+    return drill
+
+
+def redirect(drill):
+    """Gives the move another target."""
+    cluster = drill.cluster
+    assert f"shard {drill.shard}: " in cluster.run("verify", code=3).stdout
+    target = min(set(cluster.nodes) - {drill.receiver})
+    cluster.plan(f"commit --inline 'move {drill.shard} {drill.source} {target}'")
+
+
+def source_returns(cluster):
+    drill = endless_move(cluster, 60000, 20000)
+    cluster.start(drill.source)
+    cluster.await_health()
+    assert len(drill.copied_in(drill.dump("all"))) == len(drill.missed)
+    drill.check_kinds()
+    drill.check_service()
+
+
+def redirected_move(cluster):
+    """Half of the missed keys leave the most gaps. Above 4,096, reads return unusable contexts."""
+    drill = endless_move(cluster, 10000, 5000)
+    accepted = drill.follow(drill.list_loss(), "to give up")  # the source's other shards
+    redirect(drill)
+    cluster.plan("show --wait")
+    drill.finish(accepted)
+    drill.check_kinds()
+    drill.check_copied()
+
+
+# ---- data of release 1.1.0
+
+def upgrade_after_abandonment(cluster, replicas, missed, copied, is_finished=False):
+    """Kills all nodes after or during an abandonment, and starts this build on their data."""
+    cluster.programs = Path(os.environ["OLD_BIN"])
+    drill = CatchUpDrill(cluster, 5 - replicas, replicas, 1)
+    drill.old_count = 1000 if is_finished else 15000  # an abandonment passes 2,048 keys at a time
+    (drill.interrupt_move if replicas == 1 else drill.interrupt_owner)(missed, copied)
+    log, before = cluster.folder / f"{drill.receiver}.log", drill.status(drill.receiver)
+    drill.remove_source()
+    if is_finished:
+        until("the abandonment", lambda: "was abandoned" in log.read_text())
+        cluster.await_health()
+    else:
+        drill.await_receiver("the first step", lambda status: status["dots"] > before["dots"])
+    running = [drill.receiver, *set(cluster.nodes) - {drill.receiver}]
+    cluster.kill(*running)
+    assert is_finished == ("was abandoned" in log.read_text())
+
+    cluster.programs = BIN
+    for name in running:
+        cluster.start(name)
+    after = drill.status(drill.receiver)
+    assert (after["keys"], after["shards_filling"]) == (before["keys"], int(not is_finished)), after
+    return drill
+
+
+def abandoned(cluster):
+    drill = upgrade_after_abandonment(cluster, 1, 8000, 2000, is_finished=True)
+    cluster.await_health()
+    drill.check_copied()
+
+
+def abandoning_at_one(cluster):
+    """The transfer with the empty clock stays open, so the move needs the workaround."""
+    drill = upgrade_after_abandonment(cluster, 1, 10000, 5000)
+    drill.await_idle_move()
+    cluster.await_status("1 replica is moving")
+    redirect(drill)
+    cluster.await_health()
+    drill.check_copied()
+
+
+def abandoning_at_two(cluster):
+    """With fewer keys, the pending replica would copy the shard before the abandonment."""
+    drill = upgrade_after_abandonment(cluster, 2, 60000, 15000)
+    drill.await_idle_move()
+    cluster.await_status("1 replica is moving")
+    check_until_return(drill, drill.copied_in(drill.dump(1)))
+
+
+run_cases({
+    "the survivor stays intact": survivor_stays_intact,
+    "a replacement stalls": partial(stalled_copy, "replace"),
+    "a pending replica stalls": partial(stalled_copy, "remove"),
+    "a move is redirected": redirected_move,
+    "the source of a move returns": source_returns,
+    "1.1.0 abandoned a transfer": abandoned,
+    "1.1.0 was abandoning a transfer at N=1": abandoning_at_one,
+    "1.1.0 was abandoning a transfer at N=2": abandoning_at_two,
+    "one writer reuses its context": long_context.one_writer,
+    "two writers reuse their contexts": long_context.two_writers,
+}, 4)

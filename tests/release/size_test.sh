@@ -1,0 +1,16 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+#
+# Large interrupted transfers, the workarounds for their known bugs, the data that release 1.1.0 left
+# after them, and contexts that are reused thousands of times. The cases are in size.py.
+# CASES=PATTERN selects cases by name, and CASE_JOBS (4) of them run at a time.
+set -u
+cd "$(dirname "$0")/../.." || exit 1
+# shellcheck source=tests/lib/need.sh
+. tests/lib/need.sh
+need python3
+# shellcheck source=tests/lib/released.sh
+. tests/lib/released.sh
+released_build f0333423 quorate-node quorate
+OLD_BIN=$PWD/build/released/f0333423 PYTHONPATH=tests/lib:tests/system/kv:tests/system/repair:client/python \
+    exec python3 -uB tests/release/size.py
