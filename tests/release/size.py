@@ -73,9 +73,9 @@ def stalled_copy(step, cluster):
     rebuilt = [drill.receiver, drill.await_stall()]
     if step == "remove":  # without two other voters, the rebuilt nodes would never vote again
         for name in ("n8", "n9"):
-            cluster.start(name, "--weight=0")
+            cluster.start(name)
             cluster.await_status(rf"(?m)^{name} .*alive")
-        cluster.plan("commit --inline 'join n8;join n9'")
+        cluster.plan("commit --inline 'join n8;weight n8 0;join n9;weight n9 0'")
 
     before = drill.dump(1)
     cluster.stop(*rebuilt)
@@ -195,4 +195,4 @@ run_cases({
     "1.1.0 was abandoning a transfer at N=2": abandoning_at_two,
     "one writer reuses its context": long_context.one_writer,
     "two writers reuse their contexts": long_context.two_writers,
-}, 4)
+}, 5)

@@ -3,7 +3,7 @@
 #
 # Large interrupted transfers, the workarounds for their known bugs, the data that release 1.1.0 left
 # after them, and contexts that are reused thousands of times. The cases are in size.py.
-# CASES=PATTERN selects cases by name, and CASE_JOBS (4) of them run at a time.
+# CASES=PATTERN selects cases by name, and CASE_JOBS (5) of them run at a time.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/need.sh
