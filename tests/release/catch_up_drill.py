@@ -141,9 +141,11 @@ class CatchUpDrill(Drill):
         self.receiver, *others = sorted(set(cluster.nodes) - {self.source})
         self.old = self.load("old", self.old_count, "all")
         ballast = self.load("ballast", 200, "all", "b" * 10000)
-        wanted = self.status(self.receiver)["keys"] + len(self.old + ballast)
+        had = self.status(self.receiver)["keys"]
+        wanted = had + len(self.old + ballast)
         cluster.limit_repair("64K")
         cluster.plan(f"commit --inline 'move {self.shard} {self.source} {self.receiver}'")
+        self.await_receiver("the move to begin", lambda status: status["keys"] > had)
         cluster.kill(*others)
         cluster.limit_repair(None)
         self.await_receiver("the first transfer", lambda status:
