@@ -127,7 +127,7 @@ def redirected_move(cluster):
     drill = endless_move(cluster, 10000, 5000)
     accepted = drill.follow(drill.list_loss(), "to give up")  # the source's other shards
     redirect(drill)
-    cluster.plan("show --wait")
+    cluster.await_health()
     drill.finish(accepted)
     drill.check_kinds()
     drill.check_copied()
