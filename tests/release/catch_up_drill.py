@@ -34,7 +34,7 @@ class CatchUpDrill(Drill):
         for first in range(0, count, LOAD_KEYS):
             rows = (f"{key}\t{value}\n" for key in keys[first:first + LOAD_KEYS])
             (self.cluster.folder / "rows.tsv").write_text("".join(rows))
-            self.cluster.run(f"load rows.tsv -c {level} --window 512 --timeout 30s")
+            self.cluster.run(f"load rows.tsv -c {level} --strict --window 512 --timeout 30s")
         return keys
 
     def dump(self, level):

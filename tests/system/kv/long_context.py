@@ -9,6 +9,7 @@ CONTEXT_BYTES_MAX = 1024
 
 def check_writers(writers, cluster, busy_key=None):
     """Every other write to the shard leaves a gap in a writer's context."""
+    cluster.settings = ["--durability=interval=100"]  # a slow disk would add minutes
     cluster.form(3, 3, 1)
     contexts, longest = dict.fromkeys(writers), 0
     with quorate.Client(map(cluster.address, cluster.nodes), timeout=30) as client:
