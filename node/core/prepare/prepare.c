@@ -13,6 +13,7 @@
 #include "node/core/conditional/api.h"
 #include "node/core/corruption/api.h"
 #include "node/core/prepare/commit.h"
+#include "node/core/prepare/context.h"
 #include "node/core/quorum/answer.h"
 #include "node/core/quorum/guest.h"
 #include "node/core/quorum/pool.h"
@@ -29,8 +30,6 @@
 #include "node/data/plain_commit.h"
 
 #include <inttypes.h>
-
-enum { CONTEXT_RUNS_MAX = 256, CONTEXT_RUNS_KEPT = 8 }; // see context_shorten
 
 // What the coordinator knows until it has applied the write. After any wait, it starts again.
 struct attempt {
@@ -53,26 +52,6 @@ static bool may_be_hidden(const struct node *node, const struct poll *poll)
            op_age_us(node, &poll->op) >= node->put_hedge.delay_us;
 }
 
-// A client that passes each write the context of its previous one adds a run every time. Once the
-// write is acknowledged, the replicas remember what it replaced, so the client needs only each
-// actor's first run, which may be the fold, and its last ones. Those include the write's own dot.
-static struct slice context_shorten(struct node *node, const struct key *key, struct slice token)
-{
-    struct clock all = clock_in(&node->arena), kept = clock_in(&node->arena);
-    int err = token_decode(token, key->bucket, key->key, &all);
-
-    check(!err);
-    for (uint32_t i = 0; i < all.count; i++) {
-        uint32_t later = i + node_limit(node, CONTEXT_RUNS_KEPT);
-        uint64_t actor = all.runs[i].actor;
-
-        if (i == 0 || all.runs[i - 1].actor != actor || later >= all.count ||
-            all.runs[later].actor != actor)
-            clock_add_run(&kept, all.runs[i]);
-    }
-    return context_token(node, key->bucket, key->key, &kept);
-}
-
 static void write_replying(struct node *node, struct put *put, struct reply *reply)
 {
     if (reply->err || may_be_hidden(node, &put->poll))
@@ -88,7 +67,7 @@ static void write_replying(struct node *node, struct put *put, struct reply *rep
         reply->kv.number = put->total;
         reply->kv.expires_ms = put->expires_ms;
         if (put->has_long_context)
-            reply->kv.token = context_shorten(node, &put->poll.key, reply->kv.token);
+            reply->kv.token = context_shorten(node, &put->poll, reply->kv.token);
     }
     if (reply->method == METHOD_BUCKET_SET)
         bucket_changed(node, &put->poll, !put->deletes, reply);
@@ -150,16 +129,6 @@ static int records_make(struct node *node, struct put *put, const struct attempt
     return 0;
 }
 
-// The reply to an overwrite is the record of what it replaced, and stays whole.
-static bool has_long_context(const struct node *node, const struct write *write)
-{
-    const struct request *request = write->request;
-
-    return write->delta.context.count > node_limit(node, CONTEXT_RUNS_MAX) &&
-           (request->method == METHOD_PUT || request->method == METHOD_DELETE) &&
-           request->write.has_token;
-}
-
 // Applies here and sends; the dot counts as issued only if the store takes it.
 static void write_dispatch(struct node *node, struct put *put, struct attempt *attempt)
 {
@@ -201,7 +170,7 @@ static void write_dispatch(struct node *node, struct put *put, struct attempt *a
                             node->settings.self.name));
         return;
     }
-    put->has_long_context = !put->is_commit && has_long_context(node, first);
+    put->has_long_context = !put->is_commit && context_is_long(node, first);
     if (!put->is_commit)
         token_encode(first->key->bucket, first->key->key, &first->delta.context, &put->token);
     if (put->poll.op.origin.claim)

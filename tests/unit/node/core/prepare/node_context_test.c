@@ -90,6 +90,36 @@ static void two_writers_keep_short_contexts_and_two_siblings(void **state)
     world_free(world);
 }
 
+static void a_late_owner_replaces_the_value_that_it_had(void **state)
+{
+    (void)state;
+    for (int is_noticed = 0; is_noticed < 2; is_noticed++) {
+        struct world *world = world_of_three();
+        struct request put = query_put("k", "old"), del = query_delete("k"), get = query_get("k");
+        struct request other = query_put("other", "x");
+        struct slice token = {0};
+        struct clock whole;
+
+        other.write.blind = BLIND_OVERWRITE;
+        world_set_mute(world, MESSAGE_OFFER, true);
+        for (int i = 0; i < 4 * RUNS_MAX; i++) {
+            if (i == 20)
+                world_cut(world, 0, 2, is_noticed);
+            token = write_with(world, 0, put, token, &whole).reply->kv.token;
+            assert_int_equal(query(world, 0, &other).err, 0);
+            world_run(world, 10000);
+            assert_in_range(context_of(token).count, 1, 2 * RUNS_MAX);
+            arena_reset(&arena);
+        }
+        world_heal(world);
+        del.w = 3;
+        assert_int_equal(write_with(world, 0, del, token, &whole).err, 0);
+        get.r = 1;
+        assert_int_equal(query(world, 2, &get).reply->kv.version_count, 0);
+        world_free(world);
+    }
+}
+
 // Returns a context of more than RUNS_MAX runs, which covers every second of the key's versions.
 static struct slice long_token(struct world *world)
 {
@@ -156,6 +186,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(two_writers_keep_short_contexts_and_two_siblings),
+        cmocka_unit_test(a_late_owner_replaces_the_value_that_it_had),
         cmocka_unit_test(a_delete_is_shortened_and_a_failed_write_is_not),
         cmocka_unit_test(an_overwrite_returns_all_that_it_replaced),
     };
