@@ -17,7 +17,11 @@
 
 #include <inttypes.h>
 
-enum { ADOPT_AGAIN_US = 2000000, VERSIONS_PAGE = 512 };
+enum {
+    ADOPT_AGAIN_US = 2000000,
+    VERSIONS_PAGE = 512,
+    SPARE_RUNS = 512 // of a client's context, for later actors
+};
 
 struct adoption {
     uint64_t next_us; // when rests are looked at again
@@ -71,12 +75,16 @@ static void fills_dead(struct node *node, const struct own_copy *own, struct clo
 
 // Versions are adopted in the order of their hashes, which leaves up to a run for each key, or for
 // every fourth dot. A clock with more runs than a client's context may have would block writes.
+// Each dot of the clock accounts for at most one key, so the other keys have yet to be adopted.
 static int versions_admit(struct node *node, struct own_copy *own, const struct clock *dead)
 {
+    const struct clock *clock = store_clock(node->store, own->shard);
+    uint64_t known = clock_size(clock), runs = clock->count;
     struct store_shard replica;
 
     store_shard(node->store, own->shard, &replica);
-    if (replica.keys <= TOKEN_RUNS_MAX || clock_size(dead) / 4 <= TOKEN_RUNS_MAX)
+    runs += replica.keys > known ? replica.keys - known : 0;
+    if (runs < TOKEN_RUNS_MAX - SPARE_RUNS || clock_size(dead) / 4 < TOKEN_RUNS_MAX)
         return 0;
     if (node_once_in(node, &own->adoption->warned_us, ALARM_US))
         node_log(node, LOG_WARNING,

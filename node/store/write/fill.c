@@ -204,15 +204,34 @@ static bool alone_merge(struct store *store, const struct walk_item *walk,
     return true;
 }
 
-// The dots that an earlier transfer has copied also enter one by one, if this source lacks them.
-static bool alone_is_scattered(struct store *store, const struct walk_item *walk,
+// Whether so many copied keys have yet to enter the clock, from among so many dots, that it would
+// reach the limit of context_too_large. Each dot that is known accounts for at most one key.
+static bool is_hopeless(const struct replica *replica, struct arena *arena)
+{
+    struct clock known = clock_in(arena), unknown = clock_in(arena);
+
+    clock_copy(&known, &replica->clock);
+    clock_join(&known, &replica_fill(replica)->start);
+    for (uint32_t i = 0; i < replica->fill_count; i++)
+        clock_join(&unknown, &replica->fills[i].start);
+    clock_subtract(&unknown, &known);
+    return !replica->uncounted && replica->keys > clock_size(&known) &&
+           replica->keys - clock_size(&known) > CLOCK_RUNS_MAX &&
+           clock_size(&unknown) / 2 > CLOCK_RUNS_MAX;
+}
+
+// The dots that an earlier transfer has copied also enter one by one, if this source lacks them. No
+// newer start clock would help, so a transfer that can still finish may scatter beyond that limit.
+static bool alone_is_too_large(struct store *store, const struct walk_item *walk,
                                const struct clock *context)
 {
     const struct replica *replica = replica_of(store, walk->tree_key);
     struct meeting meeting;
 
     return replica->clock.count >= SCATTERED_RUNS && alone_merge(store, walk, context, &meeting) &&
-           is_scattered(replica, &meeting.change);
+           is_scattered(replica, &meeting.change) &&
+           (context_too_large(&meeting.change, &meeting.context) ||
+            is_hopeless(replica, &store->arena));
 }
 
 // Merges all keys here up to `upto` with nothing. A replay does the same, so this has no limit.
@@ -248,7 +267,7 @@ static int stretch_step(struct store *store, const struct log_record *wanted, bo
     int err;
 
     for (; !(end = walk_next(store, &left, &walk)) && count < STORE_FILL_STEP; count++) {
-        if (alone_is_scattered(store, &walk, &record.clock))
+        if (alone_is_too_large(store, &walk, &record.clock))
             return ERR_TOO_LARGE;
         memcpy(record.tree_key, walk.tree_key, TREE_KEY_SIZE);
     }

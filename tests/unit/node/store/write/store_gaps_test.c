@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-enum { SEGMENT = 4 << 20, SHARD = 0, SOURCE = 70, OTHER = 71, WRITER = 72, COPIED = 400 };
+enum { SEGMENT = 4 << 20, SHARD = 0, SOURCE = 70, OTHER = 71, WRITER = 72, FEW = 200 };
 
 static struct clock range_of(struct kit *kit, uint64_t actor, uint64_t first, uint64_t last)
 {
@@ -47,7 +47,7 @@ static void runs_add(struct kit *kit, uint64_t count)
 
     for (uint64_t i = 1; i <= count; i++)
         clock_add(&dots, (struct dot){OTHER, 2 * i});
-    apply(kit, 100000, dots, dots);
+    apply(kit, 1000000, dots, dots);
 }
 
 static bool has_rests_later(struct kit *kit)
@@ -103,31 +103,38 @@ static int items_compare(const void *left, const void *right)
     return memcmp(a->tree_key, b->tree_key, TREE_KEY_SIZE);
 }
 
-// Copies keys with every second dot of SOURCE, and leaves the transfer open.
-static void copy_partly(struct kit *kit)
+// Copies keys with every fourth dot of SOURCE, and leaves the transfer open.
+static void copy_partly(struct kit *kit, uint32_t count)
 {
-    static struct store_item items[COPIED];
-    static struct version versions[COPIED];
-    static char names[COPIED][16];
-    struct clock start = range_of(kit, SOURCE, 1, 2 * COPIED), none = {0};
+    struct store_item *items = calloc(count, sizeof *items);
+    struct version *versions = calloc(count, sizeof *versions);
+    char(*names)[16] = calloc(count, sizeof *names);
+    struct run run = {SOURCE, 1, 4 * (uint64_t)count};
+    struct clock start = {&run, 1, 1, NULL}, none = {0};
     uint64_t position;
     int number = 0;
 
-    for (uint32_t i = 0; i < COPIED; i++) {
+    for (uint32_t i = 0; i < count; i++) {
         struct key key = key_next(&number, names[i]);
 
-        versions[i] = (struct version){.dot = {SOURCE, 2 * i + 1}, .value = slice_of_text("v")};
+        versions[i] = (struct version){.dot = {SOURCE, 4 * i + 1}, .value = slice_of_text("v")};
         items[i] = (struct store_item){key.bucket, key.key, .object = {&versions[i], 1, {0}}};
         key_tree(&key, items[i].tree_key);
     }
-    qsort(items, COPIED, sizeof *items, items_compare);
+    qsort(items, count, sizeof *items, items_compare);
     assert_int_equal(store_fill_begin(kit->store, SHARD, &start, &position), 0);
-    for (uint32_t i = 0; i < COPIED; i++) {
+    for (uint32_t i = 0; i < count; i++) {
         struct store_filled filled = {SHARD, &start, &items[i], &none};
+        int err;
 
-        assert_int_equal(store_fill_item(kit->store, &filled, &position), 0);
+        while ((err = store_fill_item(kit->store, &filled, &position)) == ERR_OVERLOADED)
+            kit_turn(kit);
+        assert_int_equal(err, 0);
     }
     kit_turn(kit);
+    free(names);
+    free(versions);
+    free(items);
 }
 
 // Makes a transfer from a source that has no keys, and whose clock is 1..last of the actor.
@@ -146,31 +153,56 @@ static int transfer(struct kit *kit, uint64_t actor, uint64_t last)
     return err;
 }
 
-static void a_source_that_lacks_copied_keys_cannot_fragment_the_clock(void **state)
+// The second source lacks the copied keys, and the clock has almost `runs` runs already.
+static void refusal_check(struct kit *kit, uint32_t copied, uint32_t runs)
 {
-    enum { RUNS_MAX = 8192 };
     struct store_shard shard;
-    struct kit kit;
     uint64_t end;
+
+    kit_init(kit, SEGMENT);
+    copy_partly(kit, copied);
+    runs_add(kit, runs - 10);
+    assert_int_equal(transfer(kit, WRITER, 1), ERR_TOO_LARGE);
+    assert_in_range(store_clock(kit->store, SHARD)->count, runs, runs + STORE_FILL_STEP);
+
+    end = store_end(kit->store);
+    assert_int_equal(transfer(kit, WRITER, 1), ERR_TOO_LARGE);
+    assert_int_equal(store_end(kit->store), end);
+
+    kit_crash(kit, DISK_CRASH_KEEP);
+    assert_int_equal(kit_open(kit), 0);
+    store_shard(kit->store, SHARD, &shard);
+    assert_int_equal(shard.keys, copied);
+}
+
+static void a_transfer_stops_while_the_clock_can_be_decoded(void **state)
+{
+    struct kit kit;
+
+    (void)state;
+    refusal_check(&kit, FEW, CLOCK_RUNS_MAX / 2);
+    kit_done(&kit);
+}
+
+static void a_transfer_that_cannot_finish_stops_early(void **state)
+{
+    enum { MANY = 80000 };
+    struct kit kit;
+
+    (void)state;
+    refusal_check(&kit, MANY, CLOCK_RUNS_MAX / 8);
+    kit_done(&kit);
+}
+
+static void a_transfer_that_can_finish_does(void **state)
+{
+    struct kit kit;
 
     (void)state;
     kit_init(&kit, SEGMENT);
-    copy_partly(&kit);
-    runs_add(&kit, RUNS_MAX - 1);
-    assert_int_equal(transfer(&kit, WRITER, 1), ERR_TOO_LARGE);
-    assert_in_range(store_clock(kit.store, SHARD)->count, RUNS_MAX, RUNS_MAX + STORE_FILL_STEP);
-
-    end = store_end(kit.store);
-    assert_int_equal(transfer(&kit, WRITER, 1), ERR_TOO_LARGE);
-    assert_int_equal(store_end(kit.store), end);
-
-    kit_crash(&kit, DISK_CRASH_KEEP);
-    assert_int_equal(kit_open(&kit), 0);
-    store_shard(kit.store, SHARD, &shard);
-    assert_int_equal(shard.keys, COPIED);
-
-    // This source has all the copied dots, so its transfer adds none of them separately.
-    assert_int_equal(transfer(&kit, SOURCE, 2 * COPIED + 1), 0);
+    copy_partly(&kit, FEW);
+    runs_add(&kit, CLOCK_RUNS_MAX / 8);
+    assert_int_equal(transfer(&kit, WRITER, 1), 0);
     kit_done(&kit);
 }
 
@@ -178,7 +210,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_fragmented_replica_is_stripped_once_it_is_complete),
-        cmocka_unit_test(a_source_that_lacks_copied_keys_cannot_fragment_the_clock),
+        cmocka_unit_test(a_transfer_stops_while_the_clock_can_be_decoded),
+        cmocka_unit_test(a_transfer_that_cannot_finish_stops_early),
+        cmocka_unit_test(a_transfer_that_can_finish_does),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
