@@ -54,6 +54,10 @@ void stall_note(struct node *node, struct own_copy *own, uint64_t source, int er
     if (stall->failures++ == 0)
         stall->first_us = node->now_us;
     stall->last_us = node->now_us;
+    // A transfer begins again after ERR_TOO_LARGE, and these two errors only follow from that.
+    if (stall->failures > 1 && stall->err == ERR_TOO_LARGE &&
+        (err == ERR_PRECONDITION || err == ERR_AGAIN))
+        err = ERR_TOO_LARGE;
     stall->source = source;
     stall->err = err;
     if (is_stalled(stall) && node_once_in(node, &node->repair->stall_warned_us, ALARM_US))
