@@ -405,7 +405,7 @@ If you set *QUORATE_ENDPOINTS* for one command only, set it for the pasted one t
 
 	Until the confirmation, the owners keep a lost shard's new writes in their dot logs. Once such a log has reached *sync-log-max*, its node
 	refuses those writes, and hinted writes of other shards too. The error is _OVERLOADED_. It names the lost shard if that node knows of the loss,
-	and can otherwise wrongly blame the disk.
+	and can otherwise wrongly blame the disk or the owners. If the node was only a write's fallback node, the client gets _TIMEOUT_ without that cause.
 
 	A found disk that is mounted before the confirmation brings its shards back, but can lose the writes since its replacement.
 	Keep the replacement's disk, which has them. Otherwise, erase or detach the old disks before you confirm.
@@ -791,7 +791,8 @@ Lost shards
 	The counter stays on the list after you have added it. A counter that survived and was incremented since the point looks the same,
 	as in a listed shard that was not lost.
 
-	_number_: a client has overwritten a saved number or score, or has changed the key's type. A float increment counts as an overwrite.
+	_number_: a client has overwritten a saved number or score, or has changed the key's type. A float increment counts as an overwrite,
+	so it is not named if it has reached exactly the saved total. Numbers in an existing DynamoDB item are not named either.
 
 	_deadline_: a hash or set had the deadline _saved_, and has none now.
 
