@@ -64,7 +64,7 @@ static void shortened_check(const struct clock *shown, const struct clock *whole
         assert_true(clock_covers(
             shown, &(struct clock){&whole->runs[end - last_count], last_count, last_count, NULL}));
     }
-    assert_in_range(shown->count, 1, 3 * (1 + RUNS_KEPT));
+    assert_in_range(shown->count, 1, RUNS_MAX / 2);
 }
 
 static void two_writers_keep_short_contexts_and_two_siblings(void **state)
@@ -85,39 +85,72 @@ static void two_writers_keep_short_contexts_and_two_siblings(void **state)
             shortened_check(&shown, &whole, reply.reply->kv.dot);
         }
         query_expect(world, round % 3, "k", "x,y");
+        world_run(world, 20000);
         arena_reset(&arena);
     }
     world_free(world);
 }
 
-static void a_late_owner_replaces_the_value_that_it_had(void **state)
+static struct slice chain(struct world *world, struct slice token, int count)
+{
+    struct request put = query_put("k", "old"), other = query_put("other", "x");
+    struct clock whole;
+
+    other.write.blind = BLIND_OVERWRITE;
+    put.w = other.w = 1;
+    for (int i = 0; i < count; i++) {
+        token = write_with(world, 0, put, token, &whole).reply->kv.token;
+        assert_int_equal(query(world, 0, &other).err, 0);
+        world_run(world, 10000);
+        assert_in_range(context_of(token).count, 1, 4 * RUNS_MAX);
+        arena_reset(&arena);
+    }
+    return token;
+}
+
+// The two owners miss the writes from different times on, and nothing repairs them.
+static void late_owners_replace_the_values_that_they_had(void **state)
 {
     (void)state;
     for (int is_noticed = 0; is_noticed < 2; is_noticed++) {
         struct world *world = world_of_three();
-        struct request put = query_put("k", "old"), del = query_delete("k"), get = query_get("k");
-        struct request other = query_put("other", "x");
-        struct slice token = {0};
+        struct request del = query_delete("k"), get = query_get("k");
+        struct slice token = chain(world, (struct slice){0}, RUNS_MAX - 20);
         struct clock whole;
 
-        other.write.blind = BLIND_OVERWRITE;
-        world_set_mute(world, MESSAGE_OFFER, true);
-        for (int i = 0; i < 4 * RUNS_MAX; i++) {
-            if (i == 20)
-                world_cut(world, 0, 2, is_noticed);
-            token = write_with(world, 0, put, token, &whole).reply->kv.token;
-            assert_int_equal(query(world, 0, &other).err, 0);
-            world_run(world, 10000);
-            assert_in_range(context_of(token).count, 1, 2 * RUNS_MAX);
-            arena_reset(&arena);
-        }
+        world_set_mute(world, MESSAGE_SYNC, true);
+        world_cut(world, 0, 2, is_noticed);
+        token = chain(world, token, 3 * RUNS_MAX);
+        world_cut(world, 0, 1, is_noticed);
+        token = chain(world, token, 3 * RUNS_MAX);
         world_heal(world);
         del.w = 3;
         assert_int_equal(write_with(world, 0, del, token, &whole).err, 0);
         get.r = 1;
-        assert_int_equal(query(world, 2, &get).reply->kv.version_count, 0);
+        for (uint32_t node = 1; node < 3; node++)
+            assert_int_equal(query(world, node, &get).reply->kv.version_count, 0);
         world_free(world);
     }
+}
+
+static void restarts_in_an_outage_get_no_context_refused(void **state)
+{
+    struct world *world = world_of_three();
+    struct request put = query_put("k", "new");
+    struct clock context = clock_in(&arena), whole;
+    struct buffer token = {0};
+    struct world_reply reply;
+
+    (void)state;
+    for (uint64_t i = 0; i < 4096; i++)
+        clock_add(&context, (struct dot){UINT64_MAX - i % 16, 2 * i + 1});
+    token_encode(put.bucket, put.key, &context, &token);
+    world_crash(world, 2);
+    reply = write_with(world, 0, put, buffer_slice(&token), &whole);
+    assert_int_equal(reply.err, 0);
+    assert_int_equal(write_with(world, 0, put, reply.reply->kv.token, &whole).err, 0);
+    buffer_done(&token);
+    world_free(world);
 }
 
 // Returns a context of more than RUNS_MAX runs, which covers every second of the key's versions.
@@ -133,6 +166,7 @@ static struct slice long_token(struct world *world)
         assert_int_equal(query(world, 0, &put).err, 0);
         clock_add(&context, query(world, 0, &put).reply->kv.dot);
     }
+    world_run(world, 2000000); // the owners offer these writes
     token_encode(put.bucket, put.key, &context, &token);
     copy = arena_copy(&arena, buffer_slice(&token));
     buffer_done(&token);
@@ -186,7 +220,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(two_writers_keep_short_contexts_and_two_siblings),
-        cmocka_unit_test(a_late_owner_replaces_the_value_that_it_had),
+        cmocka_unit_test(late_owners_replace_the_values_that_they_had),
+        cmocka_unit_test(restarts_in_an_outage_get_no_context_refused),
         cmocka_unit_test(a_delete_is_shortened_and_a_failed_write_is_not),
         cmocka_unit_test(an_overwrite_returns_all_that_it_replaced),
     };
