@@ -4,7 +4,7 @@ import quorate
 from real_cluster import run_cases
 
 PUTS = 4500  # a node refuses a context of more than 4,096 runs
-CONTEXT_BYTES_MAX = 1024
+CONTEXT_BYTES_MAX = 2560  # at any speed, each of three coordinators leaves at most 409 runs
 
 
 def check_writers(writers, cluster, busy_key=None):
