@@ -54,9 +54,11 @@ static struct clock runs_select(struct node *node, const struct poll *poll, cons
         const struct answer *answer = &poll->answers[rank];
         const struct peer_copy *other = own ? peer_copy_find(own, answer->node) : NULL;
 
-        if (answer->state != ANSWER_OK && answer->node != node->settings.self.id)
-            runs_mark(all, other ? &other->offer.clock : &none, node_limit(node, UNOFFERED_RUNS),
-                      is_kept);
+        if (answer->state == ANSWER_OK || answer->node == node->settings.self.id)
+            continue;
+        if (!other || !other->offer.clock.count) // without an offer, it may have any of the values
+            return *all;
+        runs_mark(all, &other->offer.clock, node_limit(node, UNOFFERED_RUNS), is_kept);
     }
     for (uint32_t i = 0; i < all->count; i++) {
         uint32_t later = i + node_limit(node, NEWEST_RUNS);
@@ -74,7 +76,7 @@ struct slice context_shorten(struct node *node, const struct poll *poll, struct 
 
     check(!err);
     kept = runs_select(node, poll, &all, poll->owner_count);
-    if (kept.count > TOKEN_RUNS_MAX) // after many restarts in one outage, it would be refused
+    if (kept.count > TOKEN_RUNS_MAX) // the next write would be refused
         kept = runs_select(node, poll, &all, 0);
     return context_token(node, poll->key.bucket, poll->key.key, &kept);
 }

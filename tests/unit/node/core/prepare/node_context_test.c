@@ -133,6 +133,26 @@ static void late_owners_replace_the_values_that_they_had(void **state)
     }
 }
 
+static void a_restarted_coordinator_shortens_nothing_for_an_absent_owner(void **state)
+{
+    struct world *world = world_of_three();
+    struct slice token = chain(world, (struct slice){0}, 20);
+    struct world_reply reply;
+    struct clock whole, shown;
+
+    (void)state;
+    world_run(world, 1000000);
+    world_crash(world, 2);
+    token = chain(world, token, 2 * RUNS_MAX);
+    world_crash(world, 0);
+    world_restart(world, 0);
+    token = chain(world, token, 2 * RUNS_MAX);
+    reply = write_with(world, 0, query_put("k", "new"), token, &whole);
+    shown = context_of(reply.reply->kv.token);
+    assert_true(clock_equal(&shown, &whole));
+    world_free(world);
+}
+
 static void restarts_in_an_outage_get_no_context_refused(void **state)
 {
     struct world *world = world_of_three();
@@ -221,6 +241,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(two_writers_keep_short_contexts_and_two_siblings),
         cmocka_unit_test(late_owners_replace_the_values_that_they_had),
+        cmocka_unit_test(a_restarted_coordinator_shortens_nothing_for_an_absent_owner),
         cmocka_unit_test(restarts_in_an_outage_get_no_context_refused),
         cmocka_unit_test(a_delete_is_shortened_and_a_failed_write_is_not),
         cmocka_unit_test(an_overwrite_returns_all_that_it_replaced),
