@@ -47,11 +47,20 @@ def survivor_stays_intact(cluster):
     check_until_return(drill, copied)
 
 
-def check_until_return(drill, copied):
+def has_caught_up(drill):
+    with suppress(quorate.NetworkError):  # a fragmented clock can block the node for seconds
+        return not drill.status(drill.receiver)["shards_filling"]
+
+
+def check_until_return(drill, copied, rebuilt=None):
     """The copied keys take writes, and the cluster heals when the source returns."""
     cluster = drill.cluster
     updated, deleted = drill.write_sample(copied)
     cluster.start(drill.source)
+    if rebuilt:
+        until("the survivor's transfer", partial(has_caught_up, drill))
+        cluster.stop(rebuilt)
+        cluster.start(rebuilt, "--rebuild")
     cluster.await_health()
     cluster.run("verify --wait 2m --timeout 30s")
     assert set(drill.copied_in(drill.dump("all"))) == set(drill.missed) - {*updated, *deleted}
@@ -180,11 +189,13 @@ def abandoning_at_one(cluster):
 
 
 def abandoning_at_two(cluster):
-    """With fewer keys, the pending replica would copy the shard before the abandonment."""
+    """With fewer keys, the pending replica would copy the shard before the abandonment.
+    Copying the fragmented clock can stall it, so it needs that known bug's workaround."""
     drill = upgrade_after_abandonment(cluster, 2, 60000, 15000)
     drill.await_idle_move()
     cluster.await_status("1 replica is moving")
-    check_until_return(drill, drill.copied_in(drill.dump(1)))
+    (pending,) = set(cluster.nodes) - {drill.receiver}
+    check_until_return(drill, drill.copied_in(drill.dump(1)), rebuilt=pending)
 
 
 run_cases({
