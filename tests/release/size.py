@@ -5,7 +5,6 @@ from contextlib import suppress
 from functools import partial
 from pathlib import Path
 
-import long_context
 import quorate
 from catch_up_drill import CatchUpDrill
 from real_cluster import BIN, run_cases, until
@@ -198,6 +197,26 @@ def abandoning_at_two(cluster):
     check_until_return(drill, drill.copied_in(drill.dump(1)), rebuilt=pending)
 
 
+def reused_context(cluster):
+    """The put with over 4,096 runs is refused and writes nothing. A read lets the writer go on."""
+    cluster.settings = ["--durability=interval=100"]  # a slow disk would add minutes
+    cluster.form(3, 3, 1)
+    context, refused = None, []
+    with quorate.Client(map(cluster.address, cluster.nodes), timeout=30) as client:
+        for number in range(1, 4501):
+            try:
+                context = client.put("key", str(number), context=context).context
+            except quorate.InvalidError as error:
+                entry = client.get("key", r="all")
+                assert list(entry.values) == [b"%d" % (number - 1)], entry.values
+                refused.append((number > 4096, error.code, error.unknown))
+                context = client.put("key", str(number), context=entry.context).context
+            client.put("other", "value", blind="overwrite")  # leaves a gap in the context
+        assert refused == [(True, "TOKEN", False)], refused
+        assert list(client.get("key", r="all").values) == [b"4500"]
+    cluster.run("verify --wait 2m --timeout 30s")
+
+
 run_cases({
     "the survivor stays intact": survivor_stays_intact,
     "a replacement stalls": partial(stalled_copy, "replace"),
@@ -207,6 +226,5 @@ run_cases({
     "1.1.0 abandoned a transfer": abandoned,
     "1.1.0 was abandoning a transfer at N=1": abandoning_at_one,
     "1.1.0 was abandoning a transfer at N=2": abandoning_at_two,
-    "one writer reuses its context": long_context.one_writer,
-    "two writers reuse their contexts": long_context.two_writers,
+    "a writer reuses its context": reused_context,
 }, 5)

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Large interrupted transfers, the workarounds for their known bugs, the data that release 1.1.0 left
-# after them, and contexts that are reused thousands of times. The cases are in size.py.
+# after them, and a context that is reused thousands of times. The cases are in size.py.
 # CASES=PATTERN selects cases by name, and CASE_JOBS (5) of them run at a time.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
@@ -12,5 +12,5 @@ need python3
 # shellcheck source=tests/lib/released.sh
 . tests/lib/released.sh
 released_build f0333423 quorate-node quorate
-OLD_BIN=$PWD/build/released/f0333423 PYTHONPATH=tests/lib:tests/system/kv:tests/system/repair:client/python \
+OLD_BIN=$PWD/build/released/f0333423 PYTHONPATH=tests/lib:tests/system/repair:client/python \
     exec python3 -uB tests/release/size.py

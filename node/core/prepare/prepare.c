@@ -13,7 +13,6 @@
 #include "node/core/conditional/api.h"
 #include "node/core/corruption/api.h"
 #include "node/core/prepare/commit.h"
-#include "node/core/prepare/context.h"
 #include "node/core/quorum/answer.h"
 #include "node/core/quorum/guest.h"
 #include "node/core/quorum/pool.h"
@@ -66,8 +65,6 @@ static void write_replying(struct node *node, struct put *put, struct reply *rep
         reply->kv.replaced = put->replaced;
         reply->kv.number = put->total;
         reply->kv.expires_ms = put->expires_ms;
-        if (put->has_long_context)
-            reply->kv.token = context_shorten(node, &put->poll, reply->kv.token);
     }
     if (reply->method == METHOD_BUCKET_SET)
         bucket_changed(node, &put->poll, !put->deletes, reply);
@@ -170,7 +167,6 @@ static void write_dispatch(struct node *node, struct put *put, struct attempt *a
                             node->settings.self.name));
         return;
     }
-    put->has_long_context = !put->is_commit && context_is_long(node, first);
     if (!put->is_commit)
         token_encode(first->key->bucket, first->key->key, &first->delta.context, &put->token);
     if (put->poll.op.origin.claim)

@@ -38,7 +38,6 @@ struct put {
     bool replaced;            // typed buckets: there was a value
     bool is_open_ended;       // see plain_commit.h; `total` counts the added members
     bool is_doubtful;         // see retract_note_doubtful
-    bool has_long_context;    // a successful reply shortens `token`
     int64_t total;            // add: what the key now holds
     put_completed *completed; // NULL: none
 };
