@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "client/lib/machine/client.h"
 #include "node/data/status.h"
 
 #include <stdio.h>
@@ -146,6 +147,16 @@ void asker_wait(struct asker *asker, uint32_t done)
         (void)uv_run(&asker->loop, UV_RUN_ONCE);
 }
 
+// Each client gets the next of a fixed series of seeds, so its random choices repeat in every run.
+static void client_attach(struct asker *asker, const char *endpoints,
+                          const struct quorate_client_options *options)
+{
+    static uint64_t seed;
+
+    check(quorate_attach(&asker->loop, endpoints, options, &asker->client) == 0);
+    rng_init(&asker->client->rng, ++seed);
+}
+
 void asker_open(struct asker *asker, answer_fn *answer)
 {
     *asker = (struct asker){0};
@@ -154,14 +165,14 @@ void asker_open(struct asker *asker, answer_fn *answer)
     check(uv_timer_start(&asker->ticker, clock_tick, TICK_MS, TICK_MS) == 0);
     uv_unref((uv_handle_t *)&asker->ticker);
     fake_open(&asker->fakes[0], &asker->loop, answer);
-    check(quorate_attach(&asker->loop, asker->fakes[0].address, NULL, &asker->client) == 0);
+    client_attach(asker, asker->fakes[0].address, NULL);
 }
 
 void asker_reopen(struct asker *asker, const char *endpoints,
                   const struct quorate_client_options *options)
 {
     quorate_close(asker->client);
-    check(quorate_attach(&asker->loop, endpoints, options, &asker->client) == 0);
+    client_attach(asker, endpoints, options);
 }
 
 void asker_close(struct asker *asker)

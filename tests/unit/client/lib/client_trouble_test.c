@@ -4,6 +4,7 @@
 #include "base/err.h"
 #include "client/lib/machine/client.h"
 #include "client/lib/machine/link.h"
+#include "client/lib/machine/operation.h"
 #include "client/quorate.h"
 #include "client/quorate_changes.h"
 #include "tests/lib/asker_clock.h"
@@ -138,12 +139,11 @@ static void another_is_asked(void **state)
 
     (void)state;
     asker_open(&asker, answer_well);
-    quorate_close(asker.client);
     fake_open(&asker.fakes[1], &asker.loop, answer_well);
     (void)snprintf(both, sizeof both, "%s, %s", asker.fakes[0].address, asker.fakes[1].address);
     fake_close(&asker.fakes[0]);
     (void)uv_run(&asker.loop, UV_RUN_NOWAIT);
-    assert_int_equal(quorate_attach(&asker.loop, both, &options, &asker.client), 0);
+    asker_reopen(&asker, both, &options);
     for (uint32_t i = 0; i < 50; i++) {
         asker_put(&asker, "k", 0);
         asker_wait(&asker, i + 1);
@@ -162,10 +162,9 @@ static void silence_is_not_waited_for(void **state)
 
     (void)state;
     asker_open(&asker, answer_never);
-    quorate_close(asker.client);
     fake_open(&asker.fakes[1], &asker.loop, answer_well);
     (void)snprintf(both, sizeof both, "%s %s", asker.fakes[0].address, asker.fakes[1].address);
-    assert_int_equal(quorate_attach(&asker.loop, both, NULL, &asker.client), 0);
+    asker_reopen(&asker, both, NULL);
     for (uint32_t i = 0; i < 20; i++) {
         quorate_get_start(asker.client, quorate_key("b", "k"), &options,
                           quorate_done(asker_done, &asker));
@@ -177,36 +176,48 @@ static void silence_is_not_waited_for(void **state)
     asker_close(&asker);
 }
 
-static void answer_each_second(struct guest *guest, const struct wire_request *request)
+static uint32_t gets_received;
+
+// It ignores pings too, so it looks silent until the read returns to it.
+static void answer_second_get(struct guest *guest, const struct wire_request *request)
 {
-    if (guest->fake->requests % 2 == 0)
+    gets_received += request->request.method == METHOD_GET;
+    if (gets_received > 1)
         answer_well(guest, request);
+}
+
+// Reads through two endpoints, of which one is slow and the other refuses connections. The client
+// picks its first endpoint at random, so the roles are assigned after it has chosen.
+static int read_slow_and_closed(bool is_slow_first)
+{
+    struct quorate_get_options options = {.timeout_ms = 1000};
+    struct asker asker;
+    char both[80];
+    int first, err;
+
+    gets_received = 0;
+    asker_open(&asker, answer_second_get);
+    fake_open(&asker.fakes[1], &asker.loop, answer_second_get);
+    (void)snprintf(both, sizeof both, "%s %s", asker.fakes[0].address, asker.fakes[1].address);
+    asker_reopen(&asker, both, NULL);
+    quorate_get_start(asker.client, quorate_key("b", "k"), &options,
+                      quorate_done(asker_done, &asker));
+    first = strcmp(TAILQ_FIRST(&asker.client->operations)->address, asker.fakes[0].address) != 0;
+    fake_close(&asker.fakes[is_slow_first ? 1 - first : first]);
+    asker_wait(&asker, 1);
+    err = asker.err;
+    asker_close(&asker);
+    return err;
 }
 
 // A read that was taken from a node for being slow comes back when the other one is not there.
 static void slowness_is_better_than_nobody(void **state)
 {
-    struct quorate_get_options options = {.timeout_ms = 400};
-    struct asker asker;
-    uint32_t well = 0;
-    char both[80];
-
     (void)state;
-    asker_open(&asker, answer_each_second);
-    fake_open(&asker.fakes[1], &asker.loop, answer_well);
-    (void)snprintf(both, sizeof both, "%s %s", asker.fakes[0].address, asker.fakes[1].address);
-    fake_close(&asker.fakes[1]);
-    for (uint32_t i = 0; i < 12; i++) {
-        asker.fakes[0].requests = 0;
-        asker_reopen(&asker, both, NULL);
-        quorate_get_start(asker.client, quorate_key("b", "k"), &options,
-                          quorate_done(asker_done, &asker));
-        asker_wait(&asker, i + 1);
-        assert_int_not_equal(asker.err, QUORATE_CONNECT);
-        well += asker.err == 0;
-    }
-    assert_true(well > 0);
-    asker_close(&asker);
+    for (int i = 0; i < 4; i++) // the retry can go to either endpoint first
+        assert_int_equal(read_slow_and_closed(true), 0);
+    // If the other endpoint has already failed, the read stays at the slow node.
+    assert_int_equal(read_slow_and_closed(false), QUORATE_TIMEOUT);
 }
 
 static void answer_nothing(struct guest *guest, const struct wire_request *request)
