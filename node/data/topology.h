@@ -77,7 +77,8 @@ struct pin {
     uint64_t from, to; // member ids
 };
 
-enum { FINALIZED_0_4 = 4, FINALIZED_0_5 = 5, FINALIZED_0_6 = 6, FINALIZED_RELEASE = FINALIZED_0_6 };
+enum { FINALIZED_0_4 = 4, FINALIZED_0_5 = 5, FINALIZED_0_6 = 6, FINALIZED_1_2 = 7 };
+enum { FINALIZED_RELEASE = FINALIZED_0_6 };
 enum { FIRST_PERCENT_MAX = 1000 };
 
 struct topology {
