@@ -183,8 +183,8 @@ static const struct command commands[] = {
      .examples = "quorate cluster accept-loss"},
     {"cluster finalize", "",
      "Complete an upgrade, which rules out a downgrade\v"
-     "This release needs no such step: a new cluster starts finalized, and older data is "
-     "finalized automatically after a full stop.",
+     "Enables the storage format of 1.2, in which shard transfers end while clients keep writing. "
+     "Every member must be up and run 1.2. A new cluster needs no such step.",
      OPTIONS_SHOW, 0, 0, command_cluster_finalize, NULL, .examples = "quorate cluster finalize"},
     {"cluster plan", "STEP",
      "Change the topology and rebalance\n\n"

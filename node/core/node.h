@@ -63,6 +63,7 @@ struct node_settings {
     bool feeds;
     bool probes_disk;           // writes to an idle disk every few seconds, to notice a hang
     bool finalizes;             // false: it leaves its cluster unfinalized, to simulate old data
+    uint32_t founding_format;   // the highest FINALIZED_* of a cluster that it founds
     uint32_t features;          // FEATURE_* that this node has; all, unless it is told otherwise
     const char *build;          // kept by reference
     const char *durability;     // "sync", "interval=1000"; kept by reference

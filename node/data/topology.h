@@ -78,7 +78,7 @@ struct pin {
 };
 
 enum { FINALIZED_0_4 = 4, FINALIZED_0_5 = 5, FINALIZED_0_6 = 6, FINALIZED_1_2 = 7 };
-enum { FINALIZED_RELEASE = FINALIZED_0_6 };
+enum { FINALIZED_RELEASE = FINALIZED_1_2 };
 enum { FIRST_PERCENT_MAX = 1000 };
 
 struct topology {
@@ -102,8 +102,8 @@ struct topology {
     uint32_t era;            // of the dots that are made now (era.h)
     uint32_t fold;           // the eras before this one are folded: `era`, or the one before
     struct regions regions;
-    // N once no member can return to a release before 0.N: FINALIZED_0_4 to FINALIZED_RELEASE.
-    // Until then it is 0, as are all fields below.
+    // The storage format: FINALIZED_X_Y once no member can return to a release before X.Y.
+    // Before FINALIZED_0_4 it is 0, as are all fields below.
     uint32_t finalized;
     struct pin *pins; // ascending by shard
     uint32_t pin_count;

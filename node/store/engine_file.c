@@ -7,7 +7,7 @@
 //
 //      0  u64  XXH3-64 of bytes 8..31
 //      8  u32  0x4e444951 ("QIDN")
-//     12  u32  format: 1, or N once the cluster is finalized for 0.N; older releases refuse that
+//     12  u32  format: 1, or FINALIZED_* once the cluster is finalized; older releases refuse that
 //     16  u64  node id
 //     24  u64  0
 #include "base/check.h"

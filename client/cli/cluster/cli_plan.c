@@ -595,7 +595,16 @@ int command_cluster_plan(struct cli *cli)
     return code;
 }
 
-static int finalize_send(struct cli *cli)
+static const char *older_member_name(const struct cluster_report *report)
+{
+    for (uint32_t i = 0; i < report->topology->member_count; i++) {
+        if (report->members[i].is_expected && cluster_member_is_before(&report->members[i], "1.2"))
+            return cluster_member_name(&report->members[i]);
+    }
+    return "one of them";
+}
+
+static int finalize_send(struct cli *cli, const struct cluster_report *report)
 {
     struct quorate_client *client = cli_open(cli);
     struct quorate_result *result;
@@ -604,8 +613,9 @@ static int finalize_send(struct cli *cli)
     int code = 0;
 
     if (err == ERR_INVALID && strstr(result->message, STEP_UNKNOWN)) {
-        complain("cluster finalize needs release 0.%d on every member: upgrade them first",
-                 FINALIZED_RELEASE);
+        complain("cluster finalize needs release 1.2 on every member, but %s runs an older one: "
+                 "upgrade it first",
+                 older_member_name(report));
         code = err_exit(ERR_PRECONDITION);
     } else if (err) {
         code = complain_result(result);
@@ -623,15 +633,16 @@ int command_cluster_finalize(struct cli *cli)
 
     if (code)
         return code;
-    code = survey.report.topology->finalized == FINALIZED_RELEASE ? 0 : finalize_send(cli);
+    if (survey.report.topology->finalized < FINALIZED_1_2)
+        code = finalize_send(cli, &survey.report);
     cli_survey_done(&survey);
     if (!code && cli->format == FORMAT_JSON) {
         json_open(&json, NULL, '{');
         json_bool(&json, "finalized", true);
+        json_number(&json, "format", FINALIZED_1_2);
         output_object(&cli->output, &json);
     } else if (!code) {
-        output_format(&cli->output, "finalized: no member can return to a release before 0.%d\n",
-                      FINALIZED_RELEASE);
+        output_format(&cli->output, "finalized: no member can return to a release before 1.2\n");
     }
     return code;
 }

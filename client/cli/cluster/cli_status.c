@@ -554,10 +554,14 @@ static void status_text(struct cli *cli, const struct survey *survey, const char
     links_text(report, output);
     status_show_notes(report, output);
     security_text(cli, report);
-    if (report->topology->epoch && report->topology->finalized < FINALIZED_RELEASE)
+    if (report->topology->epoch && report->topology->finalized < FINALIZED_0_6)
         output_labelled(
             output, "upgrade",
             "not finalized: this happens automatically once a majority of the members is up");
+    else if (report->topology->epoch && report->topology->finalized < FINALIZED_1_2)
+        output_labelled(output, "upgrade",
+                        "pending: once every member runs 1.2, run quorate cluster finalize\n"
+                        "It lets shard transfers end under writes, and rules out a downgrade.");
     if (report->topology->epoch)
         moves_text(cli, survey);
     output_labelled(output, "staged", staged ? staged : "(unknown: see quorate cluster plan show)");
@@ -574,7 +578,8 @@ static void status_json(struct cli *cli, const struct survey *survey, const char
 
         moves_json(&moves, &out);
     }
-    json_bool(&out, "finalized", survey->report.topology->finalized == FINALIZED_RELEASE);
+    json_bool(&out, "finalized", survey->report.topology->finalized >= FINALIZED_0_6);
+    json_number(&out, "format", survey->report.topology->finalized);
     partners_json(survey->report.topology, &out);
     json_bool(&out, "restoring", survey->report.is_restoring);
     if (staged)

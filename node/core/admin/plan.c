@@ -117,11 +117,12 @@ static struct joiner joiner_of(struct node *node, const struct peer *peer)
 
     if (peer->cluster && peer->cluster != node->topology->cluster) {
         joiner.obstacle = "belongs to another cluster";
+    } else if (peer->linked ? topology_excludes(node->topology, peer->features)
+                            : peer->is_outdated) {
+        joiner.obstacle = "runs a release that is too old for this cluster: upgrade it first";
     } else if (!node_reachable(node, peer->id)) {
         joiner.obstacle = STEP_NOT_CONNECTED ": try again; if this persists, see its log";
         joiner.passes = true;
-    } else if (peer->release < node->release) {
-        joiner.obstacle = "runs a release that is too old for this cluster: upgrade it first";
     }
     return joiner;
 }
@@ -147,9 +148,19 @@ static const char *finalize_too_early(struct node *node, const struct topology *
 {
     const struct member *member = member_against_finalize(node);
 
-    if (!member || next->finalized == node->topology->finalized)
+    if (next->finalized == node->topology->finalized)
         return NULL;
-    return arena_text(&node->arena, "%s runs an older release, and " UPGRADE_ADVICE, member->name);
+    if (member)
+        return arena_text(&node->arena, "%s runs an older release, and " UPGRADE_ADVICE,
+                          member->name);
+    member = next->finalized >= FINALIZED_1_2 ? member_against_1_2(node, next) : NULL;
+    if (!member)
+        return NULL;
+    return arena_text(&node->arena, "finalizing needs release 1.2 on every member, but %s %s",
+                      member->name,
+                      node_reachable(node, member->id)
+                          ? "runs an older one: upgrade it first"
+                          : "is down: start it, or remove it if it is permanently lost");
 }
 
 static void supervised_list(struct node *node, struct steps *steps)

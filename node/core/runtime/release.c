@@ -77,7 +77,7 @@ void release_update(struct node *node, uint64_t reported)
 
 void release_linked(struct node *node, struct peer *peer)
 {
-    peer->release = RELEASE_OWN; // the handshake has refused every release that differs
+    peer->release = RELEASE_OWN; // the handshake has refused every release before 0.9
     release_update(node, RELEASE_UNKNOWN);
 }
 
@@ -89,6 +89,20 @@ const struct member *member_against_finalize(const struct node *node)
 
         if (peer && member_counts(node, member) && !state_is_gone(peer->view.state) &&
             peer->is_outdated)
+            return member;
+    }
+    return NULL;
+}
+
+const struct member *member_against_1_2(const struct node *node, const struct topology *topology)
+{
+    for (uint32_t i = 0; i < topology->member_count; i++) {
+        const struct member *member = &topology->members[i];
+        bool has_feature = member->id == node->settings.self.id
+                               ? (node->settings.features & FEATURE_1_2) != 0
+                               : peer_has(node, member->id, FEATURE_1_2);
+
+        if (member->role != ROLE_DEAD && !(has_feature && node_reachable(node, member->id)))
             return member;
     }
     return NULL;

@@ -216,8 +216,10 @@ int cluster_adopt(struct node *node, struct topology *topology, struct slice rec
         return err;
     }
     if (before && topology->finalized > before->finalized)
-        node_log(node, LOG_INFO, "finalized: no member can return to a release before 0.%" PRIu32,
-                 topology->finalized);
+        node_log(node, LOG_INFO, "finalized: no member can return to a release before %s",
+                 topology->finalized == FINALIZED_1_2
+                     ? "1.2"
+                     : arena_text(&node->arena, "0.%" PRIu32, topology->finalized));
     users_admit(node, topology);
     topology_take(node, topology);
     era_follow(node, record_accepted(node, node->topology_digest));

@@ -402,7 +402,9 @@ uint32_t step_finalizes_for(struct slice step)
         return FINALIZED_0_4;
     if (slice_is(step, STEP_FINALIZE_0_5))
         return FINALIZED_0_5;
-    return slice_is(step, STEP_FINALIZE) ? FINALIZED_RELEASE : 0;
+    if (slice_is(step, STEP_FINALIZE_0_6))
+        return FINALIZED_0_6;
+    return slice_is(step, STEP_FINALIZE) ? FINALIZED_1_2 : 0;
 }
 
 static int step_finalize(struct applying *applying, const struct words *words)
@@ -638,6 +640,7 @@ static const struct {
     {"align", 1, 1, step_align, "align", true, false},
     {STEP_FINALIZE_0_4, 1, 1, step_finalize, STEP_FINALIZE_0_4, false, false},
     {STEP_FINALIZE_0_5, 1, 1, step_finalize, STEP_FINALIZE_0_5, false, false},
+    {STEP_FINALIZE_0_6, 1, 1, step_finalize, STEP_FINALIZE_0_6, false, false},
     {STEP_FINALIZE, 1, 1, step_finalize, STEP_FINALIZE, false, false},
 };
 

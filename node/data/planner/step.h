@@ -32,7 +32,8 @@ enum { STEP_SIZE_MAX = 256, STEPS_SIZE_MAX = 16 << 10 }; // bytes of a step, of 
 // Each release has its own step, so that a program finalizes only for a release that it knows.
 #define STEP_FINALIZE_0_4 "finalize"
 #define STEP_FINALIZE_0_5 "finalize-0.5"
-#define STEP_FINALIZE     "finalize-0.6"
+#define STEP_FINALIZE_0_6 "finalize-0.6"
+#define STEP_FINALIZE     "finalize-1.2"
 
 // The release (FINALIZED_*) that this step finalizes for, or 0 for any other text.
 uint32_t step_finalizes_for(struct slice step);
