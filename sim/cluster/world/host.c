@@ -447,6 +447,7 @@ static int open_node(struct sim *sim, struct host *host)
     settings.fill_page_items_shared = sim->settings.fill_page_items_shared;
     settings.repair_cool_down_us = sim->settings.calm_us;
     settings.finalizes = sim->settings.finalizes || host->life;
+    settings.founding_format = sim->settings.is_upgraded ? FINALIZED_0_6 : FINALIZED_RELEASE;
     settings.features = net_features(sim, host->index);
     settings.probes_disk = sim->settings.probes_disks;
     settings.limit_shift = sim->settings.limit_shift;

@@ -97,6 +97,7 @@ struct sim_settings {
     uint32_t limit_shift;  // node_settings.limit_shift
     uint32_t diff_records; // node_settings.diff_records_max; 0: the default
     bool finalizes;        // false: the cluster is unfinalized until a node restarts
+    bool is_upgraded;      // it starts finalized for 0.6, and not for this release
     bool probes_disks;     // node_settings.probes_disk
     uint64_t calm_us;      // node_settings.repair_cool_down_us
     uint32_t fold_lives;

@@ -67,6 +67,7 @@ static const struct {
     [KNOB_OUTAGE] = {4, {0, 0, 0, 1}},
     [KNOB_DIFF_RECORDS] = {4, {0, 0, 16, 256}},
     [KNOB_LIMIT_SHIFT] = {8, {0, 0, 0, 0, 0, 0, 5, 10}},
+    [KNOB_UPGRADED] = {8, {0, 0, 0, 0, 0, 0, 1, 1}},
     [KNOB_OPEN] = {5, {0, 0, 0, 1, 2}},
     [KNOB_WATCHERS] = {8, {0, 0, 0, 0, 0, 1, 2, 3}},
     [KNOB_FEED_KIB] = {6, {1, 4, 64, 16384, 16384, 16384}},
@@ -484,7 +485,7 @@ static void clients_choose(struct knobs *knobs, uint64_t seed, const struct knob
                                       KNOB_COPYSETS,      KNOB_MAINTENANCE,   KNOB_OUTAGE,
                                       KNOB_DIFF_RECORDS,  KNOB_LIMIT_SHIFT,   KNOB_ASIDE,
                                       KNOB_SLOW_NODES,    KNOB_LIBRARY,       KNOB_INSPECTORS,
-                                      KNOB_LOST_SHARDS};
+                                      KNOB_LOST_SHARDS,   KNOB_UPGRADED};
     bool mixes = (!set->is[KNOB_MIX] || set->to[KNOB_MIX]) && !set->to[KNOB_BOOTSTRAP];
     struct knobs chosen;
 

@@ -29,6 +29,7 @@
     X(SHARDS, "shards", 1, 256, "shards, a power of two")                                          \
     X(OLD, "old", 0, 511, "bit mask of the nodes that emulate release 0.9, the oldest peer")       \
     X(FINALIZED, "finalized", 0, 1, "0: also checks the upgrade of unfinalized data")              \
+    X(UPGRADED, "upgraded", 0, 2, "starts at format 6, and 1: is finalized for 1.2, 2: stays")     \
     X(SECONDS, "seconds", 1, 100000, "length of the phase with faults")                            \
     X(KEYS, "keys", 1, 4096, "keys")                                                               \
     X(NATIVE, "native", 0, 1, "0: no native clients, only those of Redis or DynamoDB")             \

@@ -14,7 +14,7 @@
 #include <stdio.h>
 
 enum { MOVES_TICKETS = 1 << 30, TIMEOUT_MS = 10000, STEPS_BYTES = 256, SHARDS_ENOUGH = 64 };
-enum { STAGED_US_MAX = 1000000 };
+enum { STAGED_US_MAX = 1000000, FINALIZE_AGAIN_US = 500000 };
 
 uint32_t moves_founders(const struct knobs *knobs, uint64_t seed)
 {
@@ -442,6 +442,21 @@ static void fold(void *data, uint64_t number)
     later(moves, KNOB_FOLD_MS, fold);
 }
 
+// The step is refused while a member is down or emulates an older release, so it is repeated.
+static void finalize(void *data, uint64_t number)
+{
+    struct moves *moves = data;
+
+    if (moves->ended)
+        return;
+    if (moves_look(moves)->finalized == FINALIZED_1_2) {
+        probe_hit(moves->sim, PROBE_FINALIZED_1_2);
+        return;
+    }
+    ask(moves, PLAN_COMMIT, slice_of_text(STEP_FINALIZE));
+    sim_call(moves->sim, sim_now_us(moves->sim) + FINALIZE_AGAIN_US, finalize, moves, number);
+}
+
 void moves_begin(struct moves *moves, uint32_t victim, const uint64_t *lost)
 {
     moves->victim = victim;
@@ -451,6 +466,11 @@ void moves_begin(struct moves *moves, uint32_t victim, const uint64_t *lost)
         sim_call(moves->sim, sim_now_us(moves->sim) + 1, change, moves, 0);
     if (moves->knobs->at[KNOB_FOLD_MS])
         later(moves, KNOB_FOLD_MS, fold);
+    if (moves->knobs->at[KNOB_UPGRADED] == 1) {
+        uint64_t wait_us = rng_below(&moves->rng, moves->knobs->at[KNOB_SECONDS] * 1000000);
+
+        sim_call(moves->sim, sim_now_us(moves->sim) + 1 + wait_us, finalize, moves, 0);
+    }
 }
 
 void moves_end(struct moves *moves)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The operator who changes the cluster while it runs: members join, leave, are replaced, weigh
 // something else, are declared dead; often before the last change has come to its end. Clocks are
-// folded.
+// folded, and an upgrade is finalized.
 #ifndef SIM_FAULTS_CHECK_MOVES_H
 #define SIM_FAULTS_CHECK_MOVES_H
 

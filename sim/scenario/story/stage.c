@@ -368,6 +368,7 @@ void scene_cluster(struct stage *stage, struct phrase *words)
     settings.finalizes = !phrase_flag(words, "unfinalized");
     if (phrase_flag(words, "finalized") && !settings.finalizes)
         stage_wrong(stage, "give either finalized or unfinalized");
+    settings.is_upgraded = phrase_flag(words, "upgraded");
     settings.indexed = phrase_flag(words, "indexed");
     settings.old_nodes = last_nodes(stage, words, "old", settings.nodes) |
                          last_nodes(stage, words, "previous", settings.nodes) |
