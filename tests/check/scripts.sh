@@ -64,7 +64,8 @@ if part checkstyle java; then
 fi
 if part mypy 'py|pyi'; then
     MYPYPATH=client/python mypy --strict --cache-dir build/mypy --no-error-summary \
-        client/python/quorate examples/python client/python/setup.py || bad=1
+        client/python/quorate examples/python client/python/setup.py \
+        tests/model/deferred.py || bad=1
 fi
 
 [ $bad = 0 ] || exit 1
