@@ -72,13 +72,15 @@ static uint32_t clock_ended_lives(const struct node *node, const struct clock *c
     return count;
 }
 
+// Only complete replicas are compacted, so counting any other would begin new eras without end.
 uint32_t fold_ended_lives(const struct node *node)
 {
     uint32_t most = 0;
 
     for (uint32_t shard = 0; node->topology && shard < node->topology->shards; shard++) {
         const struct clock *clock = store_clock(node->store, shard);
-        uint32_t count = clock->count > most ? clock_ended_lives(node, clock) : 0;
+        bool may_count = clock->count > most && replica_born(node, shard);
+        uint32_t count = may_count ? clock_ended_lives(node, clock) : 0;
 
         most = count > most ? count : most;
     }
