@@ -20,6 +20,7 @@
 //                    away; what has expired stays away
 //   S8  erased       a delete leaves what it has not seen      as S1 and S3: the same loss, when
 //                                                              a delete is the suspect
+//                    a write's reply covers no unseen value    history
 //   S9  superfluous  of two siblings none has seen the other   history and states
 //   S10 redelivered  a delta that comes again changes nothing  stores, as they apply it
 //   S11 refused      "certainly had no effect" is true         history and states
