@@ -159,6 +159,7 @@ page-keys=16,empty=20,fighters=0,counting=0
     lost-*)
         echo lost-shards=2,page-keys=16,sloppy=100,seconds=1,moves-ms=0,fold-ms=0,fighters=0,counting=0
         ;;
+    token-covers-unseen) echo moves-ms=0,fold-ms=0,limit-shift=5 ;; # a context of three runs is long
     dead-*) echo moves-ms=2000,bury=1,fold-ms=0 ;;
     fold-unequal) # lost messages keep the owners different
         echo moves-ms=0,old=0,fold-ms=500,nodes=3,replicas=3,shards=1,loss=200000,kill=50,\

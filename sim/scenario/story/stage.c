@@ -385,6 +385,8 @@ void scene_cluster(struct stage *stage, struct phrase *words)
         (uint32_t)stage_number(stage, phrase_value(words, "memtable", "100000"), UINT32_MAX);
     settings.memtable_bytes =
         stage_number(stage, phrase_value(words, "memtable_bytes", "67108864"), UINT32_MAX);
+    settings.limit_shift =
+        (uint32_t)stage_number(stage, phrase_value(words, "limit_shift", "0"), 12);
     if (!settings.operations_max)
         stage_wrong(stage, "operations must be at least 1");
     settings.data = stage;
