@@ -276,7 +276,10 @@ export interface Lease {
     release(): Promise<void>;
 }
 
-/** Turns siblings into one value. It receives the distinct values in byte order. */
+/**
+ * Turns siblings into one value. It receives the distinct values in byte order. A list of strings
+ * or objects as its result causes INVALID, as does text that is not JSON in `updateJson`.
+ */
 export type Merge = (values: Buffer[]) => Bytes;
 
 /** Defaults for the requests of a bucket. */
@@ -304,7 +307,10 @@ export class Bucket {
      * siblings, unless the bucket uses last-write-wins.
      */
     put(key: Bytes, value: Bytes, options?: PutOptions): Promise<Written>;
-    /** Encodes `value` as JSON and calls `put`. Read it back with `Entry.json`. */
+    /**
+     * Encodes `value` as JSON and calls `put`. Read it back with `Entry.json`. Fails with INVALID
+     * for a promise, an iterator, or a Map or Set with entries.
+     */
     putJson(key: Bytes, value: unknown, options?: PutOptions): Promise<Written>;
     /**
      * Deletes the values that `context` covers or, without a context, all values that the

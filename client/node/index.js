@@ -15,7 +15,7 @@ const { tlsOfSecrets } = require('./link');
 const { Lease } = require('./lock');
 const { Update } = require('./update');
 const { watch } = require('./watch');
-const { QuorateError, checkBucket } = require('./wire');
+const { QuorateError, checkBucket, warnOnce } = require('./wire');
 
 const MANY = 256; // requests under way for one batch
 
@@ -65,6 +65,14 @@ function distinct(values) {
     return sorted.filter((value, i) => i === 0 || !value.equals(sorted[i - 1]));
 }
 
+// Buffer.from makes one byte of each element of an array, which destroys strings and objects.
+function mergedBytes(merged) {
+    const isNoByte = (item) => (typeof item === 'string' ? isNaN(item) : Object(item) === item);
+    if (Array.isArray(merged) && merged.some(isNoByte))
+        throw new QuorateError('INVALID', 'merge must return a string or a Buffer, not a list');
+    return Buffer.from(merged);
+}
+
 function toJson(value) {
     let text;
     try {
@@ -74,6 +82,9 @@ function toJson(value) {
     }
     if (text === undefined)
         throw new QuorateError('INVALID', `the value cannot be encoded as JSON: ${typeof value}`);
+    if (text === '{}' && !value.toJSON && (value.then || value.next || value.size))
+        throw new QuorateError('INVALID', 'the value cannot be encoded as JSON: a promise, ' +
+            'iterator, Map or Set would become {}; await it, or convert it to an array or object');
     return text;
 }
 
@@ -206,7 +217,7 @@ class Entry {
             throw new QuorateError('CONFLICT', `the key has ${values.length} siblings, because a ` +
                 'put without a context adds a value: set a merge function, or read `values` and ' +
                 "put one value with this entry's context");
-        return values.length > 1 ? Buffer.from(this.merge(values)) : values[0];
+        return values.length > 1 ? mergedBytes(this.merge(values)) : values[0];
     }
 
     get text() {
@@ -217,6 +228,10 @@ class Entry {
         return fromJson(this.value);
     }
 }
+
+// The functions that updateJson passes to `update`. A subclass can override that method with its
+// own parameters and default options, so neither can say that the values are JSON.
+const jsonChanges = new WeakSet();
 
 class Bucket {
     constructor(cluster, name, options) {
@@ -270,12 +285,15 @@ class Bucket {
         return mapMany(listOf('keys', keys), (key) => this.get(key, options));
     }
 
-    async put(key, value, options) {
+    // As the callback of an array's `map` or `forEach`, it gets an index and the array.
+    async put(key, value, options, array) {
+        if (typeof options === 'number' && options > 0 && !Array.isArray(array))
+            warnOnce('put ignores a number as its options; pass { ttl: MILLISECONDS }');
         return this.ask('put', [key, value], options);
     }
 
-    async putJson(key, value, options) {
-        return this.put(key, toJson(value), options);
+    async putJson(key, value, options, ...others) {
+        return this.put(key, toJson(value), options, ...others);
     }
 
     async delete(key, options) {
@@ -303,18 +321,21 @@ class Bucket {
     }
 
     async update(key, change, options) {
-        return new Update(this, key, this.optionsOf('update', options)).apply(change);
+        const all = this.optionsOf('update', options);
+        return new Update(this, key, { ...all, isJson: jsonChanges.has(change) }).apply(change);
     }
 
     async updateJson(key, change, options) {
-        return fromJson(await this.update(key, async (bytes) => {
+        const changeBytes = async (bytes) => {
             const decoded = fromJson(bytes);
             const changed = await change(decoded);
             if (changed === undefined && !isDeepStrictEqual(decoded, fromJson(bytes)))
                 process.emitWarning('updateJson: the function changed its argument but returned ' +
                     'undefined, so nothing was written; return the new value');
             return changed === undefined ? undefined : restoreIntegers(toJson(changed), bytes);
-        }, options));
+        };
+        jsonChanges.add(changeBytes);
+        return fromJson(await this.update(key, changeBytes, options));
     }
 
     async lock(key, ttl, options) {
@@ -357,7 +378,9 @@ class Bucket {
         return new Counter(this.types, key);
     }
 
-    set(key) {
+    set(key, value) {
+        if (typeof value === 'string' || value instanceof Uint8Array)
+            warnOnce('set(key) names a set and writes nothing; use put to write a value');
         return new Members(this.types, key);
     }
 

@@ -4,7 +4,7 @@
 // records that it is made of. docs/reference/protocol.md describes those ("Buckets of types").
 'use strict';
 
-const { QuorateError } = require('./wire');
+const { QuorateError, warnOnce } = require('./wire');
 const { readPage } = require('./keys');
 const { boundOf, bytesOf, isTyped, partsOf, recordOf } = require('./record');
 
@@ -68,6 +68,8 @@ function shownResult(result) {
 
 // Of a record: params are those of the method, behind the bucket.
 async function askRecord(bucket, method, [key, value], options, [kind, field] = []) {
+    if (method === 'put' && kind && field === undefined)
+        warnOnce('the field or member is undefined, so the one with the empty name is written');
     const params = [bucket.name, recordOf(key, kind, field)];
     if (method === 'put')
         params.push(Buffer.concat([Buffer.from([TEXT]), bytesOf(value, 'value')]));

@@ -31,6 +31,7 @@ class Update {
         this.onFallback = onFallback;
         this.bucket = bucket;
         this.key = key;
+        this.isJson = options.isJson;
         this.isConditional = options.if !== undefined;
         this.reading = { r, pr, strict, timeout, latest: this.isConditional || undefined };
         this.writing = { w, pw, strict, timeout, ttl };
@@ -44,7 +45,7 @@ class Update {
             if (!entry.merge && hasSiblings(entry))
                 throw new QuorateError('CONFLICT', 'update: the key has siblings, so update ' +
                     'needs a merge function: pass { merge } to new Client() or bucket()');
-            const old = entry.value;
+            const old = this.mergedValue(entry);
             const value = await change(old);
             if (value === undefined)
                 return old;
@@ -79,6 +80,19 @@ class Update {
         return this.bucket.entryOf(result);
     }
 
+    // The entry's value. Throws if that must not replace its siblings.
+    mergedValue(entry) {
+        const { value } = entry;
+        try {
+            if (this.isJson && hasSiblings(entry))
+                JSON.parse(value);
+        } catch (error) {
+            throw new QuorateError('INVALID',
+                `updateJson: merge must return JSON text; nothing was written: ${error.message}`);
+        }
+        return value;
+    }
+
     // Replaces exactly the values of the entry.
     async write(entry, value, expires = this.writing.ttl === undefined ? expiryOf(entry) : 0) {
         const { found, context } = entry;
@@ -109,7 +123,7 @@ class Update {
                 const entry = await this.read();
                 if (entry.fallbackOnly && !entry.found)
                     break;
-                value = entry.value;
+                value = this.mergedValue(entry);
                 if (!hasSiblings(entry))
                     break;
                 await backoff(attempt);

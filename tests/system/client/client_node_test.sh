@@ -62,6 +62,7 @@ for n in 1 2 3; do
 done
 nodes_found 16
 node tests/system/client/client_node_cases.js || fail 'the cases'
+node tests/system/client/client_node_mistakes.js || fail 'programming mistakes'
 node tests/system/client/client_node_lookup.js || fail 'the probe of a name'
 # The loser of these siblings outlives the winner.
 says 0 put -b outlived k loser --w all
