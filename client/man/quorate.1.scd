@@ -788,7 +788,8 @@ Lost shards
 	them instead, with _reason_, _bucket_, _key_, _saved_ and, where they apply, _field_ and _current_. Bytes that are not
 	UTF-8 are in base64, as a member such as _key_encoding_ then says. *--dry-run* gives the same list.
 
-	_counter_: a counter or hash field has only increments, so it has probably restarted. The saved total is not added.
+	_counter_: a counter or hash field has only increments, so it has probably restarted, or may have survived
+	if it exceeds its saved total. That total is not added.
 	The counter stays on the list after you have added it. A counter that survived and was incremented since the point looks the same,
 	as in a listed shard that was not lost.
 
@@ -796,6 +797,8 @@ Lost shards
 	so it is not named if it has reached exactly the saved total. Numbers in an existing DynamoDB item are not named either.
 
 	_deadline_: a hash or set had the deadline _saved_, and has none now.
+
+	_earlier_: a hash or set now expires before the deadline _saved_, which is _never_ if it had none. Its restored entries expire with it.
 
 	_expired_: a hash or set exists, but saved entries of it have expired and are not restored.
 

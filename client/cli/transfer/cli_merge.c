@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "client/cli/cli_json.h"
+#include "node/data/expiry/lifetime.h"
 #include "node/data/sorted/score.h"
 #include "node/data/typed.h"
 
@@ -58,34 +59,59 @@ static void entry_name(struct load *load, const char *reason, const char *senten
     buffer_done(&line);
 }
 
+// Names the record's collection with its saved deadline, unless *is_named is already set.
+static void deadline_name(struct load *load, const struct record *record, bool *is_named,
+                          const char *reason, const char *sentence)
+{
+    struct buffer time = {0};
+
+    if (*is_named)
+        return;
+    *is_named = true;
+    if (record->values[0].expires_ms)
+        time_text(&time, record->values[0].expires_ms);
+    else
+        buffer_add_format(&time, "never");
+    entry_name(load, reason, sentence,
+               &(struct writer_entry){.key = record_key(record), .value = buffer_slice(&time)},
+               NULL);
+    buffer_done(&time);
+}
+
 // The put states the deadline. If it only inherited one, an entry that arrives just after the
 // collection has expired would stay forever.
 void merge_entry(struct load *load, struct record *record, struct collection_before *before)
 {
-    uint64_t saved_ms = record->values[0].expires_ms;
-    bool has_expired = saved_ms && saved_ms <= cli_wall_ms();
-    bool *is_named = has_expired ? &before->is_named_expired : &before->is_named_deadline;
-    struct buffer time = {0};
+    uint64_t saved_ms = record->values[0].expires_ms, current_ms = before->expires_ms;
 
-    if (!has_expired)
-        record->values[0].expires_ms = before->expires_ms;
-    if (*is_named || !saved_ms || (!has_expired && before->expires_ms))
+    if (!deadline_outlasts(saved_ms, cli_wall_ms())) {
+        deadline_name(load, record, &before->is_named_expired, "expired",
+                      "saved entries are not restored, because they expired at");
         return;
-    *is_named = true;
-    time_text(&time, saved_ms);
-    entry_name(load, has_expired ? "expired" : "deadline",
-               has_expired ? "saved entries are not restored, because they expired at"
-                           : "the key has no deadline now; its saved deadline is",
-               &(struct writer_entry){.key = record_key(record), .value = buffer_slice(&time)},
-               NULL);
-    buffer_done(&time);
+    }
+    if (saved_ms && !current_ms)
+        deadline_name(load, record, &before->is_named_deadline, "deadline",
+                      "the key has no deadline now; its saved deadline is");
+    else if (current_ms && deadline_outlasts(saved_ms, current_ms))
+        deadline_name(load, record, &before->is_named_deadline, "earlier",
+                      "the key now expires earlier; its saved deadline is");
+    record->values[0].expires_ms = current_ms;
+}
+
+static const char *counter_sentence(double saved_total, const struct quorate_value *current)
+{
+    double total;
+
+    if (score_parse(slice_of_bytes(current->value), &total) && total > saved_total)
+        return "the counter may have survived, because it exceeds its saved total of";
+    return "the counter has probably restarted without its saved total of";
 }
 
 void merge_check_number(void *data, const struct writer_entry *saved,
                         const struct quorate_item *stored, const struct quorate_value *current)
 {
     struct load *load = data;
-    bool has_restarted = current != NULL;
+    bool is_counter = current != NULL;
     double number;
 
     if (!score_parse(saved->value, &number))
@@ -101,10 +127,11 @@ void merge_check_number(void *data, const struct writer_entry *saved,
             continue;
         if (slice_equal(slice_of(value.data + 1, value.size - 1), saved->value))
             return;
-        has_restarted = false;
+        is_counter = false;
     }
-    entry_name(load, has_restarted ? "counter" : "number",
-               has_restarted ? "the counter has probably restarted without its saved total of"
-                             : "another value is kept in place of the saved number",
-               saved, current);
+    if (is_counter)
+        entry_name(load, "counter", counter_sentence(number, current), saved, current);
+    else
+        entry_name(load, "number", "another value is kept in place of the saved number", saved,
+                   current);
 }

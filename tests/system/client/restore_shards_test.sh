@@ -140,14 +140,15 @@ lacks 'nothing that those shards lack'
 # ---- Redis keys that clients have written since the loss -------------------------------------------
 
 saved_ms=4102444800000 later_ms=4133980800000 long=$(printf 'é%.0s' {1..40})
-for key in plain gains moves loses untouched; do redis "HSET $key old 1 both saved" 2; done
+for key in plain gains moves shrinks loses untouched; do redis "HSET $key old 1 both saved" 2; done
 for key in moves loses untouched; do redis "PEXPIREAT $key $saved_ms" 1; done
+redis "PEXPIREAT shrinks $((later_ms + 1000))" 1
 redis 'SADD members old' 1
 redis 'ZADD scores 1 old 2 both' 2
 redis 'HSET to-string old 7' 1
 redis 'SADD to-hash old' 1
 redis 'SET to-set text' OK
-for key in total intact whole replaced '"odd\xff\n\x00%s"' "$long"; do redis "INCRBY $key 1000" 1000; done
+for key in total intact whole survivor replaced '"odd\xff\n\x00%s"' "$long"; do redis "INCRBY $key 1000" 1000; done
 redis 'INCR equal' 1
 redis 'HINCRBY plain visits 50' 50
 for ttl in 2 8 32; do # this hash must outlast the backup, even on a busy machine
@@ -158,12 +159,12 @@ for ttl in 2 8 32; do # this hash must outlast the backup, even on a busy machin
     [ -n "$(redis 'DEL brief' 1)" ] || break
 done
 
-for key in plain gains moves loses untouched members scores to-string to-hash to-set total whole replaced \
-    '"odd\xff\n\x00%s"' "$long" equal; do
+for key in plain gains moves shrinks loses untouched members scores to-string to-hash to-set total whole \
+    replaced '"odd\xff\n\x00%s"' "$long" equal; do
     redis "DEL $key" 1
 done
-for key in plain gains moves loses brief; do redis "HSET $key new 2 both later" 2; done
-for key in gains moves; do redis "PEXPIREAT $key $later_ms" 1; done
+for key in plain gains moves shrinks loses brief; do redis "HSET $key new 2 both later" 2; done
+for key in gains moves shrinks; do redis "PEXPIREAT $key $later_ms" 1; done
 redis 'SADD members new' 1
 redis "PEXPIREAT members $later_ms" 1
 redis 'ZADD scores 3 new 4 both' 2
@@ -171,6 +172,7 @@ redis 'SET to-string later' OK
 redis 'HSET to-hash new 2' 1
 redis 'SADD to-set new' 1
 for key in total equal '"odd\xff\n\x00%s"' "$long"; do redis "INCR $key" 1; done
+redis 'INCR survivor' 1001
 redis 'SET replaced 5' OK
 redis 'HINCRBY plain visits 2' 2
 while ((SECONDS <= brief_end)); do sleep 0.2; done
@@ -179,6 +181,7 @@ list_is_whole() {
     local start='{"reason":' bucket='"bucket":"$redis.0","key"'
     has "$start\"counter\",$bucket"':"total","saved":"1000","current":"1"}'
     has "$start\"counter\",$bucket"':"equal","saved":"1","current":"1"}'
+    has "$start\"counter\",$bucket"':"survivor","saved":"1000","current":"1001"}'
     has "$start\"counter\",$bucket"':"plain","field":"visits","saved":"50","current":"2"}'
     has "$start\"counter\",$bucket:\"$long\""
     has "$start\"counter\",$bucket"':"b2Rk/woAJXM=","key_encoding":"base64","saved":"1000"'
@@ -186,8 +189,11 @@ list_is_whole() {
     has "$start\"number\",$bucket"':"scores","field":"both","saved":"2","current":"4"}'
     has "$start\"number\",$bucket"':"to-string","field":"old","saved":"7"}'
     has "$start\"deadline\",$bucket"':"loses","saved":"2100-01-01T00:00:00.000Z"}'
+    has "$start\"earlier\",$bucket"':"shrinks","saved":"2101-01-01T00:00:01.000Z"}'
+    has "$start\"earlier\",$bucket"':"gains","saved":"never"}'
+    has "$start\"earlier\",$bucket"':"members","saved":"never"}'
     has "$start\"expired\",$bucket"':"brief"'
-    [ "$(grep -o '"reason"' <<<"$out" | wc -l)" = 10 ] || fail "other keys are named too: $out"
+    [ "$(grep -o '"reason"' <<<"$out" | wc -l)" = 14 ] || fail "other keys are named too: $out"
 }
 
 says 0 restore r --shards 0-3 --dry-run --format json
@@ -198,7 +204,10 @@ has '$redis.0 total: the counter has probably restarted without its saved total 
 has '$redis.0 plain, field visits: the counter has probably restarted without its saved total of 50'
 has '$redis.0 odd\xff\x0a\x00%s: the counter'
 has "\$redis.0 $long: the counter"
+has '$redis.0 equal: the counter has probably restarted'
+has '$redis.0 survivor: the counter may have survived, because it exceeds its saved total of 1000'
 has '$redis.0 loses: the key has no deadline now'
+has '$redis.0 gains: the key now expires earlier; its saved deadline is never'
 lacks 'delete them'
 redis 'INCR whole' 1001
 says 1 restore r --shards 0-3 --format json
@@ -206,7 +215,7 @@ list_is_whole
 lacks 'nothing that those shards lack'
 
 # With only the merged entry left, the key's deadline is that of the entry.
-for expected in plain=-1 loses=-1 "gains=$later_ms" "moves=$later_ms"; do
+for expected in plain=-1 loses=-1 "gains=$later_ms" "moves=$later_ms" "shrinks=$later_ms"; do
     key=${expected%=*}
     redis "HGET $key old" 1
     redis "HGET $key both" later
