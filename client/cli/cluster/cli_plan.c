@@ -200,9 +200,10 @@ static void preview_show(struct cli *cli, const struct preview *plan, const stru
                       suggest_command("cluster plan commit --plan %s", id),
                       suggest_command("cluster plan abort"));
     if (plan_options.steps)
-        output_format(
-            output, "to apply: %s\n",
-            suggest_command("cluster plan commit --inline %s --plan %s", plan_options.steps, id));
+        output_format(output, "to apply: %s\n",
+                      suggest_command("cluster plan commit --inline %s --plan %s",
+                                      inline_without_cr(plan_options.steps, survey->report.arena),
+                                      id));
 }
 
 static void record_json(struct buffer *out, const struct quorate_record *record)

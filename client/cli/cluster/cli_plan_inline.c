@@ -19,8 +19,27 @@ void step_word_quote(const char *word, struct buffer *out)
     buffer_add_u8(out, '"');
 }
 
+static bool is_line_end_cr(const char *at)
+{
+    const char *next = at + strspn(at, "\r");
+
+    return next > at && (*next == '\n' || !*next);
+}
+
+const char *inline_without_cr(const char *steps, struct arena *arena)
+{
+    char *text = arena_new(arena, strlen(steps) + 1), *end = text;
+
+    for (const char *at = steps; *at; at++) {
+        if (!is_line_end_cr(at))
+            *end++ = *at == '\r' ? ' ' : *at;
+    }
+    *end = 0;
+    return text;
+}
+
 // Appends a line for each step. A semicolon inside double quotes belongs to a name. Outside them,
-// tabs and CR become blanks.
+// tabs and CR become blanks. A CR that ends a line is dropped, because it would change the plan ID.
 static void steps_split(const char *steps, struct buffer *out)
 {
     bool is_quoted = false, is_begun = false;
@@ -29,7 +48,7 @@ static void steps_split(const char *steps, struct buffer *out)
         bool ends = *at == '\n' || (*at == ';' && !is_quoted);
         bool is_blank = !is_quoted && strchr(" \t\r", *at);
 
-        if (!is_begun && (ends || is_blank))
+        if (is_line_end_cr(at) || (!is_begun && (ends || is_blank)))
             continue;
         is_begun = !ends;
         is_quoted ^= *at == '"';
@@ -110,7 +129,7 @@ int inline_preview(struct cli *cli, const struct survey *survey, const char *ste
 {
     const struct cluster_report *report = &survey->report;
 
-    if (!steps[strspn(steps, "; \n")]) {
+    if (!steps[strspn(steps, "; \r\n")]) {
         complain("cluster plan: --inline needs at least one step, such as 'remove n3 --dead'");
         return err_exit(ERR_INVALID);
     }

@@ -11,6 +11,9 @@ enum { COMMIT_MS = 15000 }; // the default timeout of any commit
 // Appends a word of a step in double quotes, inside which it can have blanks and semicolons.
 void step_word_quote(const char *word, struct buffer *out);
 
+// The option's steps as they can be printed and copied, with the same plan ID.
+const char *inline_without_cr(const char *steps, struct arena *arena);
+
 // Commits the option's steps if their preview had this id, or previews them if `id` is NULL.
 // Returns 0, or prints the failure and returns its exit code. The caller frees *out.
 int inline_send(struct cli *cli, const struct survey *survey, const char *steps, const char *id,

@@ -47,8 +47,17 @@ has '"zone":"a;b"'
 
 # Tabs and CR are blanks, except in double quotes.
 says 0 cluster plan commit --inline $'\tweight\tn1 103\r\n\r\n\tweight n2 104\r' --wait
-has $'applied weight n1 103 \napplied weight n2 104 \nepoch'
+has $'applied weight n1 103\napplied weight n2 104\nepoch'
 says 2 cluster plan commit --inline $'label n2 --zone "a\tb"'
+
+# CR LF gives the same command and plan ID as LF, and no CR is printed.
+says 0 cluster plan commit --inline $'weight n1 105\nweight n2 106' --dry-run
+command=${out##*to apply: }
+says 0 cluster plan commit --inline $'weight n1 105\r\nweight\rn2 106\r' --dry-run
+has "to apply: $command"
+[[ $out != *$'\r'* ]] || fail "a CR is printed: $out"
+says 2 cluster plan commit --inline $'\r\n' --dry-run
+has 'needs at least one step'
 
 # The staged plan stays staged. A preview's command applies once, even through a node that is no member.
 says 0 cluster plan copies 1
