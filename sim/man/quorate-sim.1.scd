@@ -385,6 +385,7 @@ load. If the lines have several fields but are not clearly a table, each line is
 
 Keys over 2048 bytes are skipped and counted. The limits are 50 million keys, 4 GiB of
 key text, 2^32 - 1 requests and 1000 windows. For a longer trace, pipe in a prefix.
+A point in a count is a decimal point, and the fraction is dropped: 5.000 is read as 5, with a warning.
 
 *--columns* _LIST_
 	The type of each column, in order: *key*; *time* (seconds, or a date with an optional time),

@@ -267,6 +267,9 @@ static bool column_take(const struct layout *layout, struct fields *fields, unsi
         if (!number_of(text, &number))
             return false;
         out->count = whole_of(number, 1e15);
+        if (memchr(text.data, '.', text.size) &&
+            (number > (double)out->count || memmem(text.data, text.size, ".000", 4)))
+            out->doubtful_count = field_trimmed(text);
         return true;
     }
     return false;

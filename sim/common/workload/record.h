@@ -12,6 +12,7 @@ struct record {
     uint64_t count;   // requests
     uint32_t size;    // of the value; 0: not said
     bool write;
+    struct slice doubtful_count; // the text of a count with a fraction, or one such as 5.000
 };
 
 // Room for the columns of a line, used again for the next; zeroed at first.

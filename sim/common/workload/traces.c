@@ -65,7 +65,20 @@ static int count_record(struct reading *reading, const struct record *record, st
     return err ? err : trace_add(reading->trace, record, why);
 }
 
-static int take_line(struct reading *reading, struct slice line, struct buffer *why)
+static void doubt_note(struct traces *traces, const struct record *record, uint64_t number)
+{
+    struct slice text = record->doubtful_count;
+
+    if (text.size == 0 || traces->doubtful_counts++ > 0)
+        return;
+    (void)snprintf(traces->first_doubt, sizeof traces->first_doubt,
+                   "line %llu: the count %.*s was read as %llu", (unsigned long long)number,
+                   text.size < 40 ? (int)text.size : 40, (const char *)text.data,
+                   (unsigned long long)record->count);
+}
+
+static int take_line(struct reading *reading, struct slice line, uint64_t number,
+                     struct buffer *why)
 {
     struct record record;
 
@@ -75,6 +88,7 @@ static int take_line(struct reading *reading, struct slice line, struct buffer *
         reading->traces->passed_over += 1;
         return 0;
     }
+    doubt_note(reading->traces, &record, number);
     if (record.count == 0)
         return 0;
     return count_record(reading, &record, why);
@@ -111,7 +125,7 @@ static int take(struct reading *reading, struct slice line, uint64_t number, str
     if (!reading->traces->layout.separator && line.size > KEY_SIZE_MAX)
         return option_refuse(why, "%s: line %llu is longer than %d bytes", reading->lines.name,
                              (unsigned long long)number, KEY_SIZE_MAX);
-    return take_line(reading, line, &what) ? refuse_line(reading, number, &what, why) : 0;
+    return take_line(reading, line, number, &what) ? refuse_line(reading, number, &what, why) : 0;
 }
 
 // The first lines, copied; how many were read, or an error.

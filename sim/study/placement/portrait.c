@@ -153,5 +153,10 @@ void portrait_add(const struct traces *traces, const char *path, struct buffer *
     if (traces->passed_over > 0)
         buffer_add_format(out, "%s lines were skipped because the key is empty or too long\n",
                           count_text(&arena, traces->passed_over));
+    if (traces->doubtful_counts > 0)
+        buffer_add_format(out,
+                          "warning: %s (lines with such a count: %s); if the point separates "
+                          "thousands, remove it\n",
+                          traces->first_doubt, count_text(&arena, traces->doubtful_counts));
     arena_done(&arena);
 }

@@ -117,6 +117,23 @@ class Windows(unittest.TestCase):
             self.assertNotRegex(run(command + WINDOWS, text), r"best\s+case")
 
 
+class Counts(unittest.TestCase):
+    COMMAND = "placement --trace - -s static --repetitions 1 --columns key=page,count=hits"
+
+    def test_a_point_that_may_separate_thousands_gets_a_warning(self) -> None:
+        for count, read in ("5.000", 5), ("12.345", 12), ("0.5", 0):
+            for before in 1, 200:
+                text = "page;hits\n" + "a;7\n" * before + f"b;{count}\nc;1.000\n"
+                self.assertIn(f"warning: line {before + 2}: the count {count} was read as {read} "
+                              "(lines with such a count: 2)",
+                              run(self.COMMAND, text, wants_notes=True))
+
+    def test_a_whole_number_gets_none(self) -> None:
+        notes = run(self.COMMAND, "page;hits\na;5000\nb;5.0\nc;1.5e3\n", wants_notes=True)
+        self.assertIn("6505 requests", notes)
+        self.assertNotIn("was read as", notes)
+
+
 def random_words():
     """Pairs of a word and its requests, in dictionary order. Late initials are more common."""
     dice = random.Random(2)
