@@ -345,6 +345,25 @@ bool store_suspects_strays(const struct store *store);
 // does nothing while store_unknown_next or store_broken_next has a result.
 void store_recount(struct store *store, uint32_t shard);
 
+// ---------------------------------------------------------------- deferred dots
+//
+// A key's state arrives with dots of any age. If they all entered the shard clock, it would gain a
+// run for each key. Beyond a few gaps, such a dot is therefore deferred: the state is merged as
+// usual, but the dot stays in the key's extra context until it arrives again in its order.
+//
+// store_apply does this for the older versions that a write carries. The write's own dot enters and
+// represents them. For the items of a page, the caller decides (`defers`), and must first record
+// that the replica is ahead of its clock (core/shard/ahead.h).
+
+// Whether the store's format allows that.
+bool store_defers(const struct store *store);
+
+// A limit on runs or dots, which the simulator lowers. It is at least 1.
+uint32_t store_runs_limit(const struct store *store, uint32_t limit);
+
+// Whether the store defers, and the clock would have over a few gaps with so many further runs.
+bool store_would_scatter(const struct store *store, const struct clock *clock, uint32_t runs);
+
 // ---------------------------------------------------------------- sync
 
 // What another replica is sent of a key: the object and the dots that enter the receiver's clock
@@ -361,6 +380,9 @@ struct store_ask {
     const uint8_t *after;      // fill page: tree key to start behind, NULL: from the first
     uint32_t items_max;        // at least 1
     size_t bytes_max;          // stops once names, values and dots exceed it (one item is given)
+    // The dots that the receiver neither has nor wants. A hot key, which has many of them, is given
+    // with only its wanted dots. NULL: the receiver needs all dots of each key.
+    const struct clock *unwanted;
 };
 
 struct store_effects {
@@ -368,13 +390,14 @@ struct store_effects {
     uint32_t count;
     bool more;                      // there is more to ask for
     bool below_floor;               // missing: nothing is given, since the dot log lacks some
+    bool omits_dots;                // of a hot key
     uint32_t unknown;               // damaged keys left out, and blocks that hide some
     uint8_t reached[TREE_KEY_SIZE]; // fill page: the key that it reaches (if more)
 };
 
 // The keys behind the dots wanted (those that the clock has; others are ignored), each key once, in
 // the order of their first dot, with all dots that the dot log has of the key, wanted or not.
-// below_floor also when one key has more dots than a message should carry (STORE_ITEM_RUNS_MAX).
+// Without `unwanted`, below_floor also when one key has over STORE_ITEM_RUNS_MAX runs of them.
 // Asked again with what is left of the wanted dots it goes on. ERR_IO.
 enum { STORE_ITEM_RUNS_MAX = 4096 };
 int store_missing(struct store *store, const struct store_ask *ask, struct arena *arena,
@@ -397,7 +420,7 @@ int store_apply_corrupt(struct store *store, const struct key *key, const struct
 
 // A page for another replica's fill: the objects in (after, reached], and every key there that has
 // a dot in the dot log which the start clock lacks, be it erased; in tree order. `dots` are those
-// that the start clock lacks. below_floor: one key has too many of them. ERR_IO.
+// that the start clock lacks. A hot key has none, or else causes below_floor. ERR_IO.
 int store_fill_page(struct store *store, const struct store_ask *ask, struct arena *arena,
                     struct store_effects *out);
 
@@ -409,6 +432,9 @@ bool store_prune(struct store *store, uint32_t shard, const struct clock *known,
 // take. Theirs never leave the dot log for want of room: theirs may be the only copy, and nobody
 // can fill from them. Those of the others do: the oldest go when the budget is spent.
 uint64_t store_dots_room(const struct store *store);
+
+// The capacity of the dot log, for all shards together.
+uint64_t store_dots_max(const struct store *store);
 
 // ---------------------------------------------------------------- the change log
 
@@ -502,7 +528,7 @@ uint64_t store_fetch_missing(struct store *store, const struct store_ask *ask, s
 // A fill is a merge-join in tree order with what is here. The cursor is the last key passed. From
 // its passing on a key has seen the start clock; a key that is here and not in the stream is
 // merged with nothing under the page's context. Dots of the start clock enter the shard's clock at
-// the end; newer ones with their items.
+// the end; newer ones with their items, unless they are deferred.
 //
 // A fill survives restarts. One that is given up for another start clock goes on counting for the
 // keys that it had passed, until the shard's clock covers it.
@@ -511,7 +537,7 @@ uint64_t store_fetch_missing(struct store *store, const struct store_ask *ask, s
 // old). All are durable at the position. ERR_AGAIN: much lies in between, a part is done and
 // durable like the rest: call again with the same arguments, in another turn if there is time.
 // ERR_PRECONDITION: no fill goes on, or the key does not lie behind the cursor. ERR_TOO_LARGE: the
-// clock would get too many runs; a fill with a newer start clock has fewer. ERR_OVERLOADED,
+// clock would get too many runs, which deferred dots prevent. ERR_OVERLOADED,
 // ERR_DISK_FULL, ERR_COLLISION, ERR_IO; what was done stays done and is not lost.
 
 enum { STORE_FILLS_MAX = 16, STORE_FILL_STEP = 64 };
@@ -526,6 +552,7 @@ struct store_filled {
     const struct clock *context;   // of the page: the sender's clock as of reading it
     const struct store_item *item; // its tree key, name (or none), versions, rest
     const struct clock *dots;
+    bool defers; // no dot enters the shard clock
 };
 
 // Merges one item and moves the cursor to it. An item whose record here is damaged leaves the key

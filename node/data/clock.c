@@ -339,6 +339,23 @@ void clock_intersect(struct clock *into, const struct clock *with)
     clock_join(into, &folded);
 }
 
+bool clock_cut(struct clock *clock, uint64_t dots_max)
+{
+    for (uint32_t i = 0; i < clock->count; i++) {
+        struct run *run = &clock->runs[i];
+        uint64_t length = run->last - run->first + 1;
+
+        if (length <= dots_max) {
+            dots_max -= length;
+            continue;
+        }
+        run->last = run->first + dots_max - 1;
+        clock->count = i + (dots_max > 0);
+        return true;
+    }
+    return false;
+}
+
 void clock_copy(struct clock *into, const struct clock *from)
 {
     into->count = 0;

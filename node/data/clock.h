@@ -74,6 +74,9 @@ void clock_join(struct clock *into, const struct clock *from);
 void clock_subtract(struct clock *into, const struct clock *what);
 void clock_intersect(struct clock *into, const struct clock *with);
 
+// Keeps only the first `dots_max` dots. Returns whether it removed any.
+bool clock_cut(struct clock *clock, uint64_t dots_max);
+
 // into := from (the memory of `into` is reused).
 void clock_copy(struct clock *into, const struct clock *from);
 

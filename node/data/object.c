@@ -74,7 +74,7 @@ struct object object_apply(struct arena *arena, const struct object *old, struct
     }
     object_merge(arena, &ours, &theirs, &next);
     clock_join(shard_clock, &delta->dots);
-    for (uint32_t i = 0; i < delta->count; i++)
+    for (uint32_t i = 0; i < delta->count && !delta->defers; i++)
         clock_add(shard_clock, delta->versions[i].dot);
 
     clock_copy(&next.rest, &old->rest);

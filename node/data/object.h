@@ -39,6 +39,9 @@ struct delta {
     // Its own encoding, where somebody has it: then it is written from here (log, other replicas)
     // and not made again. Whoever changes a delta empties this.
     struct slice encoded;
+    // Only `dots` enter the shard clock, and not the dots of other versions. Each replica decides
+    // this for itself, so it is logged but never sent.
+    bool defers;
 };
 
 enum { OBJECT_VERSIONS_MAX = 1 << 16 };
@@ -57,7 +60,7 @@ void object_merge(struct arena *arena, const struct merge_side *a, const struct 
                   struct object *out); // out->rest is left empty
 
 // The rule of apply, pure (merge; clock gains the dots of the delta and of the versions it
-// carries, never its whole context; rest := (old rest + delta context) - clock). Gives the new
+// carries, unless it `defers`; rest := (old rest + delta context) - clock). Gives the new
 // object. `shard_clock` is the replica's, before the call; it is joined with what the delta
 // stands for. `fill_clock` (NULL: none) counts in the old side's context, and is not taken off the
 // new rest: what the shard's clock says of a key must not need it (see docs/internals/storage.md).

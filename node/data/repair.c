@@ -21,7 +21,7 @@ enum {
 
 static void offer_encode(const struct offer *offer, struct buffer *out)
 {
-    buffer_add_varint(out, offer->shard + (offer->flags & OFFER_OPEN ? SHARD_NAMES_MAX : 0));
+    buffer_add_varint(out, offer->shard + offer->flags / 256 * SHARD_NAMES_MAX);
     buffer_add_u8(out, (uint8_t)offer->flags);
     buffer_add_u64(out, offer->digest);
     buffer_add_varint(out, offer->unknown);
@@ -75,10 +75,10 @@ static int read_clock(struct reader *reader, struct arena *arena, struct clock *
 
 static int offer_decode(struct reader *reader, struct arena *arena, struct offer *out)
 {
-    uint32_t number = read_u32(reader, 2 * SHARD_NAMES_MAX - 1);
+    uint32_t number = read_u32(reader, (OFFER_FLAGS + 1) / 256 * SHARD_NAMES_MAX - 1);
 
     out->shard = number % SHARD_NAMES_MAX;
-    out->flags = reader_u8(reader) | (number >= SHARD_NAMES_MAX ? OFFER_OPEN : 0);
+    out->flags = reader_u8(reader) | number / SHARD_NAMES_MAX * 256;
     out->digest = reader_u64(reader);
     out->unknown = reader_varint(reader);
     return read_clock(reader, arena, &out->clock);

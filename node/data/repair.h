@@ -24,16 +24,17 @@ enum { SHARD_NAMES_MAX = 2 * SHARDS_MAX };
 // ---- offers -------------------------------------------------------------------------------------
 
 enum {
-    OFFER_ASK = 1,      // I do not know yours to be equal: tell me
-    OFFER_SERVES = 2,   // complete: may feed others
-    OFFER_GUEST = 4,    // I own none of this; my copy goes when its owners have it
-    OFFER_RESTS = 8,    // some object here may know of more than the clock
-    OFFER_WORD = 16,    // the clock was taken when I knew of the life that the offers are made to
-    OFFER_WAITS = 32,   // complete, but I do not know yet all that I have acknowledged: not read
-    OFFER_ENTERED = 64, // the clock was taken in the epoch that the offers name
-    OFFER_TERMS = 128,  // I have promised something to a leader of the shard
-    OFFER_OPEN = 256,   // an open proposal needs one of my resets; since release 0.6
-    OFFER_FLAGS = 511
+    OFFER_ASK = 1,       // I do not know yours to be equal: tell me
+    OFFER_SERVES = 2,    // complete: may feed others
+    OFFER_GUEST = 4,     // I own none of this; my copy goes when its owners have it
+    OFFER_RESTS = 8,     // some object here may know of more than the clock
+    OFFER_WORD = 16,     // the clock was taken when I knew of the life that the offers are made to
+    OFFER_WAITS = 32,    // complete, but I do not know yet all that I have acknowledged: not read
+    OFFER_ENTERED = 64,  // the clock was taken in the epoch that the offers name
+    OFFER_TERMS = 128,   // I have promised something to a leader of the shard
+    OFFER_OPEN = 256,    // an open proposal needs one of my resets; since release 0.6
+    OFFER_ORPHANS = 512, // my keys may show writes whose dots no replica has; since format 7
+    OFFER_FLAGS = 1023
 };
 
 // The durable state of one shard replica: clock, digest, flags and count as of one moment.
@@ -80,7 +81,7 @@ enum { OFFERS_MAX = SHARDS_MAX }; // in one message
 //   lost fill, 128 fetching), with 2: u64 actor met, with 4: varint epoch, with 16: varint
 //   position, varint position met, u64 actor before, varint its position, with 32: u64 sum, u64
 //   balance; then varint count, per offer:
-//          varint shard (plus SHARD_NAMES_MAX for OFFER_OPEN), u8 other flags, u64 digest,
+//          varint shard + SHARD_NAMES_MAX * (flags / 256), u8 other flags, u64 digest,
 //          varint unknown, clock
 void offers_encode(const struct offers *offers, struct buffer *out);
 

@@ -184,7 +184,7 @@ static bool has_waited(const struct node *node, struct own_copy *replica)
 static int erase_but_keep_lost_dots(struct node *node, const struct own_copy *replica)
 {
     struct clock lost = clock_in(&node->arena);
-    uint8_t unused_key[TREE_KEY_SIZE];
+    struct store_item unused = {0};
     int err;
 
     clock_copy(&lost, store_clock(node->store, replica->shard));
@@ -199,8 +199,8 @@ static int erase_but_keep_lost_dots(struct node *node, const struct own_copy *re
     while (err == ERR_AGAIN && lost.count);
     if (err || !lost.count)
         return err;
-    key_shard_first(replica->shard, node->topology->shards, unused_key);
-    return dots_adopt(node, unused_key, &lost);
+    key_shard_first(replica->shard, node->topology->shards, unused.tree_key);
+    return dots_adopt(node, &unused, &lost);
 }
 
 // This erasure must finish in one turn, because a half-erased dot log would look like one that has

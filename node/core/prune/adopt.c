@@ -3,9 +3,15 @@
 // nobody's. It is not forgotten, since a disk that was away may bring its version back: it is
 // adopted, as if the key had been written without a version, and so enters all owners' clocks. The
 // same with the clocks of fills that were given up.
+//
+// A replica that is ahead of its clock may be the only one that shows the effects of such dots.
+// Once another owner's clock had them, it would take those versions for deleted. So the replica
+// first publishes its keys: it writes them again under new dots, which replicate in order. No owner
+// adopts anything until then (OFFER_ORPHANS). Before format 7, it adopts the versions one by one.
 #include "node/core/prune/adopt.h"
 
 #include "node/core/conditional/api.h"
+#include "node/core/quorum/minted.h"
 #include "node/core/runtime/action.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/shard/ahead.h"
@@ -14,6 +20,7 @@
 #include "node/core/shard/orphans.h"
 #include "node/core/shard/reports.h"
 #include "node/core/shard/table.h"
+#include "node/data/confirm.h"
 
 #include <inttypes.h>
 
@@ -29,6 +36,8 @@ struct adoption {
     bool versions; // rests have been: those that fills brought are next
     bool has_after;
     uint8_t after[TREE_KEY_SIZE];
+    uint64_t publishing; // the orphans_sum of the scan in progress, or 0
+    uint64_t published;  // that of the last complete one
 };
 
 static void dead_dots(struct node *node, uint32_t shard, const struct clock *rest,
@@ -50,6 +59,7 @@ static void adopt_later(struct node *node, struct own_copy *own)
 {
     own->adoption->next_us = node->now_us + ADOPT_AGAIN_US;
     own->adoption->has_after = own->adoption->versions = false;
+    own->adoption->publishing = 0;
 }
 
 // The cursor moves on; false at the end.
@@ -71,6 +81,68 @@ static void fills_dead(struct node *node, const struct own_copy *own, struct clo
 
     ahead_join(node, own->shard, &passed);
     dead_dots(node, own->shard, &passed, out);
+}
+
+// Identifies the orphaned dots that the replica has yet to publish, or is 0. Adopting some of them
+// does not change it, because it includes the dots that the clock has.
+static uint64_t orphans_sum(struct node *node, const struct own_copy *own)
+{
+    struct clock ahead = clock_in(&node->arena), ended = clock_in(&node->arena);
+    uint64_t sum;
+
+    if (!store_defers(node->store) || !own->owned)
+        return 0;
+    ahead_join(node, own->shard, &ahead);
+    for (uint32_t i = 0; i < ahead.count; i++) {
+        if (!era_life_goes_on(node, ahead.runs[i].actor))
+            clock_add_run(&ended, ahead.runs[i]);
+    }
+    if (clock_covers(store_clock(node->store, own->shard), &ended))
+        return 0;
+    sum = clock_sum(&ended) | 1;
+    return own->adoption && own->adoption->published == sum ? 0 : sum;
+}
+
+// `deferred` is the part of `dead` outside the fill clocks. A deferred delete leaves no other trace
+// than such a dot in the extra context, which the key shares with others.
+static int item_publish(struct node *node, const struct store_item *item, const struct clock *dead,
+                        const struct clock *deferred)
+{
+    struct key key = key_locate_tree(node, item->tree_key);
+    bool is_affected = clock_overlaps(&item->object.rest, deferred);
+
+    for (uint32_t i = 0; i < item->object.count; i++)
+        is_affected |= clock_contains(dead, item->object.versions[i].dot);
+    key.bucket = item->bucket;
+    key.key = item->key;
+    return is_affected ? minted_merge(node, &key, &(struct object){0}) : 0;
+}
+
+static void orphans_publish(struct node *node, struct own_copy *own, uint64_t sum)
+{
+    struct adoption *adoption = own->adoption;
+    struct store_scan scan = {
+        .shard = own->shard, .items_max = VERSIONS_PAGE, .bytes_max = PAGE_BYTES};
+    struct clock dead, deferred = clock_in(&node->arena), filled = clock_in(&node->arena);
+    struct store_page page;
+    int err;
+
+    adoption->has_after &= adoption->publishing == sum;
+    adoption->publishing = sum;
+    scan.after = adoption->has_after ? adoption->after : NULL;
+    fills_dead(node, own, &dead);
+    fill_clocks_join(node, own->shard, &filled);
+    clock_copy(&deferred, &dead);
+    clock_subtract(&deferred, &filled);
+    err = store_scan(node->store, &scan, &node->arena, &page);
+    for (uint32_t i = 0; !err && i < page.count; i++)
+        err = item_publish(node, &page.items[i], &dead, &deferred);
+    if (err) {
+        adoption->next_us = node->now_us + ADOPT_AGAIN_US;
+    } else if (!adopt_moves(node, own, &page)) {
+        adoption->published = sum;
+        adopt_later(node, own);
+    }
 }
 
 // Versions are adopted in the order of their hashes, which leaves up to a run for each key, or for
@@ -127,24 +199,26 @@ static void fills_adopt(struct node *node, struct own_copy *own)
                               .after = own->adoption->has_after ? own->adoption->after : NULL,
                               .items_max = VERSIONS_PAGE,
                               .bytes_max = PAGE_BYTES};
-    uint8_t hash[TREE_KEY_SIZE];
+    struct store_item unused = {0};
     struct store_page page;
     struct clock dead;
+    bool has_versions;
     int err;
 
     fills_dead(node, own, &dead);
-    err = dead.count ? store_scan(node->store, &scan, &node->arena, &page) : 0;
-    for (uint32_t i = 0; dead.count && !err && i < page.count; i++)
+    has_versions = dead.count && !store_defers(node->store);
+    err = has_versions ? store_scan(node->store, &scan, &node->arena, &page) : 0;
+    for (uint32_t i = 0; has_versions && !err && i < page.count; i++)
         err = item_adopt(node, own, &page.items[i], &dead);
-    if (dead.count && !err && adopt_moves(node, own, &page))
+    if (has_versions && !err && adopt_moves(node, own, &page))
         return;
     fills_dead(node, own, &dead);
     if (node->settings.feeds)
-        key_shard_last(own->shard, node->topology->shards, hash);
+        key_shard_last(own->shard, node->topology->shards, unused.tree_key);
     else
-        key_shard_first(own->shard, node->topology->shards, hash);
+        key_shard_first(own->shard, node->topology->shards, unused.tree_key);
     if (!err && dead.count)
-        (void)dots_adopt(node, hash, &dead);
+        (void)dots_adopt(node, &unused, &dead);
     adopt_later(node, own);
 }
 
@@ -162,7 +236,7 @@ static void rests_adopt(struct node *node, struct own_copy *own)
 
         dead_dots(node, own->shard, &page.items[i].object.rest, &dead);
         if (dead.count)
-            err = dots_adopt(node, page.items[i].tree_key, &dead);
+            err = dots_adopt(node, &page.items[i], &dead);
     }
     if (err)
         adopt_later(node, own);
@@ -184,24 +258,47 @@ static bool has_lost_fill(struct node *node, const struct own_copy *own)
 }
 
 // The report outlasts the adoption, so that the other owners learn of the new clock first.
-void adopt_look(struct node *node, const struct own_copy *own)
+void adopt_look(struct node *node, struct own_copy *own)
 {
+    own->has_orphans = orphans_sum(node, own);
     if (has_lost_fill(node, own))
         node->replicas->lost_fill_us = node->now_us + node->settings.repair_cool_down_us;
 }
 
+static bool an_owner_has_orphans(const struct own_copy *own)
+{
+    bool any = false;
+
+    for (uint32_t i = 0; i < own->other_count; i++)
+        any |= own->others[i]->offer.flags & OFFER_ORPHANS;
+    return any;
+}
+
+// Publishing is always safe, so it need not wait for messages in flight. Its own writes make the
+// clocks differ, which does not interrupt it.
 bool adopt_wanted(const struct node *node, const struct own_copy *own)
 {
-    return own->owned && (own->ours.flags & OFFER_RESTS) && own->equal_us &&
-           (!own->adoption || node->now_us >= own->adoption->next_us) &&
-           !leftover_is_open(node, own->shard) &&
+    if (!own->owned || !(own->ours.flags & OFFER_RESTS) ||
+        (own->adoption && node->now_us < own->adoption->next_us))
+        return false;
+    if (own->has_orphans)
+        return own->equal_us || (own->adoption && own->adoption->publishing);
+    return own->equal_us && !leftover_is_open(node, own->shard) && !an_owner_has_orphans(own) &&
            node->now_us >= own->equal_us + node->settings.repair_cool_down_us;
 }
 
 void adopt_some(struct node *node, struct own_copy *own)
 {
+    uint64_t orphans = orphans_sum(node, own);
+
     if (!own->adoption)
         own->adoption = memory_new(sizeof *own->adoption);
+    if (orphans)
+        orphans_publish(node, own, orphans);
+    if (orphans || own->has_orphans)
+        return;
+    if (own->adoption->publishing) // the missing dots have arrived meanwhile
+        adopt_later(node, own);
     if (!own->adoption->versions && has_lost_fill(node, own)) {
         own->adoption->versions = true;
         own->adoption->has_after = false;

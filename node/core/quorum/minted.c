@@ -6,6 +6,7 @@
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/send.h"
+#include "node/core/shard/repair_state.h"
 #include "node/data/region.h"
 
 static bool mints(const struct node *node, uint32_t shard)
@@ -93,6 +94,10 @@ int minted_repair(struct node *node, const struct key *key, const struct delta *
     uint64_t position;
     int err;
 
+    // Without a new dot, each repair could add a run to the clock. Anti-entropy keeps their order.
+    if (!mints(node, key->shard) && store_defers(node->store) &&
+        store_clock(node->store, key->shard)->count > store_runs_limit(node->store, LONG_RUNS))
+        return 0;
     if (!mints(node, key->shard))
         return store_apply(node->store, key, repair, &node->arena, &position);
     err = store_read(node->store, key, &node->arena, &own);

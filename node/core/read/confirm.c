@@ -26,6 +26,7 @@
 #include "node/core/runtime/send.h"
 #include "node/core/runtime/share.h"
 #include "node/core/runtime/wait.h"
+#include "node/core/shard/ahead.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/takeover.h"
 #include "node/core/types/api.h"
@@ -279,7 +280,8 @@ bool confirm_start(struct node *node, struct confirm_run *run, const struct orig
 // A clock shows no value, so it counts even before the shard's writes are durable.
 static bool clock_counts(const struct node *node, uint32_t shard)
 {
-    return !takeover_refusal(node, shard) && wait_durable(node, node->shards_position);
+    return !takeover_refusal(node, shard) && wait_durable(node, node->shards_position) &&
+           !replica_may_show_more(node, shard);
 }
 
 // Returns NULL if none of the owners in `ranks` can be asked.

@@ -89,6 +89,15 @@ static bool budgets_allow(struct node *node, const struct pull *pull)
            (!member_is_remote(node, pull->source) || budget_allows(wan_budget(node)));
 }
 
+// Between its own pages, a transfer syncs the writes that clients have made since it began.
+static void transfer_choose_page(struct node *node, struct pull *pull)
+{
+    struct replica_repair *repair = own_copy_find(node, pull->shard)->repair;
+
+    pull->method = sync_is_due(node, pull) ? PULL_SYNC : PULL_TRANSFER;
+    repair->sync_pages = pull->method == PULL_SYNC ? repair->sync_pages + 1 : 0;
+}
+
 static void pull_ask(struct node *node, struct pull *pull)
 {
     struct peer_copy *source = pull_source(node, pull);
@@ -101,6 +110,8 @@ static void pull_ask(struct node *node, struct pull *pull)
     pull->is_urgent = pull->method != PULL_COMPARE && shard_is_urgent(node, pull->shard);
     if (!pull->is_urgent && !budgets_allow(node, pull))
         return; // the timer tries again
+    if (pull->is_transfer)
+        transfer_choose_page(node, pull);
     pull->state = PULL_ASKING;
     pull->op = node->next_op++;
     pull->due_us =
@@ -153,12 +164,16 @@ static void pull_rule_out(struct node *node, struct pull *pull)
 static void pull_refused(struct node *node, struct pull *pull, int err)
 {
     check(pull->state == PULL_ASKING && err);
-    if (err == ERR_OVERLOADED && pull->method == PULL_TRANSFER && ++pull->refusals < REFUSALS_MAX)
+    if (err == ERR_OVERLOADED && pull->is_transfer && ++pull->refusals < REFUSALS_MAX) {
         pull->state = PULL_WAITING; // moving on would begin every shard's transfer and finish none
-    else if (err == ERR_STALE)      // the source's dot log or clock lacks what this method needs
+    } else if (err != ERR_OVERLOADED && pull->is_transfer && pull->method == PULL_SYNC) {
+        pull->cannot_sync = true; // the transfer itself does not need that sync
+        pull->state = PULL_WAITING;
+    } else if (err == ERR_STALE) { // the source's dot log or clock lacks what this method needs
         pull_rule_out(node, pull);
-    else
+    } else {
         pull_end(node, pull, err);
+    }
 }
 
 // Urgent pages are unlimited, so they must not run up a debt that would suspend all other repair.
@@ -194,7 +209,7 @@ void anti_entropy_answered(struct node *node, uint64_t from, const struct messag
 // A sync or transfer merges each record like a replicated write, so newer local versions survive.
 static struct page_result page_merge(struct node *node, struct pull *pull, struct page *page)
 {
-    int err = ahead_inherit(node, page->shard, &page->ahead); // bookkeeping for the change feed
+    int err = ahead_inherit(node, page->shard, &page->ahead);
 
     check(pull->state == PULL_APPLYING && page->shard == pull->shard);
     if (err)
@@ -209,7 +224,7 @@ static struct page_result page_merge(struct node *node, struct pull *pull, struc
 // A pull gives way if its source has too many, provided that a later pull can resume its work.
 static bool pull_should_yield(const struct node *node, const struct pull *pull)
 {
-    bool can_resume = pull->method == PULL_TRANSFER ||
+    bool can_resume = pull->is_transfer ||
                       (pull->method == PULL_SYNC && !pull->is_urgent && !pull->skipped.count);
 
     return can_resume && window_room(node, pull->source) < 0;
@@ -224,8 +239,12 @@ static void pull_apply(struct node *node, struct pull *pull, struct page page)
     check(pull->state == PULL_ASKING || pull->state == PULL_DEFERRED);
     pull->state = PULL_APPLYING;
     result = page_merge(node, pull, &page);
+    if (pull->is_transfer && pull->method == PULL_SYNC && result.next != NEXT_RETRY) {
+        pull->cannot_sync = result.err || result.next == NEXT_OTHER_METHOD;
+        result = (struct page_result){NEXT_PAGE, 0};
+    }
     // While this region supplies the writes of other regions, they need not cross the WAN again.
-    if (backlog && (pull->method == PULL_TRANSFER || wan_backlog(node, page.shard) < backlog))
+    if (backlog && (pull->is_transfer || wan_backlog(node, page.shard) < backlog))
         node->repair->caught_up_us = node->now_us;
 
     if (result.next == NEXT_PAGE && !pull_should_yield(node, pull)) {
@@ -252,6 +271,7 @@ void pull_release(struct node *node, struct pull *pull)
     check((pull->state == PULL_DEFERRED) == (pull->held.bytes.size > 0));
     held_page_done(node, &pull->held);
     clock_done(&pull->skipped);
+    clock_done(&pull->window);
     *pull = (struct pull){.state = PULL_FREE};
 }
 

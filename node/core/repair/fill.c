@@ -178,8 +178,9 @@ static int page_read(struct node *node, uint64_t from, const struct need *need, 
 {
     const struct clock *ours = store_clock(node->store, need->shard);
     struct store_effects effects;
+    struct clock known = clock_in(&node->arena);
     struct store_ask ask = {.shard = need->shard,
-                            .clock = &page->start,
+                            .clock = &known,
                             .after = need->has_after ? need->after : NULL,
                             .items_max = fill_items_max(node, from, ours),
                             .bytes_max = PAGE_BYTES};
@@ -191,6 +192,10 @@ static int page_read(struct node *node, uint64_t from, const struct need *need, 
     clock_copy(&page->start, need->start.count && need->mode == FILL_WHOLE ? &need->start : ours);
     if (!clock_covers(ours, &page->start) || !gone_are_named(node, from, need, &page->start))
         return ERR_STALE;
+    clock_copy(&known, &page->start);
+    ask.unwanted = page_unwanted(node, need, &known);
+    if (ask.unwanted) // otherwise each page would look up all writes since the transfer began
+        clock_join(&known, &need->have);
     err = store_fill_page(node->store, &ask, &node->arena, &effects);
     if (err)
         return err;
@@ -243,6 +248,7 @@ struct taking {
     const struct page *page;
     uint64_t position;
     uint32_t steps; // still allowed in this turn
+    bool defers;
 };
 
 static bool step_again(struct taking *taking, int err)
@@ -257,7 +263,8 @@ static int item_take(struct taking *taking, struct page_item *item)
     struct store_filled filled = {.shard = taking->page->shard,
                                   .context = &taking->page->context,
                                   .item = &stored,
-                                  .dots = &item->dots};
+                                  .dots = &item->dots,
+                                  .defers = taking->defers};
     struct key key;
     struct delta delta;
     int err = page_item_key(node, taking->page->shard, item, &key);
@@ -325,8 +332,11 @@ static int page_take(struct node *node, const struct own_copy *own, struct pull 
                      struct page *page)
 {
     struct taking taking = {.node = node, .page = page, .steps = STEPS_MAX};
+    struct store_fill fill;
     int err = page_begin(&taking, own);
 
+    if (!err && store_fill(node->store, page->shard, &fill))
+        err = page_decide_deferral(node, page, fill.start, &taking.defers);
     while (!err && page->count && !(err = item_take(&taking, page->items))) {
         pull->has_after = true; // the rest is valid only while the cursor is here (page_fits)
         memcpy(pull->after, page->items->tree_key, TREE_KEY_SIZE);

@@ -10,14 +10,15 @@
 #include "node/core/shard/copies.h"
 #include "node/core/shard/table.h"
 
-// Whether what we hold may be given away: a complete copy, whoever has it; of a guest's any part.
+// Only a complete replica is transferred. An incomplete owner answers syncs from format 7 on.
 int giver_allows(struct node *node, uint64_t from, uint32_t shard, bool whole)
 {
     if (!repair_ready(node) || shard >= node->topology->shards)
         return ERR_STALE;
     if (!member_is(node, from))
         return ERR_INVALID;
-    if (!replica_born(node, shard) && (whole || owner_is_self(node, shard)))
+    if (!replica_born(node, shard) &&
+        (whole || (owner_is_self(node, shard) && !store_defers(node->store))))
         return ERR_NOT_SERVING;
     // Requests wait for the little that a new owner lacks (anti_entropy.c).
     if (!budget_allows(&node->replicas->budget) && !owner_takes_over(node, shard, from))
@@ -44,6 +45,41 @@ void page_of_effects(struct node *node, const struct store_effects *effects, str
     }
     page->context = clock_in(&node->arena);
     clock_copy(&page->context, store_clock(node->store, page->shard));
+    page->ahead = clock_in(&node->arena);
+    if (effects->omits_dots)
+        clock_copy(&page->ahead, &page->context);
+}
+
+const struct clock *page_unwanted(struct node *node, const struct need *need,
+                                  const struct clock *wanted)
+{
+    struct clock *unwanted = arena_alloc(&node->arena, sizeof *unwanted);
+
+    if (!store_defers(node->store))
+        return NULL;
+    *unwanted = clock_in(&node->arena);
+    clock_copy(unwanted, store_clock(node->store, need->shard));
+    clock_subtract(unwanted, &need->have);
+    clock_subtract(unwanted, wanted);
+    return unwanted;
+}
+
+int page_decide_deferral(struct node *node, const struct page *page, const struct clock *in_order,
+                         bool *out_defers)
+{
+    const struct clock *ours = store_clock(node->store, page->shard);
+    struct clock known = clock_in(&node->arena);
+    uint32_t runs = 0;
+
+    clock_copy(&known, ours);
+    clock_join(&known, in_order);
+    for (const struct page_item *item = page->items; item < page->items + page->count; item++) {
+        for (uint32_t i = 0; i < item->dots.count; i++)
+            runs += !clock_covers(&known, &(struct clock){&item->dots.runs[i], 1, 1, NULL});
+    }
+    // The source learns from the clock which parts of a large key have arrived.
+    *out_defers = !page->is_part && store_would_scatter(node->store, ours, runs);
+    return *out_defers && runs ? ahead_inherit(node, page->shard, &page->context) : 0;
 }
 
 // What was read may depend on everything logged so far.
@@ -56,7 +92,8 @@ void page_answer(struct node *node, uint64_t to, const struct message *answer,
 
     named.shard = shard_name(node, page->shard);
     named.ahead = clock_in(&node->arena);
-    if (node->settings.feeds)
+    clock_copy(&named.ahead, &page->ahead);
+    if (node->settings.feeds || store_defers(node->store))
         ahead_join(node, page->shard, &named.ahead);
     page_encode(&named, &bytes);
     if (budget_allows(&node->replicas->budget)) // an urgent page adds no debt (anti_entropy.c)
@@ -105,24 +142,42 @@ static void context_omit(struct node *node, struct clock *context, const struct 
     check(!clock_overlaps(omitted, context));
 }
 
+// The versions that the asker lacks, and whose dots this replica has deferred.
+static struct clock deferred_versions(struct node *node, const struct need *need,
+                                      const struct object *object)
+{
+    struct clock dots = clock_in(&node->arena);
+
+    for (uint32_t i = 0; i < object->count && store_defers(node->store); i++)
+        clock_add(&dots, object->versions[i].dot);
+    clock_subtract(&dots, &need->have);
+    clock_subtract(&dots, store_clock(node->store, need->shard));
+    return dots;
+}
+
 // A version that the asker has seen needs no value, because a merge never takes it from a delta.
 // Versions that do not fit are omitted from the context too, so that they can follow. The rest of
-// the context stays, so a dot still arrives together with its effect.
+// the context stays, so a dot still arrives together with its effect. No sync asks for a
+// deferred version, so those go before the dots that represent them.
 bool page_shrink(struct node *node, const struct need *need, bool is_sync, struct page *page)
 {
     struct page_item *item = page->items;
     const struct object whole = item->object;
     struct object *part = &item->object;
     struct clock omitted = clock_in(&node->arena);
-    bool has_more = false;
+    struct clock deferred = deferred_versions(node, need, &whole);
+    const struct clock *wanted = deferred.count ? &deferred : &need->want;
+    bool has_more = is_sync && deferred.count;
     size_t bytes = 0;
 
     check(page->count == 1);
     part->versions = arena_alloc(&node->arena, whole.count * sizeof *whole.versions);
     part->count = 0;
+    if (has_more)
+        item->dots.count = 0;
     for (uint32_t i = 0; i < whole.count; i++) {
         struct version version = whole.versions[i];
-        bool is_wanted = !is_sync || clock_contains(&need->want, version.dot);
+        bool is_wanted = !is_sync || clock_contains(wanted, version.dot);
 
         if (clock_contains(&need->have, version.dot)) {
             version.value.size = 0;

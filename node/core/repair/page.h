@@ -30,4 +30,13 @@ bool effects_isolate_oversized(const struct node *node, struct store_effects *ef
 // asker wants: those that need->have lacks, and for a sync need->want has.
 bool page_shrink(struct node *node, const struct need *need, bool is_sync, struct page *page);
 
+// The value of store_ask.unwanted for this request, in the arena.
+const struct clock *page_unwanted(struct node *node, const struct need *need,
+                                  const struct clock *wanted);
+
+// Decides whether the page's dots beyond `in_order` are deferred, and if so, records that the
+// replica is ahead of its clock. Errors are those of ahead_inherit.
+int page_decide_deferral(struct node *node, const struct page *page, const struct clock *in_order,
+                         bool *out_defers);
+
 #endif

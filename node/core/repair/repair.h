@@ -10,7 +10,7 @@ struct repair_hooks {
     // For OFFER_TERMS and OFFER_OPEN, which offers carry on behalf of compare-and-set.
     uint64_t (*promised_term)(const struct node *node, uint32_t shard);
     bool (*has_open_write)(struct node *node, uint32_t shard);
-    void (*offering)(struct node *node, const struct own_copy *own); // before each round of offers
+    void (*offering)(struct node *node, struct own_copy *own); // before each round of offers
     int (*admit)(struct node *node, const struct key *key, const struct delta *delta, bool is_part);
     uint64_t (*found_corrupt)(struct node *node, const struct key *key);
     void (*passed_corrupt)(struct node *node,

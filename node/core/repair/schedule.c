@@ -21,17 +21,19 @@ bool shard_is_urgent(const struct node *node, uint32_t shard)
 
 // A pending replica is a source for syncs even before it is complete. It may have been a fallback
 // node, and its transfer may wait for a corrupt record that only its own writes can rebuild.
+// So is an incomplete owner, for the recovery of a lost shard.
 static uint32_t uses_of(const struct node *node, const struct own_copy *own,
                         const struct peer_copy *other)
 {
     const struct offer *offer = &other->offer;
     const struct word *watermark = word_find(own, other->node);
     bool has_more = !clock_covers(store_clock(node->store, own->shard), &offer->clock);
+    bool recovers = own->repair->recovery == RECOVERY_FETCHING_HINTS && store_defers(node->store);
     uint32_t uses = 0;
 
     if (has_more && other->cannot_sync)
         uses |= SOURCE_NEEDS_TRANSFER;
-    else if (has_more && (other->heir || offer->flags & (OFFER_SERVES | OFFER_GUEST)))
+    else if (has_more && (other->heir || recovers || offer->flags & (OFFER_SERVES | OFFER_GUEST)))
         uses |= SOURCE_SYNCS;
     if (offer->flags & OFFER_SERVES && !other->cannot_resume)
         uses |= SOURCE_TRANSFERS;
@@ -117,6 +119,7 @@ static struct pull *slot_take(struct pull *slot, uint32_t shard, struct pull_cho
 {
     *slot = (struct pull){.state = PULL_WAITING,
                           .method = choice.method,
+                          .is_transfer = choice.method == PULL_TRANSFER,
                           .shard = shard,
                           .source = choice.source->node};
     return slot;

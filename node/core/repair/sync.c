@@ -8,6 +8,9 @@
 //
 // There is no cursor, no state at A, and no joining of clocks at the end: a dot enters B's clock
 // only together with its effect, and what got lost is still missing and asked for again.
+//
+// B asks only for a window of the oldest dots that it lacks. If the items' other dots would scatter
+// its clock, it defers them (core/store.h), and fetches those keys again for a later window.
 #include "node/core/repair/sync.h"
 
 #include "node/core/repair/api.h"
@@ -20,6 +23,42 @@
 #include "node/core/shard/repair_state.h"
 #include "node/core/shard/takeover.h"
 
+enum {
+    WINDOW_DOTS = STORE_ITEM_RUNS_MAX,
+    SYNC_PAGES_MAX = 7, // for each page of a transfer, which must advance under any load
+    LOG_SHARE = 4       // of a shard's part of the dot log, by which a transfer may fall behind
+};
+
+// The dots of a fill clock enter all at once, when its transfer ends.
+static void missing_find(struct node *node, const struct pull *pull, struct clock *out)
+{
+    struct store_fill fill;
+
+    clock_copy(out, &pull_source(node, pull)->offer.clock);
+    if (pull->is_transfer && store_fill(node->store, pull->shard, &fill))
+        clock_subtract(out, fill.start);
+    clock_subtract(out, store_clock(node->store, pull->shard));
+    clock_subtract(out, &pull->skipped);
+}
+
+// A pending replica gets no live writes. If it fetched them only after a long transfer, they could
+// have left the source's dot log, and so could those that arrive during the next transfer. The size
+// of the local dot log serves as an estimate of the source's.
+bool sync_is_due(struct node *node, const struct pull *pull)
+{
+    const struct own_copy *own = own_copy_find(node, pull->shard);
+    struct clock missing = clock_in(&node->arena);
+    uint64_t share = store_dots_max(node->store) / node->topology->shards / LOG_SHARE;
+
+    if (!store_defers(node->store) || !own->owned || pull->cannot_sync || own->repair->renew ||
+        own->repair->sync_pages >= SYNC_PAGES_MAX || !replica_is_transferring(node, pull->shard))
+        return false;
+    missing_find(node, pull, &missing);
+    return missing.count > store_runs_limit(node->store, LONG_RUNS) ||
+           clock_size(&missing) > store_runs_limit(node->store, WINDOW_DOTS) ||
+           clock_size(&missing) > share;
+}
+
 void sync_ask(struct node *node, struct pull *pull, struct peer_copy *other)
 {
     struct need *need = arena_new(&node->arena, sizeof *need);
@@ -29,8 +68,14 @@ void sync_ask(struct node *node, struct pull *pull, struct peer_copy *other)
     need->have = clock_in(&node->arena);
     clock_copy(&need->have, store_clock(node->store, pull->shard));
     need->want = clock_in(&node->arena);
-    clock_copy(&need->want, &other->offer.clock);
-    clock_subtract(&need->want, &pull->skipped);
+    if (store_defers(node->store)) {
+        missing_find(node, pull, &need->want);
+        pull->has_more = clock_cut(&need->want, store_runs_limit(node->store, WINDOW_DOTS));
+    } else {
+        clock_copy(&need->want, &other->offer.clock);
+        clock_subtract(&need->want, &pull->skipped);
+    }
+    clock_copy(&pull->window, &need->want);
     node_send(node, pull->source, &message);
 }
 
@@ -53,6 +98,7 @@ void sync_asked(struct node *node, uint64_t from, const struct message *message)
         // "Concise Server-Wide Causality Management", DAIS 2015).
         clock_copy(&missing, &message->need->want);
         clock_subtract(&missing, &message->need->have);
+        ask.unwanted = page_unwanted(node, message->need, &missing);
         answer.err = store_missing_cached(node->store, &ask, &node->arena, &effects);
     }
     if (!answer.err && effects.below_floor)
@@ -63,8 +109,10 @@ void sync_asked(struct node *node, uint64_t from, const struct message *message)
     }
     is_oversized = effects_isolate_oversized(node, &effects);
     page_of_effects(node, &effects, page);
-    if (is_oversized)
-        page->more |= page_shrink(node, message->need, true, page);
+    if (is_oversized && page_shrink(node, message->need, true, page)) {
+        page->more = true;
+        page->is_part = store_defers(node->store);
+    }
     page_answer(node, from, &answer, page, store_end(node->store));
 }
 
@@ -91,7 +139,9 @@ static int corrupt_apply(struct node *node, const struct key *key, const struct 
     return 0;
 }
 
-static int item_apply(struct node *node, const struct page *page, struct page_item *item)
+// `window` has the only dots that may enter the shard clock, or is NULL if all may.
+static int item_apply(struct node *node, const struct page *page, struct page_item *item,
+                      const struct clock *window)
 {
     struct delta delta;
     uint64_t position;
@@ -101,6 +151,9 @@ static int item_apply(struct node *node, const struct page *page, struct page_it
     if (err)
         return 0;
     page_item_delta(page, item, &node->arena, &delta);
+    delta.defers = window;
+    if (window)
+        clock_intersect(&delta.dots, window);
     for (uint32_t i = 0; i < delta.count; i++)
         node_see_stamp(node, delta.versions[i].stamp);
     err = node->repair->hooks.admit(node, &key, &delta, false);
@@ -118,10 +171,13 @@ static int item_apply(struct node *node, const struct page *page, struct page_it
 // page, and the keys after it would never arrive.
 static int page_apply(struct node *node, struct pull *pull, const struct page *page)
 {
-    int err = 0;
+    bool defers;
+    int err = page_decide_deferral(node, page, &pull->window, &defers);
 
+    if (err)
+        return err;
     for (uint32_t i = 0; i < page->count && (!err || err == ERR_DISK_FULL); i++) {
-        int refusal = item_apply(node, page, &page->items[i]);
+        int refusal = item_apply(node, page, &page->items[i], defers ? &pull->window : NULL);
 
         if (refusal == ERR_DAMAGED || refusal == ERR_COLLISION) {
             clock_join(&pull->skipped, &page->items[i].dots);
@@ -133,6 +189,26 @@ static int page_apply(struct node *node, struct pull *pull, const struct page *p
     return err;
 }
 
+// What the source leaves out of a window is corrupt there, and must not hold up the next window.
+static bool window_advance(struct node *node, struct pull *pull, const struct page *page)
+{
+    if (page->more || !pull->has_more)
+        return page->more;
+    clock_subtract(&pull->window, store_clock(node->store, pull->shard));
+    clock_join(&pull->skipped, &pull->window);
+    return true;
+}
+
+// A sync copies the gaps of its source, such as those that a fallback node has for the conditional
+// writes. Another source can close them.
+static bool copies_gaps(const struct node *node, const struct page *page)
+{
+    uint32_t limit = store_runs_limit(node->store, LONG_RUNS);
+
+    return store_defers(node->store) && page->context.count > limit &&
+           store_clock(node->store, page->shard)->count > limit;
+}
+
 struct page_result sync_taken(struct node *node, struct pull *pull, const struct page *page)
 {
     uint64_t before = clock_size(store_clock(node->store, pull->shard));
@@ -140,11 +216,13 @@ struct page_result sync_taken(struct node *node, struct pull *pull, const struct
     uint64_t skipped = clock_size(&pull->skipped);
     int err = page_apply(node, pull, page);
     bool some = clock_size(store_clock(node->store, pull->shard)) > before;
-    bool skips = page->more && clock_size(&pull->skipped) > skipped;
+    bool more = !err && window_advance(node, pull, page);
+    bool skips = more && clock_size(&pull->skipped) > skipped;
+    bool is_interlude = pull->is_transfer && pull->method == PULL_SYNC;
 
-    if (other && !page->is_part)
+    if (other && !page->is_part && !is_interlude)
         other->has_synced = true;
-    if (!pull->skipped_why && (some || (!err && page->count)))
+    if (!pull->skipped_why && !is_interlude && (some || (!err && page->count)))
         stall_note(node, own_copy_find(node, pull->shard), pull->source, 0);
     if (err == ERR_TOO_LARGE) {
         // Our clock would get too many runs, as it can while a great deal is missing.
@@ -157,7 +235,7 @@ struct page_result sync_taken(struct node *node, struct pull *pull, const struct
     } else if ((!some && !skips) || pull->skipped.count > CLOCK_RUNS_MAX / 4) {
         // The missing keys are corrupt, here or at the source.
         return (struct page_result){NEXT_END, pull->skipped_why ? pull->skipped_why : ERR_AGAIN};
-    } else if (!page->more) {
+    } else if (!more || (!pull->is_transfer && !pull->skipped.count && copies_gaps(node, page))) {
         return (struct page_result){NEXT_END, 0};
     }
     return (struct page_result){NEXT_PAGE, 0};

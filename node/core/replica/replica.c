@@ -167,6 +167,16 @@ static int slot_apply(struct node *node, const struct key *first, struct slice c
     return err;
 }
 
+// A pending replica may miss the writes that need no answer (put_send_pending). It declines those
+// that would take the dot log's room for hinted writes, or add to a long clock.
+static bool pending_declines(const struct node *node, uint32_t shard, const struct message *message)
+{
+    if (message->op || (message->kind == MESSAGE_APPLY && !message->replica.delta.dots.count))
+        return false;
+    return !(replica_born(node, shard) || replica_is_transferring(node, shard)) ||
+           store_clock(node->store, shard)->count > store_runs_limit(node->store, LONG_RUNS);
+}
+
 int replica_apply(struct node *node, uint64_t from, const struct message *message)
 {
     struct message answer = {.kind = MESSAGE_APPLIED, .op = message->op};
@@ -180,7 +190,7 @@ int replica_apply(struct node *node, uint64_t from, const struct message *messag
         from = message->replica.coordinator;
     answer.err = key_accept(node, from, message, &key, &guest);
     if (!answer.err && guest)
-        answer.err = guest_refusal(node);
+        answer.err = pending_declines(node, key.shard, message) ? ERR_STALE : guest_refusal(node);
     if (!answer.err && node->wait_count >= WAITS_MAX)
         answer.err = ERR_OVERLOADED;
     if (!answer.err)

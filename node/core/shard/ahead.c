@@ -66,19 +66,32 @@ void ahead_join(const struct node *node, uint32_t shard, struct clock *into)
     inherited_join(node, shard, into);
 }
 
-bool replica_is_ahead(const struct node *node, uint32_t shard)
+bool replica_has_inherited(const struct node *node, uint32_t shard)
 {
     struct clock inherited = {0};
-    bool is_ahead;
+    bool has_any;
 
     inherited_join(node, shard, &inherited);
-    is_ahead = inherited.count || replica_is_part(node, shard);
+    has_any = inherited.count;
     clock_done(&inherited);
-    return is_ahead;
+    return has_any;
 }
 
-// Writes the list again without its obsolete entries, and with a new one.
-static int list_add(struct node *node, const struct entry *added)
+bool replica_may_show_more(const struct node *node, uint32_t shard)
+{
+    const struct own_copy *own = own_copy_find(node, shard);
+
+    return own && own->has_inherited;
+}
+
+bool replica_is_ahead(const struct node *node, uint32_t shard)
+{
+    return replica_is_part(node, shard) || replica_has_inherited(node, shard);
+}
+
+// Writes the list again without its obsolete entries, and with a new one. That absorbs the shard's
+// previous entry, because every page of a catch-up can bring newer dots.
+static int list_add(struct node *node, struct entry *added)
 {
     struct buffer list = {0}, next = {0};
     struct entry entry = {0};
@@ -87,7 +100,11 @@ static int list_add(struct node *node, const struct entry *added)
 
     (void)store_meta_get(node->store, ahead_meta, &list);
     for (struct reader reader = reader_of(buffer_slice(&list)); entry_next(&reader, &entry);) {
-        if (entry_is_live(node, &entry))
+        if (!entry_is_live(node, &entry))
+            continue;
+        if (entry.shards == added->shards && entry.shard == added->shard)
+            clock_join(&added->dots, &entry.dots);
+        else
             entry_encode(&entry, &next);
     }
     entry_encode(added, &next);
@@ -98,15 +115,30 @@ static int list_add(struct node *node, const struct entry *added)
     return err;
 }
 
+// A fallback node's clock can have thousands of gaps. The owners' offers close them, and this
+// replica will fetch those dots anyway.
+static void entry_shorten(const struct own_copy *own, struct entry *entry)
+{
+    for (uint32_t i = 0; i < own->other_count && entry->dots.count > LONG_RUNS; i++) {
+        if (own->others[i]->owner)
+            clock_join(&entry->dots, &own->others[i]->offer.clock);
+    }
+}
+
 int ahead_inherit(struct node *node, uint32_t shard, const struct clock *dots)
 {
+    struct entry added = {store_shards(node->store), shard, clock_in(&node->arena)};
+    struct own_copy *own = own_copy_find(node, shard);
     struct clock known = clock_in(&node->arena);
 
     if (!dots->count)
         return 0;
     clock_copy(&known, store_clock(node->store, shard));
     inherited_join(node, shard, &known);
-    return clock_covers(&known, dots)
-               ? 0
-               : list_add(node, &(struct entry){store_shards(node->store), shard, *dots});
+    if (clock_covers(&known, dots))
+        return 0;
+    own->has_inherited = true;
+    clock_copy(&added.dots, dots);
+    entry_shorten(own, &added);
+    return list_add(node, &added);
 }

@@ -52,9 +52,10 @@ static int fold_adopt(struct node *node, uint32_t shard, struct clock *dead)
 
 // The key's context has the dots already; now the clock gains them, and the dot log, so that the
 // other owners get them by sync.
-int dots_adopt(struct node *node, const uint8_t *tree_key, struct clock *dead)
+int dots_adopt(struct node *node, const struct store_item *item, struct clock *dead)
 {
-    struct key key = key_locate_tree(node, tree_key);
+    const struct object *object = &item->object;
+    struct key key = key_locate_tree(node, item->tree_key);
     struct delta delta = {.context = clock_in(&node->arena)};
     uint64_t position;
     int err = 0;
@@ -69,6 +70,16 @@ int dots_adopt(struct node *node, const uint8_t *tree_key, struct clock *dead)
         return err;
     clock_copy(&delta.context, dead);
     delta.dots = *dead;
+    // The context would delete a version whose dot was deferred, unless the delta carries it.
+    delta.versions = arena_alloc(&node->arena, (object->count + 1) * sizeof *delta.versions);
+    for (uint32_t i = 0; i < object->count; i++) {
+        if (clock_contains(dead, object->versions[i].dot))
+            delta.versions[delta.count++] = object->versions[i];
+    }
+    if (delta.count) {
+        key.bucket = item->bucket;
+        key.key = item->key;
+    }
     err = store_apply(node->store, &key, &delta, &node->arena, &position);
     check_slow(err || clock_covers(store_clock(node->store, key.shard), dead));
     return err;

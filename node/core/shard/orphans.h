@@ -6,6 +6,7 @@
 #include "node/core/runtime/machine.h"
 
 // Enters dots as writes without a version: so many of them as a clock and a dot log may take.
-int dots_adopt(struct node *node, const uint8_t *tree_key, struct clock *dead);
+// `item` is the record under whose key they enter, or has only a tree key. It keeps its versions.
+int dots_adopt(struct node *node, const struct store_item *item, struct clock *dead);
 
 #endif

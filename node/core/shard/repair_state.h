@@ -19,6 +19,7 @@ enum {
     PRUNE_DOTS = 65536,  // in one go
     ALARM_US = 60000000, // at most one alarm of a kind in this time
     RESTS_PAGE = 64,
+    LONG_RUNS = 256, // a clock with more has far more gaps than a healthy replica's
 };
 
 // What the horizon (prune/horizon.c) awaits from another replica.
@@ -78,6 +79,8 @@ struct own_copy {
     bool doubts;         // one of them has said that it does not serve, and may have gone since
     bool has_new_offers; // its own or another's, since handoff/ or prune/ last compared them
     uint64_t equal_us;   // since when all owners are known to be equal; 0: they are not
+    bool has_inherited;  // dots that the clock lacks, as of the last offer or page (ahead.h)
+    bool has_orphans;    // see OFFER_ORPHANS
     bool settles;        // earlier lives of this node are to be (settled.c)
     uint64_t agree_us;   // since when all owners know the same of ended lives; 0: they do not
     uint64_t settled;    // from which of our dots on that is so; 0: it is not

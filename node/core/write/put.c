@@ -158,6 +158,8 @@ void put_replicate(struct node *node, struct put *put, const struct put_records 
     put->state = PUT_REPLICATING;
     put_message(node, put, write->records, &apply);
     send_to_all(node, put, &apply, 1U << own_rank);
+    if (node->topology->handover_count || node->topology->rows)
+        put_send_pending(node, put, &apply);
     op_account(node, &poll->op, put->delta.size + put->token.size);
     if (poll->sloppy)
         hedge_earn(&node->put_hedge);
@@ -205,7 +207,8 @@ static void count_answer(struct node *node, struct put *put, uint64_t from, int 
         if (put_retry_later(node, put, rank, err)) // the replica is only busy
             return;
         answer_fail(poll, rank, err);
-        if (err == ERR_COLLISION || err == ERR_TOO_LARGE) // the write itself is at fault
+        // The write itself is at fault, unless a fallback node's clock has too many gaps.
+        if (err == ERR_COLLISION || (err == ERR_TOO_LARGE && !answer_is_guest(poll, rank)))
             poll->sloppy = false;
     } else {
         if (from != node->settings.self.id)

@@ -23,6 +23,7 @@
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/send.h"
+#include "node/core/shard/copies.h"
 #include "node/core/shard/silence.h"
 #include "node/data/group.h"
 #include "node/data/region.h"
@@ -211,6 +212,28 @@ uint32_t put_send_regions(struct node *node, struct put *put, struct message *ap
             region_send(node, put, reachable, apply);
     }
     return remote;
+}
+
+// A pending replica counts towards no quorum, so it does not answer, and anti-entropy brings what it
+// misses. Its offer shows whether its transfer has begun; earlier writes come with that transfer.
+void put_send_pending(struct node *node, struct put *put, struct message *apply)
+{
+    const struct own_copy *own = own_copy_find(node, put->poll.key.shard);
+
+    for (uint32_t i = 0; own && i < own->other_count && store_defers(node->store); i++) {
+        const struct peer_copy *other = own->others[i];
+        struct message message;
+
+        if (!other->heir || !(other->offer.flags & (OFFER_SERVES | OFFER_RESTS)) ||
+            !node_reachable(node, other->node) || peer_is_slow(node, other->node) ||
+            member_is_remote(node, other->node) || poll_rank(&put->poll, other->node) >= 0)
+            continue;
+        delta_again(node, put, apply);
+        message = *apply;
+        message.op = 0;
+        message.replica.guest = true;
+        node_send(node, other->node, &message);
+    }
 }
 
 static void relays_bypass(struct node *node, struct put *put, struct message *delta)

@@ -313,24 +313,6 @@ void replica_log_dots(struct replica *replica, struct dot_log *log, uint32_t sha
     }
 }
 
-// Leaves the first dots_max dots in a clock; true when some went.
-static bool clock_cut(struct clock *clock, uint64_t dots_max)
-{
-    for (uint32_t i = 0; i < clock->count; i++) {
-        struct run *run = &clock->runs[i];
-        uint64_t length = run->last - run->first + 1;
-
-        if (length <= dots_max) {
-            dots_max -= length;
-            continue;
-        }
-        run->last = run->first + dots_max - 1;
-        clock->count = i + (dots_max > 0);
-        return true;
-    }
-    return false;
-}
-
 // What may be pruned is what is known, in the clock, and above the floor: then each dot costs one
 // removal, however much is known.
 bool replica_prune(struct replica *replica, struct dot_log *log, uint32_t shard,

@@ -9,7 +9,7 @@
 
 #include <xxhash.h>
 
-enum { SEGMENT_MAGIC = 0x47455351 };
+enum { SEGMENT_MAGIC = 0x47455351, TYPE_DEFERS = 128 };
 
 static uint64_t sum_of(const uint8_t *data, size_t size)
 {
@@ -159,8 +159,9 @@ void log_record_encode(const struct log_record *record, struct buffer *out)
     enum { GAP = 3 };
     size_t start = out->size + 1;
     size_t size, width = 1;
+    bool defers = record->defers || record->delta.defers;
 
-    buffer_add_u8(out, (uint8_t)record->type);
+    buffer_add_u8(out, (uint8_t)(record->type | defers * TYPE_DEFERS));
     buffer_reserve(out, GAP);
     out->size += GAP;
     body_encode(record, out);
@@ -259,10 +260,17 @@ static int body_decode(struct reader *body, struct arena *arena, struct log_reco
 
 int log_record_decode(struct reader *reader, struct arena *arena, struct log_record *out)
 {
-    struct log_record record = {.type = (enum log_type)reader_u8(reader)};
+    uint8_t type = reader_u8(reader);
+    struct log_record record = {.type = (enum log_type)(type % TYPE_DEFERS)};
     struct reader body = reader_of(reader_slice(reader, reader_varint(reader)));
 
     if (reader->failed || body_decode(&body, arena, &record) || !reader_finished(&body))
+        return ERR_PROTOCOL;
+    if (record.type == LOG_APPLY)
+        record.delta.defers = type & TYPE_DEFERS;
+    else if (record.type == LOG_FILL_ITEM || record.type == LOG_FILL_PASS)
+        record.defers = type & TYPE_DEFERS;
+    else if (type & TYPE_DEFERS)
         return ERR_PROTOCOL;
     *out = record;
     return 0;

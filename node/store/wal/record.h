@@ -50,6 +50,9 @@
 //                      (Programs of before conditional writes read neither.)
 //     LOG_FOLD         u32 shard, clock: one run of the first actor of an era
 //
+// From format 7 on, the type of LOG_APPLY, LOG_FILL_ITEM and LOG_FILL_PASS can have the bit 128. It
+// means that the record defers dots (core/store.h), so that a replay need not know any limit.
+//
 // A record of the tree:
 //
 //      0  u64  sum of the bytes from 8 on, seeded (record_seed) with its table and key, so that a
@@ -174,6 +177,7 @@ struct log_record {
     struct clock clock;              // fill begin: start; item, pass: the page's context; fold
     struct clock dots;               // fill item
     uint8_t tree_key[TREE_KEY_SIZE]; // fill pass
+    bool defers;                     // fill item, fill pass; an apply has this in its delta
     uint64_t wall_ms;
     uint32_t number;    // shards, shard
     struct slice name;  // meta

@@ -245,7 +245,7 @@ void change_new_dots(struct change *change, const struct delta *delta)
         return;
     }
     clock_copy(&change->dots, &delta->dots);
-    for (uint32_t i = 0; i < delta->count; i++)
+    for (uint32_t i = 0; i < delta->count && !delta->defers; i++)
         clock_add(&change->dots, delta->versions[i].dot);
     clock_subtract(&change->dots, &change->replica->clock);
 }
@@ -269,13 +269,34 @@ void change_apply(struct store *store, struct change *change, const struct delta
     change_put(store, change, &next, position);
 }
 
-bool context_too_large(const struct change *change, const struct clock *context)
+// Whether the shard clock gains no run, and the key's whole context is short. Its extra context
+// then has at most the runs of both.
+static bool adds_no_run(const struct store *store, const struct change *change,
+                        const struct clock *context)
+{
+    const struct clock *clock = &change->replica->clock;
+    struct clock all = clock_in(change->arena);
+
+    clock_copy(&all, clock);
+    clock_join(&all, &change->dots);
+    if (all.count > clock->count)
+        return false;
+    clock_join(&all, context);
+    clock_join(&all, &change->passed);
+    clock_join(&all, &change->old.rest);
+    return all.count <= store_runs_limit(store, CLOCK_RUNS_MAX / 4);
+}
+
+bool context_too_large(const struct store *store, const struct change *change,
+                       const struct clock *context)
 {
     const struct clock *clock = &change->replica->clock;
     uint64_t runs =
         (uint64_t)clock->count + change->old.rest.count + change->passed.count + context->count;
 
-    return runs > CLOCK_RUNS_MAX / 2;
+    // Releases before 1.2 do not replay a transfer's item that exceeds this sum.
+    return runs > store_runs_limit(store, CLOCK_RUNS_MAX / 2) &&
+           !(store_defers(store) && adds_no_run(store, change, context));
 }
 
 bool change_is_nothing(const struct change *change, const struct delta *delta)

@@ -43,15 +43,17 @@ int change_begin_anyway(struct store *store, const struct key *key, struct arena
 // `is_untouched`: none of those was of this key.
 bool change_resume(struct store *store, struct change *change, bool is_untouched);
 
-// The dots that a delta has here are new ones: those of its versions too.
+// The dots that a delta has here are new ones: those of its versions too, unless deferred.
 void change_new_dots(struct change *change, const struct delta *delta);
 
 // True when the delta tells this replica nothing: it was here before.
 bool change_is_nothing(const struct change *change, const struct delta *delta);
 
 // What is stored must stay within what a peer accepts: the shard's clock, the object's rest and
-// what fills say, together with all that a context may add.
-bool context_too_large(const struct change *change, const struct clock *context);
+// what fills say, together with all that a context may add. A full clock still takes the
+// changes that add no run to it, because only those can close its gaps.
+bool context_too_large(const struct store *store, const struct change *change,
+                       const struct clock *context);
 
 // Once the delta is in the log. Nothing can fail any more.
 void change_apply(struct store *store, struct change *change, const struct delta *delta,

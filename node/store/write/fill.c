@@ -14,6 +14,7 @@
 // that the cursor has passed, this one included, and joins at the end. Otherwise the clock would
 // hold one run for every second version of the shard. Everything else that a key then holds, be it
 // left by an earlier fill, enters with it, so that no version stays outside of clock and start.
+// A record that `defers` adds no dot at all, and leaves them in the key's extra context.
 #include "node/store/write/fill.h"
 
 #include "base/check.h"
@@ -131,7 +132,8 @@ static void came_merge(const struct store *store, const struct log_record *came,
     if (!change->damaged)
         object_merge(change->arena, &ours, &theirs, &meeting->next);
     meeting->next.rest = clock_in(change->arena); // see came_rest
-    came_dots(replica, came, &meeting->next, &change->dots);
+    if (!came->defers)
+        came_dots(replica, came, &meeting->next, &change->dots);
 }
 
 // What the key remembers by itself. With dots that enter the clock all of its context goes into
@@ -173,18 +175,20 @@ static void came_apply(struct store *store, struct meeting *meeting, uint64_t po
     change_put(store, change, &meeting->next, position);
 }
 
-// Dots that the start clock lacks enter one by one. When the source has seen much since, they are a
-// run each until all have come, here and in the rests of the keys that came with them. Before there
-// is no room for more a new fill must begin, with a start clock that has them.
-static bool is_scattered(const struct replica *replica, const struct change *change)
+// Until the store defers dots, those that the start clock lacks enter one by one. Each is then a
+// run until all have come, here and in the extra contexts of their keys. Before there is no room
+// for more, a new transfer must begin with a start clock that has them.
+static bool is_scattered(const struct store *store, const struct change *change)
 {
+    const struct replica *replica = change->replica;
+    uint32_t limit = store_runs_limit(store, SCATTERED_RUNS);
     struct clock beyond = clock_in(change->arena);
 
-    if (change->dots.count == 0 || replica->clock.count < SCATTERED_RUNS)
+    if (change->dots.count == 0 || replica->clock.count < limit)
         return false;
     clock_copy(&beyond, &replica->clock);
     clock_subtract(&beyond, &replica_fill(replica)->start);
-    return beyond.count >= SCATTERED_RUNS;
+    return beyond.count >= limit;
 }
 
 // ---------------------------------------------------------------- what is here alone
@@ -192,7 +196,7 @@ static bool is_scattered(const struct replica *replica, const struct change *cha
 // Merges a key here with nothing, in the store's arena. Whatever is empty by now, though it may
 // still be stored, is passed by: whether it is stored depends on when it was stripped.
 static bool alone_merge(struct store *store, const struct walk_item *walk,
-                        const struct clock *context, struct meeting *out)
+                        const struct log_record *record, struct meeting *out)
 {
     struct key key = key_of_tree(walk->tree_key, store->shards);
 
@@ -200,7 +204,7 @@ static bool alone_merge(struct store *store, const struct walk_item *walk,
     if (walk->damaged || change_begin(store, &key, &store->arena, &out->change) ||
         object_is_empty(&out->change.old))
         return false;
-    came_merge(store, &(struct log_record){.clock = *context}, out);
+    came_merge(store, &(struct log_record){.clock = record->clock, .defers = record->defers}, out);
     return true;
 }
 
@@ -223,19 +227,19 @@ static bool is_hopeless(const struct replica *replica, struct arena *arena)
 // The dots that an earlier transfer has copied also enter one by one, if this source lacks them. No
 // newer start clock would help, so a transfer that can still finish may scatter beyond that limit.
 static bool alone_is_too_large(struct store *store, const struct walk_item *walk,
-                               const struct clock *context)
+                               const struct log_record *record)
 {
     const struct replica *replica = replica_of(store, walk->tree_key);
     struct meeting meeting;
 
-    return replica->clock.count >= SCATTERED_RUNS && alone_merge(store, walk, context, &meeting) &&
-           is_scattered(replica, &meeting.change) &&
-           (context_too_large(&meeting.change, &meeting.context) ||
+    return !record->defers && replica->clock.count >= store_runs_limit(store, SCATTERED_RUNS) &&
+           alone_merge(store, walk, record, &meeting) && is_scattered(store, &meeting.change) &&
+           (context_too_large(store, &meeting.change, &meeting.context) ||
             is_hopeless(replica, &store->arena));
 }
 
 // Merges all keys here up to `upto` with nothing. A replay does the same, so this has no limit.
-static int stretch_apply(struct store *store, const uint8_t *upto, const struct clock *context,
+static int stretch_apply(struct store *store, const uint8_t *upto, const struct log_record *record,
                          uint64_t position)
 {
     struct key_range left = stretch_of(store, upto);
@@ -245,7 +249,7 @@ static int stretch_apply(struct store *store, const uint8_t *upto, const struct 
     while (!(err = walk_next(store, &left, &walk))) {
         struct meeting meeting;
 
-        if (alone_merge(store, &walk, context, &meeting))
+        if (alone_merge(store, &walk, record, &meeting))
             came_apply(store, &meeting, position);
     }
     if (err != ERR_NOT_FOUND)
@@ -266,8 +270,9 @@ static int stretch_step(struct store *store, const struct log_record *wanted, bo
     int end;
     int err;
 
+    record.defers = store_would_scatter(store, &replica_of(store, record.tree_key)->clock, 1);
     for (; !(end = walk_next(store, &left, &walk)) && count < STORE_FILL_STEP; count++) {
-        if (alone_is_too_large(store, &walk, &record.clock))
+        if (alone_is_too_large(store, &walk, &record))
             return ERR_TOO_LARGE;
         memcpy(record.tree_key, walk.tree_key, TREE_KEY_SIZE);
     }
@@ -279,7 +284,7 @@ static int stretch_step(struct store *store, const struct log_record *wanted, bo
         return 0;
     err = record_append(store, &record, out_position);
     if (!err)
-        err = stretch_apply(store, record.tree_key, &record.clock, *out_position);
+        err = stretch_apply(store, record.tree_key, &record, *out_position);
     return err || end ? err : ERR_AGAIN;
 }
 
@@ -308,7 +313,7 @@ int store_fill_begin(struct store *store, uint32_t shard, const struct clock *st
         *out_position = log_end(&store->log);
         return 0;
     }
-    if (start->count > CLOCK_RUNS_MAX / 4)
+    if (start->count > store_runs_limit(store, CLOCK_RUNS_MAX / 4))
         return ERR_TOO_LARGE;
     if (!replica_has_fill_room(replica))
         return ERR_OVERLOADED;
@@ -354,10 +359,7 @@ static int item_merge(struct store *store, const struct log_record *came, struct
     came_merge(store, came, out);
     if (clock_folded(&out->change.dots))
         return ERR_INVALID;
-    return clock_size(&out->change.dots) > DELTA_DOTS_MAX ||
-                   context_too_large(&out->change, &out->context)
-               ? ERR_TOO_LARGE
-               : 0;
+    return clock_size(&out->change.dots) > DELTA_DOTS_MAX ? ERR_TOO_LARGE : 0;
 }
 
 // What lies in front of the item has been passed before, by a record of its own. But where the tree
@@ -368,7 +370,7 @@ static int hidden_replay(struct store *store, const struct log_record *record,
     uint8_t before[TREE_KEY_SIZE];
 
     return front_of(store, record->key.shard, tree_key, before)
-               ? stretch_apply(store, before, &record->clock, position)
+               ? stretch_apply(store, before, record, position)
                : 0;
 }
 
@@ -407,7 +409,8 @@ int store_fill_item(struct store *store, const struct store_filled *filled, uint
                                 .key = key_of_tree(item->tree_key, store->shards),
                                 .object = item->object,
                                 .clock = *filled->context,
-                                .dots = *filled->dots};
+                                .dots = *filled->dots,
+                                .defers = filled->defers};
     struct meeting meeting;
     int err = fill_admit(&store->replicas[filled->shard], item->tree_key, filled->context);
 
@@ -420,7 +423,8 @@ int store_fill_item(struct store *store, const struct store_filled *filled, uint
         err = item_approach(store, filled, out_position);
     if (!err)
         err = item_merge(store, &record, &meeting);
-    if (!err && is_scattered(&store->replicas[filled->shard], &meeting.change))
+    if (!err && (context_too_large(store, &meeting.change, &meeting.context) ||
+                 is_scattered(store, &meeting.change)))
         err = ERR_TOO_LARGE;
     if (!err && item->object.count > 0)
         err = room_refusal(store);
@@ -438,7 +442,7 @@ int fill_pass_replay(struct store *store, const struct log_record *record, uint6
     if (store->shards == 0 ||
         fill_admit(replica_of(store, record->tree_key), record->tree_key, &record->clock))
         return ERR_DAMAGED;
-    return stretch_apply(store, record->tree_key, &record->clock, position);
+    return stretch_apply(store, record->tree_key, record, position);
 }
 
 int store_fill_pass(struct store *store, uint32_t shard, const uint8_t upto[TREE_KEY_SIZE],

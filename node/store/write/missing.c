@@ -8,6 +8,9 @@
 // would not be asked for it by a third one, and if the sender were then lost, the two would differ
 // for ever under equal clocks. So a record that the tree has is given only with proof, as "nothing"
 // is believed (absence.c): one that was deleted while the tree hid it may be there again.
+//
+// A hot key is the exception. The receiver would defer most of its dots, so they are not sent, and
+// the page reports that its keys are ahead of them (`omits_dots`).
 #include "base/check.h"
 #include "base/err.h"
 #include "node/store/read/absence.h"
@@ -16,6 +19,8 @@
 #include "node/store/read/walk.h"
 
 #include <stdlib.h>
+
+enum { UNWANTED_DOTS_MAX = 64 }; // of a key that is not hot
 
 bool store_prune(struct store *store, uint32_t shard, const struct clock *known, uint32_t dots_max)
 {
@@ -34,7 +39,7 @@ static bool key_dots(struct store *store, const uint8_t *tree_key, const struct 
         if (known && clock_contains(known, entry->dot))
             continue;
         clock_add(out, entry->dot);
-        if (out->count > STORE_ITEM_RUNS_MAX)
+        if (out->count > store_runs_limit(store, STORE_ITEM_RUNS_MAX))
             return false;
     }
     return true;
@@ -71,26 +76,69 @@ struct gathering {
     struct store_effects out;
     size_t bytes;
     bool needs_cached;
+    const struct clock *wanted;  // NULL in a transfer
+    const uint8_t **wanted_keys; // of each such dot, once a hot key has been met
 };
+
+static bool has_many_unwanted(const struct gathering *gathering, const uint8_t *tree_key)
+{
+    const struct clock *unwanted = gathering->ask->unwanted;
+    uint32_t limit = store_runs_limit(gathering->store, UNWANTED_DOTS_MAX), count = 0;
+    const struct dot_entry *entry = NULL;
+
+    while (unwanted && unwanted->count && count <= limit &&
+           (entry = dot_log_of_key(&gathering->store->dot_log, tree_key, entry)))
+        count += clock_contains(unwanted, entry->dot);
+    return count > limit;
+}
+
+// Goes through the wanted dots, because a hot key can have far more.
+static void wanted_dots(struct gathering *gathering, const uint8_t *tree_key, struct clock *out)
+{
+    const struct clock *wanted = gathering->wanted;
+    bool is_first = !gathering->wanted_keys;
+    const uint8_t **at;
+
+    if (is_first)
+        gathering->wanted_keys = arena_alloc(gathering->arena, clock_size(wanted) * sizeof *at);
+    at = gathering->wanted_keys;
+    for (const struct run *run = wanted->runs; run < wanted->runs + wanted->count; run++) {
+        for (struct dot dot = {run->actor, run->first}; dot.counter <= run->last; dot.counter++) {
+            if (is_first)
+                *at = dot_log_find(&gathering->store->dot_log, gathering->ask->shard, dot);
+            if (memcmp(*at++, tree_key, TREE_KEY_SIZE) == 0)
+                clock_add(out, dot);
+        }
+    }
+}
 
 // Takes a key in, with the dots that the receiver lacks (`known`: those it has).
 static int key_gather(struct gathering *gathering, const uint8_t *tree_key,
                       const struct clock *known)
 {
     struct store_effect *effect = &gathering->out.items[gathering->out.count];
+    bool is_hot;
     int err;
 
     gathering->dots = clock_in(gathering->arena);
-    if (!key_dots(gathering->store, tree_key, known, &gathering->dots)) {
+    is_hot = has_many_unwanted(gathering, tree_key) ||
+             !key_dots(gathering->store, tree_key, known, &gathering->dots);
+    if (is_hot && !gathering->ask->unwanted) {
         gathering->out.below_floor = true;
         return 0;
+    }
+    if (is_hot) {
+        gathering->out.omits_dots = true;
+        gathering->dots.count = 0;
+        if (gathering->wanted)
+            wanted_dots(gathering, tree_key, &gathering->dots);
     }
     err = effect_read(gathering->store, tree_key, gathering->arena, &effect->item);
     if (err == ERR_DAMAGED) {
         gathering->out.unknown += 1;
         return 0;
     }
-    if (err || (object_is_empty(&effect->item.object) && gathering->dots.count == 0))
+    if (err || (object_is_empty(&effect->item.object) && gathering->dots.count == 0 && !is_hot))
         return err;
     effect->dots = gathering->dots;
     gathering->bytes += effect->item.bucket.size + effect->item.key.size +
@@ -141,9 +189,12 @@ static int missing_gather(struct store *store, const struct store_ask *ask, stru
                           bool needs_cached, struct store_effects *out)
 {
     const struct replica *replica = &store->replicas[ask->shard];
-    struct gathering gathering = {
-        .store = store, .ask = ask, .arena = arena, .needs_cached = needs_cached};
     struct clock missing = clock_in(arena);
+    struct gathering gathering = {.store = store,
+                                  .ask = ask,
+                                  .arena = arena,
+                                  .needs_cached = needs_cached,
+                                  .wanted = &missing};
     int err = 0;
 
     check(ask->shard < store->shards && ask->items_max > 0);
@@ -151,8 +202,12 @@ static int missing_gather(struct store *store, const struct store_ask *ask, stru
     clock_intersect(&missing, ask->clock);
     gathering.out.below_floor = clock_overlaps(&missing, &replica->floor);
     if (!gathering.out.below_floor) {
+        bool is_cut =
+            ask->unwanted && clock_cut(&missing, store_runs_limit(store, STORE_ITEM_RUNS_MAX));
+
         gathering.out.items = arena_alloc(arena, ask->items_max * sizeof *gathering.out.items);
         err = dots_gather(&gathering, &missing);
+        gathering.out.more |= is_cut;
     }
     if (err)
         return err;

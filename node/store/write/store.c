@@ -11,6 +11,7 @@
 #include "node/store/read/lookup.h"
 #include "node/store/read/recount.h"
 #include "node/store/write/change.h"
+#include "node/store/write/defer.h"
 
 // ---------------------------------------------------------------- reading
 
@@ -67,6 +68,11 @@ uint64_t store_dots_room(const struct store *store)
     return kept < store->dot_log.count_max ? store->dot_log.count_max - kept : 0;
 }
 
+uint64_t store_dots_max(const struct store *store)
+{
+    return store->dot_log.count_max;
+}
+
 static bool dots_fit(const struct store *store, const struct change *change, uint64_t new)
 {
     return !replica_keeps_dots(change->replica) ||
@@ -89,7 +95,7 @@ static int apply_admit(const struct store *store, const struct change *change,
 
     if (clock_folded(&change->dots))
         return ERR_INVALID;
-    if (dots > DELTA_DOTS_MAX || context_too_large(change, &delta->context))
+    if (dots > DELTA_DOTS_MAX || context_too_large(store, change, &delta->context))
         return ERR_TOO_LARGE;
     if (!dots_fit(store, change, dots))
         return ERR_OVERLOADED;
@@ -132,6 +138,8 @@ int store_apply(struct store *store, const struct key *key, const struct delta *
         err = change_begin(store, key, arena, &change);
     if (err)
         return err;
+    if (!delta_is_single(delta))
+        apply.delta = delta = defer_carried(store, &change.replica->clock, delta, 0, arena);
     change_new_dots(&change, delta);
     if (change_is_nothing(&change, delta)) {
         *out_position = change.old_position;
@@ -160,21 +168,23 @@ struct admitted {
 static int commit_admit(struct store *store, const struct store_write *write, struct arena *arena,
                         struct admitted *admitted)
 {
-    enum log_use use = delta_use(&write->delta);
+    const struct delta *delta = &write->delta;
+    enum log_use use = delta_use(delta);
     struct change *change = &admitted->changes[admitted->count];
     int err = change_begin(store, &write->key, arena, change);
 
     if (err)
         return err;
-    change_new_dots(change, &write->delta);
-    if (change_is_nothing(change, &write->delta))
+    if (!delta_is_single(delta))
+        delta = defer_carried(store, &change->replica->clock, delta, admitted->count, arena);
+    change_new_dots(change, delta);
+    if (change_is_nothing(change, delta))
         return 0;
-    admitted->records[admitted->count++] =
-        (struct log_apply){.key = &write->key, .delta = &write->delta};
+    admitted->records[admitted->count++] = (struct log_apply){.key = &write->key, .delta = delta};
     admitted->dots += clock_size(&change->dots);
     if (use == LOG_USE_PUT)
         admitted->use = use;
-    err = apply_admit(store, change, &write->delta, use);
+    err = apply_admit(store, change, delta, use);
     return err || dots_fit(store, change, admitted->dots) ? err : ERR_OVERLOADED;
 }
 

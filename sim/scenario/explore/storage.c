@@ -254,7 +254,7 @@ static void lab_put(struct lab *lab, const char *name, const char *value)
     struct key key = key_named(name, tree_key);
     struct put *put = &lab->puts[lab->put_count++];
     struct version version = {0};
-    struct delta delta = {&version, 1, clock_in(&lab->arena), clock_in(&lab->arena), {0}};
+    struct delta delta = {&version, 1, clock_in(&lab->arena), .dots = clock_in(&lab->arena)};
 
     if (lab->err)
         return;
