@@ -114,11 +114,12 @@ static bool plan_is_staged(const struct node *node)
 static struct joiner joiner_of(struct node *node, const struct peer *peer)
 {
     struct joiner joiner = {.member = peer->view.member};
+    bool is_too_old =
+        peer->linked ? topology_excludes(node->topology, peer->features) : peer->is_outdated;
 
     if (peer->cluster && peer->cluster != node->topology->cluster) {
         joiner.obstacle = "belongs to another cluster";
-    } else if (peer->linked ? topology_excludes(node->topology, peer->features)
-                            : peer->is_outdated) {
+    } else if (is_too_old) {
         joiner.obstacle = "runs a release that is too old for this cluster: upgrade it first";
     } else if (!node_reachable(node, peer->id)) {
         joiner.obstacle = STEP_NOT_CONNECTED ": try again; if this persists, see its log";

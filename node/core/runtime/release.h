@@ -2,8 +2,8 @@
 // The gates for what older releases lack. The sender of a new message checks its receiver with
 // peer_has, and node->release is the oldest release that any member runs.
 // A connected peer runs 0.9 or later (FEATURES_REQUIRED). Older data is finalized for 0.6 as soon
-// as a majority is up (topology/finalize.c). Only the operator finalizes an upgraded cluster for 1.2,
-// and from then on a node exchanges no message with an older one (topology_excludes).
+// as a majority is up (topology/finalize.c). Only the operator finalizes an upgraded cluster for
+// 1.2, and from then on a node exchanges no message with an older one (topology_excludes).
 #ifndef NODE_CORE_RUNTIME_RELEASE_H
 #define NODE_CORE_RUNTIME_RELEASE_H
 
