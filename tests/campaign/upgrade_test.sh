@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# A rolling upgrade: three nodes of release 1.0.1, or of the commit RELEASE, become this build one by
-# one, and that release again one by one, while clients read and write at r = w = 2. Nothing wrong is read,
+# A rolling upgrade: three nodes of release 1.1.1, or of the commit RELEASE, become this build one by
+# one, that release again, and this build again, while clients read and write at r = w = 2. The cluster is
+# then finalized, and the release refuses its data. Nothing wrong is read,
 # nothing fails but what was in flight at the node that stopped, and all copies are equal at the end.
 # In the middle, with nodes of both kinds, a disk is emptied: the others fill it as they ever did.
 # With SECURE=yes, the cluster has TLS, authentication and encrypted gossip.
@@ -11,7 +12,7 @@ cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/says.sh
 . tests/lib/says.sh
 
-release=${RELEASE:-08df5be9}
+release=${RELEASE:-7def3bfb}
 new=${QUORATE_BIN:?}/quorate-node
 old=$PWD/build/released/$release/quorate-node
 connections=6
@@ -105,9 +106,14 @@ else
     dynamo_connect "$http"
     dynamo_ask CreateTable "$dynamo_links" 200 byOwner
 fi
-says 0 cluster finalize # it is already, so the downgrade stays possible
+SOON_HAS='n[23] runs an older one' soon 7 cluster finalize
 becomes "$new" 2 3
+SOON_HAS='"finalized":true,"format":6' soon 0 cluster status --format json
 becomes "$old" 1 2 3
+becomes "$new" 1 2 3
+soon 0 cluster finalize
+SOON_HAS='"finalized":true,"format":7' soon 0 cluster status --format json
+load_goes_on 'after the finalization'
 
 kill -INT $load
 wait $load
@@ -116,12 +122,15 @@ wait $load
 # lost its disk belongs to no cluster for a moment. Requests refused with SHUTDOWN did nothing: the
 # load goes on asking a node that stops, as no client does that knows others.
 true_of 'b["check"]["right"] > 300' # beside 600 writes or more, half and half
-true_of "b['failed'] - sum(b['errors'].get(e, 0) for e in ('NO_CLUSTER', 'SHUTDOWN')) <= 7 * 2 * $connections"
+true_of "b['failed'] - sum(b['errors'].get(e, 0) for e in ('NO_CLUSTER', 'SHUTDOWN')) <= 10 * 2 * $connections"
 true_of 'set(b["errors"]) <= {"CLOSED", "SHUTDOWN", "CONNECT", "TIMEOUT", "UNAVAILABLE", "NO_CLUSTER"}'
 true_of 'not any(b["check"][wrong] for wrong in ("foreign", "torn", "other_key", "stale"))'
 says 0 verify --wait 60s
 python3 -c 'import json, sys
 b = json.load(open(sys.argv[1]))
-print("note: upgraded and back:", b["operations"], "requests,", b["failed"], "failed", b["errors"])' "$TMPDIR/load"
+print("note: upgraded, back and finalized:", b["operations"], "requests,", b["failed"], "failed", b["errors"])' "$TMPDIR/load"
+
+node_stop 1
+node_refuses_data 1 "$old"
 
 [ "$failures" = 0 ]

@@ -78,6 +78,17 @@ nodes_restart() {
     node_ready "${@:2}" || exit 1
 }
 
+# node_refuses_data NUMBER PROGRAM: an older release does not start on the data of this stopped node.
+node_refuses_data() {
+    node_start "$1" "$2"
+    if (node_ready "$1") >/dev/null; then
+        fail "$2 accepts the data of n$1"
+        return
+    fi
+    node_pids[$1]=
+    grep -q 'created by a newer version' "$TMPDIR/n$1.log" || fail "no refusal: $(tail -n 1 "$TMPDIR/n$1.log")"
+}
+
 nodes_end() {
     local pid
     for pid in "${node_pids[@]}"; do

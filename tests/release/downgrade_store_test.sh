@@ -53,9 +53,10 @@ if [ "$(stat -fc %T "$TMPDIR")" = tmpfs ]; then
     echo 'this file system does not evict pages'
     exit 77
 fi
-start "$new"
+start "$old" # a cluster that this build founds cannot be downgraded
 await quorate cluster init --nodes 1 --replicas 1 --shards 16
 await quorate cluster status
+restart_uncached "$new"
 load a --keys 12000
 restart_uncached "$new"
 load b

@@ -20,7 +20,7 @@ done
 node_ready 1 2 3 || exit 1
 soon 0 cluster init --nodes 3 --replicas 2 --shards 32 -e "127.0.0.1:${node_clients[1]}"
 soon 0 put colour red --w all --blind overwrite
-SOON_HAS='needs release 0.6 on every member' soon 7 cluster finalize
+SOON_HAS='needs release 1.2 on every member' soon 7 cluster finalize
 soon 0 cluster plan weight n1 100
 says 0 cluster plan commit --wait
 nodes_restart "$new/quorate-node" 1 2 3

@@ -12,7 +12,7 @@ cd "$(dirname "$0")/../.." || exit 1
 
 release=${RELEASE:-1d41a478}
 old=$PWD/build/released/$release/quorate-node new=${QUORATE_BIN:?}/quorate-node
-advice='upgrade the older node, or stop all nodes and start 1.1 on their data'
+advice='upgrade the older node, or stop all nodes and start 1.2 on their data'
 
 [ -x "$old" ] || [ "$release" != df4d13c ] || { [ -e /usr/include/ini.h ] && [ -e /usr/include/utlist.h ]; } || {
     echo 'release 0.1 is built with libinih-dev and uthash-dev: make release-check'
@@ -68,7 +68,7 @@ nodes_restart "$new" 2
 logs_advice 2
 soon 0 put upgraded value --blind overwrite --w 2 -e "127.0.0.1:${node_clients[2]}"
 for n in 1 2; do
-    SOON_HAS=$advice soon 7 cluster finalize -e "127.0.0.1:${node_clients[n]}"
+    SOON_HAS='n3 runs an older' soon 7 cluster finalize -e "127.0.0.1:${node_clients[n]}"
 done
 QUORATE_DISCOVER=no SOON_HAS=$advice soon 3 watch -b load --once -e "127.0.0.1:${node_clients[1]}"
 if [ "$release" != c328ad15 ]; then # counters have had their present format since 0.5

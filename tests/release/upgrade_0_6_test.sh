@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Release 0.6 is refused as a peer, and its cluster is upgraded by stopping all nodes. Unlike older
-# releases, it needs no finalization.
+# releases, it needs no automatic finalization.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/says.sh

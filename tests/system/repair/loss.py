@@ -380,9 +380,12 @@ def pause_during_acceptance(cluster):
 
 def member_is_old(cluster):
     drill = Drill(cluster)
+    current, cluster.programs = cluster.programs, Path(os.environ["OLD_BIN"])
     cluster.form(3, 1, 16)
-    cluster.stop("n3")
-    cluster.start("n3", programs=Path(os.environ["OLD_BIN"]))
+    cluster.programs = current
+    for name in "n1", "n2":
+        cluster.stop(name)
+        cluster.start(name)
     cluster.await_health()
     drill.lose(["n2"])
     for command in ["commit --inline 'remove n2 --dead'", "commit --inline fold --dry-run"]:
