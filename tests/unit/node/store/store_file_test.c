@@ -190,7 +190,7 @@ static void test_places_that_cannot_be_are_refused(void **state)
     snprintf(identity, sizeof identity, "%s/identity", site.path);
     assert_true(files_flip(identity, 18));
     assert_int_equal(site_open(&site), ERR_DAMAGED);
-    site_command("printf '\\007' | dd of='%s/identity' bs=1 seek=12 conv=notrunc 2>/dev/null",
+    site_command("printf '\\010' | dd of='%s/identity' bs=1 seek=12 conv=notrunc 2>/dev/null",
                  site.path);
     assert_int_equal(site_open(&site), ERR_INVALID);
     assert_non_null(strstr(site.found.error, "newer"));
