@@ -189,8 +189,8 @@ static void fill_item(struct world *world, uint32_t shard)
     random_clock(world, &rest, &item.object.rest);
     random_clock(world, &page, &context);
     random_clock(world, op.dots, &dots);
-    err = store_fill_item(world->store, &(struct store_filled){shard, &context, &item, &dots},
-                          &position);
+    err = store_fill_item(world->store,
+                          &(struct store_filled){shard, &context, &item, &dots, false}, &position);
     // What was passed before a refusal stays passed.
     if (store_end(world->store) > end)
         approach_did(world, &op, &page, end);

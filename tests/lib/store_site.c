@@ -46,7 +46,7 @@ int site_put(struct site *site, int number, const char *value)
     struct key key = kit_key_number(number, name);
     struct dot dot = store_mint(site->store, key.shard);
     struct version version = {.dot = dot, .value = slice_of_text(value)};
-    struct delta delta = {&version, 1, clock_in(&site->arena), clock_in(&site->arena), {0}};
+    struct delta delta = {&version, 1, clock_in(&site->arena), clock_in(&site->arena), {0}, false};
     uint64_t position;
 
     clock_copy(&delta.context, store_clock(site->store, key.shard));

@@ -22,7 +22,7 @@ static void write_alone(struct world *world, uint32_t node, int count)
 
     for (int i = 0; i < count; i++) {
         struct version version = {.dot = store_mint(store, 0), .value = slice_of_text("value")};
-        struct delta delta = {&version, 1, clock_in(&arena), clock_in(&arena), {0}};
+        struct delta delta = {&version, 1, clock_in(&arena), clock_in(&arena), {0}, false};
         struct key key;
         uint64_t position;
         char name[16];

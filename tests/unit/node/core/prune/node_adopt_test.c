@@ -51,7 +51,7 @@ static void copy_partly(struct world *world, uint32_t count)
     qsort(items, count, sizeof *items, items_compare);
     assert_int_equal(store_fill_begin(host->turn.store, 0, &start, &position), 0);
     for (uint32_t i = 0; i < count; i++) {
-        struct store_filled filled = {0, &start, &items[i], &none};
+        struct store_filled filled = {0, &start, &items[i], &none, false};
         int err;
 
         while ((err = store_fill_item(host->turn.store, &filled, &position)) == ERR_OVERLOADED)

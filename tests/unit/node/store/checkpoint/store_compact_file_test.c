@@ -163,8 +163,8 @@ static int write_number(struct site *site, int number, const char *text)
     struct key key = kit_key_number(number, name);
     struct dot dot = store_mint(site->store, key.shard);
     struct version version = {.dot = dot};
-    struct delta delta = {
-        &version, text != NULL, clock_in(&site->arena), clock_in(&site->arena), {0}};
+    struct delta delta = {&version, text != NULL, clock_in(&site->arena), clock_in(&site->arena),
+                          {0},      false};
     uint64_t position;
     int size = snprintf(value, sizeof value, "%s %*d", text ? text : "", number % 500, number);
 

@@ -151,7 +151,7 @@ static void step_write(struct ring *ring)
     struct write *write = &ring->writes[ring->write_count];
     struct version version = {.value = slice_of_text("value")};
     struct delta delta = {
-        &version, below(ring, 4) > 0, clock_in(&ring->arena), clock_in(&ring->arena), {0}};
+        &version, below(ring, 4) > 0, clock_in(&ring->arena), clock_in(&ring->arena), {0}, false};
     struct store_view view;
     uint64_t position;
 
@@ -190,8 +190,12 @@ static void effect_apply(struct ring *ring, struct node *to, const struct node *
                          const struct store_effect *effect)
 {
     const struct store_item *item = &effect->item;
-    struct delta delta = {
-        item->object.versions, item->object.count, clock_in(&ring->arena), effect->dots, {0}};
+    struct delta delta = {item->object.versions,
+                          item->object.count,
+                          clock_in(&ring->arena),
+                          effect->dots,
+                          {0},
+                          false};
     struct key key = key_of_tree(item->tree_key, 1);
     uint64_t position;
 
@@ -295,7 +299,8 @@ static int page_take(struct ring *ring, struct node *to, struct node *from,
     int err = 0;
 
     for (uint32_t i = 0; i < page->count; i++) {
-        struct store_filled filled = {0, context, &page->items[i].item, &page->items[i].dots};
+        struct store_filled filled = {0, context, &page->items[i].item, &page->items[i].dots,
+                                      false};
 
         if (below(ring, 12) == 0)
             return ERR_AGAIN; // broken off

@@ -49,7 +49,8 @@ static int named_put(struct kit *kit, const char *name, struct dot dot)
                           1,
                           dots_run(kit, dot.actor, dot.counter, dot.counter),
                           dots_run(kit, dot.actor, dot.counter, dot.counter),
-                          {0}};
+                          {0},
+                          false};
     uint64_t position;
 
     return store_apply(kit->store, &key, &delta, &kit->arena, &position);
@@ -191,34 +192,34 @@ static void test_fills_refuse_what_does_not_fit(void **state)
     key_tree(&key, item.tree_key);
     item.object = (struct object){&version, 1, clock_in(&kit.arena)};
     assert_int_equal(store_fill_item(kit.store,
-                                     &(struct store_filled){key.shard, &start, &item, &none},
+                                     &(struct store_filled){key.shard, &start, &item, &none, false},
                                      &position),
                      ERR_PRECONDITION);
     assert_int_equal(store_fill_begin(kit.store, key.shard, &start, &position), 0);
     assert_int_equal(store_fill_item(kit.store,
-                                     &(struct store_filled){key.shard, &older, &item, &none},
+                                     &(struct store_filled){key.shard, &older, &item, &none, false},
                                      &position),
                      ERR_INVALID);
-    assert_int_equal(
-        store_fill_item(kit.store,
-                        &(struct store_filled){(key.shard + 1) % KIT_SHARDS, &start, &item, &none},
-                        &position),
-        ERR_PRECONDITION);
+    assert_int_equal(store_fill_item(kit.store,
+                                     &(struct store_filled){(key.shard + 1) % KIT_SHARDS, &start,
+                                                            &item, &none, false},
+                                     &position),
+                     ERR_PRECONDITION);
     item.key.size = item.bucket.size = 0;
     assert_int_equal(store_fill_item(kit.store,
-                                     &(struct store_filled){key.shard, &start, &item, &none},
+                                     &(struct store_filled){key.shard, &start, &item, &none, false},
                                      &position),
                      ERR_INVALID);
     item.bucket = key.bucket;
     item.key = key.key;
     assert_int_equal(store_fill_item(kit.store,
-                                     &(struct store_filled){key.shard, &start, &item, &none},
+                                     &(struct store_filled){key.shard, &start, &item, &none, false},
                                      &position),
                      0);
     assert_string_equal(kit_get(&kit, "k"), "v");
     // Nothing is passed twice.
     assert_int_equal(store_fill_item(kit.store,
-                                     &(struct store_filled){key.shard, &start, &item, &none},
+                                     &(struct store_filled){key.shard, &start, &item, &none, false},
                                      &position),
                      ERR_PRECONDITION);
     // A version that the start clock has enters with it, not before.
@@ -289,7 +290,7 @@ static void test_damaged_keys_are_passed_and_stay_unknown(void **state)
         if (how & 1)
             assert_int_equal(
                 store_fill_item(kit.store,
-                                &(struct store_filled){key.shard, &context, &item, &none},
+                                &(struct store_filled){key.shard, &context, &item, &none, false},
                                 &position),
                 0);
         else

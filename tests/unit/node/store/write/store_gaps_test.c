@@ -124,7 +124,7 @@ static void copy_partly(struct kit *kit, uint32_t count)
     qsort(items, count, sizeof *items, items_compare);
     assert_int_equal(store_fill_begin(kit->store, SHARD, &start, &position), 0);
     for (uint32_t i = 0; i < count; i++) {
-        struct store_filled filled = {SHARD, &start, &items[i], &none};
+        struct store_filled filled = {SHARD, &start, &items[i], &none, false};
         int err;
 
         while ((err = store_fill_item(kit->store, &filled, &position)) == ERR_OVERLOADED)
