@@ -112,10 +112,10 @@ static enum handoff_state handoff_state(struct node *node, struct own_copy *repl
             return HANDOFF_DELIVERED;
         return is_undeliverable(node, replica) ? HANDOFF_CORRUPT : HANDOFF_HOLDING;
     }
-    if (replica_born(node, shard)) // a complete replica of a shard that was never written
-        return HANDOFF_LEFTOVER;
     if (replica_is_part(node, shard)) // records from a cancelled transfer, whose source may be dead
         return owner_is_missing(node, shard) ? HANDOFF_HOLDING : HANDOFF_LEFTOVER;
+    if (replica_born(node, shard)) // a complete replica of a shard that was never written
+        return HANDOFF_LEFTOVER;
     return HANDOFF_EMPTY;
 }
 
