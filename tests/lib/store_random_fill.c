@@ -374,7 +374,7 @@ void random_ask_missing(struct world *world)
     uint32_t shard = (uint32_t)random_below(world, world->model->shards);
     const struct model_set *clock = &world->model->clocks[shard];
     static struct model_set wanted;
-    struct store_ask ask = {shard, NULL, NULL, (uint32_t)(1 + random_below(world, 4)), 500};
+    struct store_ask ask = {shard, NULL, NULL, (uint32_t)(1 + random_below(world, 4)), 500, NULL};
     struct store_effects effects;
     struct clock left;
     bool lost = false;
@@ -422,7 +422,7 @@ void random_ask_page(struct world *world)
 {
     uint32_t shard = (uint32_t)random_below(world, world->model->shards);
     static struct model_set start_set;
-    struct store_ask ask = {shard, NULL, NULL, (uint32_t)(1 + random_below(world, 4)), 500};
+    struct store_ask ask = {shard, NULL, NULL, (uint32_t)(1 + random_below(world, 4)), 500, NULL};
     struct store_effects page;
     bool given[MODEL_KEYS + 1] = {false};
     uint8_t last[TREE_KEY_SIZE];

@@ -87,7 +87,7 @@ static void pages_check(struct world *world)
     for (uint32_t shard = 0; shard < world->model->shards; shard++) {
         struct store_scan scan = {shard, NULL, MODEL_KEYS, 1 << 20};
         struct clock none = clock_in(&world->arena);
-        struct store_ask ask = {shard, &none, NULL, MODEL_KEYS + 1, 1 << 20};
+        struct store_ask ask = {shard, &none, NULL, MODEL_KEYS + 1, 1 << 20, NULL};
         struct store_effects effects;
         struct store_page page;
         uint32_t want = 0;

@@ -124,7 +124,8 @@ static void test_too_many_dots_of_a_key_need_a_fill(void **state)
     (void)state;
     kit_init(&kit, 1 << 20);
     for (uint32_t runs = STORE_ITEM_RUNS_MAX; runs <= STORE_ITEM_RUNS_MAX + 1; runs++) {
-        struct store_ask ask = {hot.shard, store_clock(kit.store, hot.shard), NULL, 10, 1 << 20};
+        struct store_ask ask = {hot.shard, store_clock(kit.store, hot.shard), NULL, 10, 1 << 20,
+                                NULL};
         struct delta delta = {.context = clock_in(&kit.arena), .dots = clock_in(&kit.arena)};
 
         while (clock_size(&delta.dots) + (runs > STORE_ITEM_RUNS_MAX ? runs - 1 : 0) < runs) {

@@ -341,7 +341,7 @@ static void fetched_missing_writes_are_read_without_the_disk(void **state)
     size_t pages;
 
     (void)state;
-    ask = (struct store_ask){1, store_clock(site.store, 1), NULL, 20, 1 << 20};
+    ask = (struct store_ask){1, store_clock(site.store, 1), NULL, 20, 1 << 20, NULL};
     evict();
     pages = fetch_all(missing_fetch, 0);
     assert_int_equal(store_missing(site.store, &ask, &site.arena, &effects), 0);
@@ -354,7 +354,7 @@ static void many_missing_writes_are_read_in_short_bursts(void **state)
     struct store_effects effects;
 
     (void)state;
-    ask = (struct store_ask){1, store_clock(site.store, 1), NULL, 512, 16 << 20};
+    ask = (struct store_ask){1, store_clock(site.store, 1), NULL, 512, 16 << 20, NULL};
     evict();
     for (int round = 0; round < 5; round++) {
         assert_true(missing_fetch(0));

@@ -226,7 +226,7 @@ static bool sync_pull(struct ring *ring, struct node *to, struct node *from, boo
     struct store_effects page;
 
     do {
-        struct store_ask ask = {0, &wanted, NULL, (uint32_t)(1 + below(ring, 3)), 100};
+        struct store_ask ask = {0, &wanted, NULL, (uint32_t)(1 + below(ring, 3)), 100, NULL};
 
         clock_copy(&wanted, store_clock(from->store, 0));
         clock_subtract(&wanted, store_clock(to->store, 0));
@@ -319,7 +319,7 @@ static int page_take(struct ring *ring, struct node *to, struct node *from,
 static void fill_step(struct ring *ring, struct node *to)
 {
     struct node *from = owner_serving(ring, to);
-    struct store_ask ask = {0, NULL, NULL, (uint32_t)(1 + below(ring, 3)), 100};
+    struct store_ask ask = {0, NULL, NULL, (uint32_t)(1 + below(ring, 3)), 100, NULL};
     struct store_fill fill;
     struct store_effects page;
     struct clock start = clock_in(&ring->arena);
