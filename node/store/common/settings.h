@@ -20,6 +20,7 @@ struct store_settings {
     uint32_t rank_members;   // that a rank reads if it cannot use memory alone; or a gap omits
     uint32_t strip_runs_max; // in the clock of an incomplete replica whose records are stripped
     uint32_t runs_shift;     // see store_runs_limit; only the simulator and tests set it
+    uint32_t spared_shift;   // the part of it that does not apply to limits that refuse a change
     uint64_t map_bytes;      // LMDB: size of the map at first
     uint64_t ballast_bytes;  // reserve for a full disk: both memtables fit into it
     uint32_t retry_ms;       // how often a full disk is tried again

@@ -9,7 +9,10 @@ enum {
 
 uint32_t store_runs_limit(const struct store *store, uint32_t limit)
 {
-    return limit >> store->settings.runs_shift ? limit >> store->settings.runs_shift : 1;
+    bool refuses = limit > STORE_ITEM_RUNS_MAX || !store_defers(store);
+    uint32_t shift = store->settings.runs_shift - (refuses ? store->settings.spared_shift : 0);
+
+    return limit >> shift ? limit >> shift : 1;
 }
 
 bool store_defers(const struct store *store)

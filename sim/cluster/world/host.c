@@ -332,6 +332,18 @@ static void on_applied(void *data, const struct key *key, const struct delta *de
     settings->calls.applied(settings->data, host->index, key, delta);
 }
 
+// Limits that refuse a change must stay above the number of actors in a run. A cluster that starts
+// at format 6 can stall at those limits, so it keeps them.
+static void runs_limits_lower(const struct host *host, struct store_settings *out)
+{
+    enum { SHIFT_MAX = 8, REFUSAL_SHIFT_MAX = 6 };
+    uint32_t shift = host->settings->limit_shift;
+    uint32_t refusal_shift = host->has_older_format ? 0 : REFUSAL_SHIFT_MAX;
+
+    out->runs_shift = shift < SHIFT_MAX ? shift : SHIFT_MAX;
+    out->spared_shift = out->runs_shift > refusal_shift ? out->runs_shift - refusal_shift : 0;
+}
+
 static void settings_make(struct sim *sim, struct host *host, struct store_settings *out)
 {
     const struct sim_settings *settings = &sim->settings;
@@ -357,6 +369,7 @@ static void settings_make(struct sim *sim, struct host *host, struct store_setti
     out->recount_ms = 10000;
     out->rank_members = 1; // sorted sets have few members
     out->strip_runs_max >>= sim->settings.limit_shift;
+    runs_limits_lower(host, out);
     out->tally_bytes = host->index % 2 ? 800 * host->index : 1 << 20;
     out->expiry_bytes = host->index % 3 == 1 ? 100 : 1 << 20;
     out->sum_pieces = 1; // few keys: they share blocks
@@ -702,6 +715,8 @@ void host_init(struct sim *sim, uint32_t index)
     host->index = index;
     host->sim = sim;
     host->settings = &sim->settings;
+    host->has_older_format =
+        sim->settings.is_upgraded || sim->settings.old_nodes || !sim->settings.finalizes;
     rng_init(&host->disk_rng, seed ^ 0xd15c);
     rng_init(&host->process_rng, seed ^ 0x970c);
     happenings_init(&host->parked);

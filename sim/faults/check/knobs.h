@@ -79,7 +79,7 @@
     X(REPAIR_KEYS, "repair-keys", 1, 1000000, "background repair per node, in keys a second")      \
     X(PAGE_KEYS, "page-keys", 0, 512, "keys per shard transfer page under load; 0: the default")   \
     X(DIFF_RECORDS, "diff-records", 0, 16384, "missed records that a leader fetches; 0: default")  \
-    X(LIMIT_SHIFT, "limit-shift", 0, 12, "halvings of batches, open proposals and some caches")    \
+    X(LIMIT_SHIFT, "limit-shift", 0, 12, "halvings of batches, caches and limits on clocks")       \
     X(DISK_US, "disk-us", 0, 1000000, "duration of a disk write and its sync")                     \
     X(UNCACHED, "uncached", 0, 100, "percent of loop iterations that evict cached pages")          \
     X(TREE_US, "tree-us", 0, 10000000, "duration of a checkpoint; a step takes at most 2000")      \
