@@ -3,7 +3,10 @@
 """Deferred dots in one shard with three owners, a pending replica and fallback nodes.
 
 Once a shard clock is scattered, dots enter it only in their order of issue. Any other dot that
-arrives with a key's state stays in the key's extra context, and widens the deferred range.
+arrives with a key's state stays in the key's extra context, and the log record has a flag for that.
+A write's own dot represents the versions that it carries. A replica that defers a page's dots
+inherits the source's clock instead. If inherited dots are orphaned, it publishes its keys under new
+dots before any owner adopts them.
 
 Random schedules with faults check safety and convergence. Catch-ups under load check that repair
 ends, and that the runs of the receiver's clock stay under a constant. Not modelled: watermarks,
@@ -31,14 +34,18 @@ MISTAKES = {
     "no deferral": 0,
     "no sync window": 2,
     "no sync during a transfer": 0,
-    "defer a write's own dot": 14,
-    "defer an acknowledged write-back": 2163,
-    "do not log the deferred range": 12,
-    "omit a hot key from a transfer": 275,
-    "adopt extra contexts before versions": 13,
-    "adopt extra contexts before another owner's versions": 1107,
-    "adopt a range before another owner's versions": 603,
-    "fold despite a deferred range": 147,
+    "defer a write's own dot": 1,
+    "defer an acknowledged write-back": 4,
+    "do not log the flag": 7,
+    "do not inherit the source's clock": 4,
+    "omit a hot key from a transfer": 89,
+    "no publishing": 579,
+    "do not publish deletes": 579,
+    "adopt extra contexts before publishing": 579,
+    "adopt extra contexts before another owner has published": 2010,
+    "adoption ignores the other owners' flag": 2010,
+    "adoption does not carry the record's versions": 125,
+    "fold despite inherited dots": 2010,
 }
 
 
@@ -73,10 +80,9 @@ def of_actor(actor: int) -> Dots:
     return ((1 << SPAN) - 1) << SPAN * actor
 
 
-def hull(dots: Dots) -> Dots:
-    """For each actor, one run from its lowest to its highest dot."""
-    parts = (dots & of_actor(actor) for actor in range(dots.bit_length() // SPAN + 1))
-    return union((1 << part.bit_length()) - (part & -part) for part in parts if part)
+def gaps(dots: Dots) -> int:
+    actors = range(dots.bit_length() // SPAN + 1)
+    return runs(dots) - sum(bool(dots & of_actor(actor)) for actor in actors)
 
 
 @dataclass(frozen=True)
@@ -94,7 +100,7 @@ class Replica:
     """The methods that change a replica are its log records. None reads a threshold."""
 
     def __init__(self, keys: int) -> None:
-        self.clock = self.deferred = self.inherited = 0
+        self.clock = self.inherited = 0
         self.floor = 0  # dots of the clock that the dot log lacks
         self.versions, self.rests, self.dot_log = [0] * keys, [0] * keys, [0] * keys
         self.fills: list[tuple[Dots, int]] = []  # fill clocks, and how many keys each has passed
@@ -112,22 +118,24 @@ class Replica:
     def fill_clocks(self) -> Dots:
         return union(start for start, _ in self.fills)
 
-    def ahead(self) -> Dots:
-        return (self.fill_clocks() | self.deferred | self.inherited) & ~self.clock
+    def claims(self) -> Dots:
+        """The fill clocks and inherited dots, each until the shard clock covers it."""
+        clocks = [self.inherited, *(start for start, _ in self.fills)]
+        return union(clock for clock in clocks if clock & ~self.clock)
 
-    def defer(self, dots: Dots) -> None:
-        self.deferred = hull(dots | (self.deferred if self.deferred & ~self.clock else 0))
+    def ahead(self) -> Dots:
+        return self.claims() & ~self.clock
 
     def inherit(self, dots: Dots) -> None:
-        self.inherited |= dots
+        self.inherited = dots | (self.inherited if self.inherited & ~self.clock else 0)
 
     def enter(self, key: int, dots: Dots) -> None:
         self.dot_log[key] |= dots & ~self.clock
         self.clock |= dots
 
-    def apply(self, key: int, delta: State, dots: Dots) -> None:
+    def apply(self, key: int, delta: State, dots: Dots, defers: bool) -> None:
         self.versions[key] = self.state(key).merge(delta).versions
-        self.enter(key, dots | delta.versions & ~self.deferred if dots else delta.versions)
+        self.enter(key, dots if defers else dots | delta.versions)
         self.rests[key] |= delta.context
 
     def begin_fill(self, start: Dots) -> None:
@@ -135,15 +143,15 @@ class Replica:
         self.fills.append((start, 0))
         self.is_filling = True
 
-    def fill_key(self, item: State, dots: Dots, is_named: bool) -> None:
+    def fill_key(self, item: State, dots: Dots, is_named: bool, defers: bool) -> None:
         """Unlike a delta, an item without dots does not stand for its versions."""
         start, key = self.fills[-1]
         old, passed = self.state(key), self.passed(key)
         self.fills[-1] = (start, key + 1)
         if is_named or self.has_record(key):
             self.versions[key] = old.merge(item).versions
-            dots |= (item.versions | self.versions[key]) & ~self.deferred
-            dots &= ~start & ~self.clock
+            dots |= item.versions | self.versions[key]
+            dots &= 0 if defers else ~start & ~self.clock
             self.enter(key, dots)
             self.rests[key] |= item.context | passed if dots else item.context & ~self.passed(key)
         if key + 1 == len(self.versions):
@@ -180,6 +188,9 @@ class Node:
     durable: int = 0  # records of the log
     offered: Dots = 0
     syncs: int = 0    # since the last page of a transfer
+    publishing: Dots = 0  # the claims of ended actors that the current scan is for
+    published: Dots = 0   # those of the last complete scan
+    cursor: int = 0       # of the current scan
     unacknowledged: list[Write] = field(default_factory=list)
 
     def record(self, change: Callable[[Replica], None]) -> None:
@@ -206,9 +217,10 @@ class Cluster:
         self.writes: list[Write] = []
         self.tokens = [State()] * keys
         self.issued = self.orphans = 0
+        self.untraced = [0] * keys  # dots whose deletes can take effect without any trace
         self.destroyed: set[int] = set()
         self.has_feeds = self.random.random() < .5
-        self.scattered = self.random.choice([1, 2, 4])  # runs from which a clock defers dots
+        self.gaps_max = self.random.choice([0, 1, 3])
         for node in self.owners:
             node.record(lambda replica: setattr(replica, "is_complete", True))
             node.flush()
@@ -222,16 +234,20 @@ class Cluster:
     def read(self, key: int, nodes: list[Node]) -> State:
         return reduce(State.merge, (node.replica.state(key) for node in nodes))
 
-    def defer(self, node: Node, dots: Dots, clock: Dots) -> bool:
-        """Defers the dots if `clock` is scattered. The record precedes that of their delta."""
-        dots &= ~node.replica.clock
-        if not dots or runs(clock) < self.scattered or self.mistake == "no deferral":
-            return False
-        node.record(lambda replica: replica.defer(dots))
-        if self.mistake == "do not log the deferred range":
-            node.log.pop()
-        self.counts["deferrals"] += 1
-        return True
+    def would_scatter(self, node: Node, added: int) -> bool:
+        return gaps(node.replica.clock) + added > self.gaps_max and self.mistake != "no deferral"
+
+    def log(self, node: Node, change: Callable[..., None], defers: bool) -> None:
+        self.counts["deferrals"] += defers
+        node.record(partial(change, defers=defers))
+        if self.mistake == "do not log the flag":
+            node.log[-1] = partial(change, defers=False)
+
+    def apply(self, node: Node, key: int, delta: State, dots: Dots, defers: bool = False) -> None:
+        """A delta without dots has nothing else to represent its versions, so theirs enter."""
+        if dots and (carried := delta.versions & ~dots & ~node.replica.clock):
+            defers |= self.would_scatter(node, carried.bit_count())
+        self.log(node, partial(Replica.apply, key=key, delta=delta, dots=dots), defers)
 
     # ---- writes
 
@@ -239,25 +255,29 @@ class Cluster:
         seen = {"blind": State(), "put": self.tokens[key]}.get(kind, node.replica.state(key))
         last = max((self.issued & of_actor(node.actor)).bit_length(), SPAN * node.actor + 1)
         dot = 0 if kind == "write-back" else 1 << last
-        carried = {"carry": first(seen.versions, 1), "write-back": seen.versions}.get(kind, 0)
-        delta = State(carried | (0 if kind == "delete" else dot), seen.context | dot)
+        carried = {"carry": first(seen.versions, 1), "write-back": seen.versions,
+                   "publish": seen.versions}.get(kind, 0)
+        delta = State(carried | (0 if kind in ("delete", "publish") else dot), seen.context | dot)
         write = Write(key, delta, dot, seen.versions & ~carried)
         self.issued |= dot
+        self.untraced[key] |= 0 if dot else delta.context
         self.writes.append(write)
         self.store(node, write)
         self.network += [partial(self.store, target, write) for target in targets]
 
     def store(self, node: Node, write: Write) -> None:
-        if node in self.pending:
+        """A pending replica takes live writes once its transfer has begun, but does not answer."""
+        is_pending = node in self.pending
+        if is_pending and not (write.dot and (node.replica.is_filling or node.replica.is_complete)):
             return
-        key, delta, own, clock = write.key, write.delta, write.dot, node.replica.clock
-        mistake = "defer a write's own dot" if own else "defer an acknowledged write-back"
-        if self.mistake == mistake and self.defer(node, own | delta.versions, clock):
-            own = first(clock, 1)  # not empty, and adds nothing
-        elif own:
-            self.defer(node, delta.versions & ~own, clock)
-        node.record(lambda replica: replica.apply(key, delta, own))
-        node.unacknowledged.append(write)
+        mistake = "defer a write's own dot" if write.dot else "defer an acknowledged write-back"
+        if self.mistake == mistake and self.would_scatter(node, 1):
+            self.apply(node, write.key, write.delta, 0, True)
+        else:
+            self.apply(node, write.key, write.delta, write.dot)
+        self.counts["live writes to a pending replica"] += is_pending
+        if not is_pending:
+            node.unacknowledged.append(write)
 
     # ---- repair
 
@@ -266,6 +286,7 @@ class Cluster:
         source.flush()
         ours, theirs = node.replica, source.replica
         missing = theirs.clock & ~ours.clock
+        window = missing if self.mistake == "no sync window" else first(missing, WINDOW)
         start = ours.fills[-1][0] if ours.is_filling else 0
         if ours.is_filling and theirs.is_complete and not start & ~theirs.clock \
                 and not missing & ~start & theirs.floor:
@@ -275,24 +296,36 @@ class Cluster:
                 self.send_sync(node, theirs, missing & ~start)
             else:
                 self.send_fill(node, theirs)
-        elif theirs.is_complete and (not ours.is_complete or missing & theirs.floor):
+        elif theirs.is_complete and (not ours.is_complete or window & theirs.floor):
             clock = theirs.clock
             node.record(lambda replica: replica.begin_fill(clock))
-        elif missing and not missing & theirs.floor:
+            self.untraced = [dots | clock for dots in self.untraced]
+        elif missing and not window & theirs.floor:
             self.send_sync(node, theirs, missing)
         else:
             return False
         return True
 
+    def inherit(self, node: Node, dots: Dots) -> None:
+        if dots & ~node.replica.clock & ~node.replica.inherited:
+            node.record(lambda replica: replica.inherit(dots))
+
+    def page_defers(self, node: Node, unordered: Dots, clock: Dots) -> bool:
+        """`unordered` are the item's dots beyond the window or fill clock."""
+        added = runs(unordered & ~node.replica.clock)
+        defers = self.would_scatter(node, added)
+        if defers and added and self.mistake != "do not inherit the source's clock":
+            self.inherit(node, clock)
+        return defers
+
     def send(self, node: Node, theirs: Replica, is_cut: bool, take: Callable[[], None]) -> None:
-        ahead = (theirs.ahead() if self.has_feeds else 0) | (theirs.clock if is_cut else 0)
+        ahead = theirs.claims() | (theirs.clock if is_cut else 0)
         receiver = node.replica
         self.counts["cut hot keys"] += is_cut
 
         def deliver() -> None:
             if node.replica is receiver and node not in self.fallbacks():
-                if ahead:
-                    node.record(lambda replica: replica.inherit(ahead))
+                self.inherit(node, ahead)
                 take()
         self.network.append(deliver)
 
@@ -305,20 +338,20 @@ class Cluster:
             if dots & head:
                 is_cut = (dots & ~window & ~node.replica.clock).bit_count() > HOT
                 self.send(node, theirs, is_cut, partial(
-                    self.take_sync, node, key, theirs.state(key), dots & window,
-                    0 if is_cut else dots & ~window))
+                    self.take_sync, node, key, theirs.state(key),
+                    dots & window if is_cut else dots, window, theirs.clock))
 
-    def take_sync(self, node: Node, key: int, item: State, asked: Dots, others: Dots) -> None:
-        others = (others | item.versions) & ~asked
-        if self.defer(node, others, node.replica.clock | asked | others):
-            others = 0
-        node.record(lambda replica: replica.apply(key, item, asked | others))
+    def take_sync(self, node: Node, key: int, item: State, dots: Dots, window: Dots,
+                  clock: Dots) -> None:
+        defers = self.page_defers(node, dots & ~window, clock)
+        self.apply(node, key, item, dots & window if defers else dots, defers)
 
     def send_fill(self, node: Node, theirs: Replica) -> None:
         node.syncs = 0
         start, key = position = node.replica.fills[-1]
-        item, dots = theirs.state(key), theirs.dot_log[key] & ~start
-        is_cut = (dots & ~node.replica.clock).bit_count() > HOT
+        item, clock = theirs.state(key), theirs.clock
+        dots = theirs.dot_log[key] & ~start & ~node.replica.clock
+        is_cut = dots.bit_count() > HOT
         is_named = theirs.has_record(key) or bool(dots)
         if is_cut and self.mistake == "omit a hot key from a transfer":
             item, is_named = State(0, item.context), False
@@ -326,10 +359,10 @@ class Cluster:
         def take() -> None:
             ours, entering = node.replica, 0 if is_cut else dots
             if ours.is_filling and ours.fills[-1] == position:
-                held = item.versions | ours.state(key).merge(item).versions
-                if self.defer(node, (entering | held) & ~start, ours.clock):
-                    entering = 0
-                node.record(lambda replica: replica.fill_key(item, entering, is_named))
+                defers = self.page_defers(node, entering, clock) if is_named \
+                    else self.would_scatter(node, 1)
+                self.log(node, partial(Replica.fill_key, item=item, dots=entering,
+                                       is_named=is_named), defers)
         self.send(node, theirs, is_cut, take)
 
     def deliver_all(self) -> None:
@@ -361,36 +394,60 @@ class Cluster:
 
     # ---- orphaned dots
 
+    def ended(self) -> Dots:
+        return ~union(of_actor(member.actor) for member in self.nodes)
+
+    def unpublished(self, node: Node) -> Dots:
+        """Not empty while the owner's offers have OFFER_ORPHANS."""
+        claims = node.replica.claims() & self.ended()
+        is_due = claims & ~node.replica.clock and claims != node.published
+        return claims if is_due and self.mistake != "no publishing" else 0
+
+    def publish(self, node: Node, claims: Dots) -> None:
+        """Scans one page. A deferred delete leaves no other trace than its extra context."""
+        ours, start = node.replica, node.cursor if node.publishing == claims else 0
+        dead = claims & ~ours.clock
+        deferred = 0 if self.mistake == "do not publish deletes" else dead & ~ours.fill_clocks()
+        node.publishing, node.cursor = claims, start + self.random.randint(2, len(self.keys))
+        for key in self.keys[start:node.cursor]:
+            if ours.versions[key] & dead or ours.rests[key] & deferred:
+                self.counts["published keys"] += 1
+                self.write(node, key, "publish", [one for one in self.owners if one is not node])
+        if node.cursor >= len(self.keys):
+            node.publishing, node.published = 0, claims
+
     def adopt(self, node: Node) -> None:
-        ours, others = node.replica, [other.replica for other in self.owners if other is not node]
-        dead = ~ours.clock & ~union(of_actor(member.actor) for member in self.nodes)
-        window = first(ours.ahead() & dead, WINDOW)
-        if window and self.mistake != "adopt extra contexts before versions":
-            for key, versions in enumerate(ours.versions):
-                if versions := versions & window:
-                    self.counts["adopted deferred versions"] += bool(versions & ours.deferred)
-                    node.record(partial(Replica.apply, key=key, delta=State(versions, versions),
-                                        dots=0))
-            # A range can include the dot of a version that only another owner stores. Each owner
-            # reports its first orphaned version, and the others adopt only the dots before it.
-            limit = first(union(union(other.versions) for other in others) & dead, 1)
-            if limit and self.mistake != "adopt a range before another owner's versions":
-                window &= limit - 1
-            self.adopt_dots(node, NO_KEY, window)
-        elif not any(other.ahead() & dead for other in others) \
-                or self.mistake.startswith("adopt extra contexts"):
-            for key in self.keys:
-                self.adopt_dots(node, key, ours.rests[key] & dead)
+        """With feeds, no owner adopts from extra contexts while one is ahead by orphaned dots."""
+        ours, dead = node.replica, self.ended() & ~node.replica.clock
+        claims = self.unpublished(node)
+        is_flagged = any(self.unpublished(other) for other in self.owners if other is not node)
+        takes_rests = not self.has_feeds \
+            or not any(owner.replica.ahead() & dead for owner in self.owners)
+        if self.mistake == ("adopt extra contexts before publishing" if claims
+                            else "adopt extra contexts before another owner has published"):
+            self.adopt_rests(node, dead)
+        if claims:
+            self.publish(node, claims)
+        elif not is_flagged or self.mistake == "adoption ignores the other owners' flag":
+            if takes_rests:
+                self.adopt_rests(node, dead)
+            self.adopt_dots(node, NO_KEY, first(ours.ahead() & dead, WINDOW))
+
+    def adopt_rests(self, node: Node, dead: Dots) -> None:
+        for key in self.keys:
+            self.adopt_dots(node, key, node.replica.rests[key] & dead)
 
     def adopt_dots(self, node: Node, key: int, dots: Dots) -> None:
-        if self.mistake != "adopt extra contexts before versions":
-            dots &= ~node.replica.versions[key]
         if dots := dots & ~node.replica.clock:
-            node.record(lambda replica: replica.apply(key, State(0, dots), dots))
+            carried = node.replica.versions[key] & dots
+            self.counts["adopted deferred versions"] += bool(union(node.replica.versions) & dots)
+            if self.mistake == "adoption does not carry the record's versions":
+                carried = 0
+            self.apply(node, key, State(carried, dots), dots)
 
     def fold(self) -> None:
-        ignores = self.mistake == "fold despite a deferred range"
-        if any(node.replica.ahead() & ~(node.replica.deferred if ignores else 0)
+        ignores = self.mistake == "fold despite inherited dots"
+        if any(node.replica.ahead() & (node.replica.fill_clocks() if ignores else -1)
                for node in self.owners):
             self.counts["postponed folds"] += 1
             return
@@ -406,16 +463,18 @@ class Cluster:
             merged = [self.read(key, self.owners).versions for key in self.keys]
             return [merged] + [list(node.replica.versions) for node in self.owners]
         self.settle()
-        before, clock = versions(), self.owners[0].offered
+        before, clock, issued = versions(), self.owners[0].offered, self.issued
         step()
-        self.orphans |= union(node.replica.clock for node in self.owners) & ~clock
-        require(versions() == before, "an adoption or a fold changed a key's versions")
+        self.orphans |= union(node.replica.clock for node in self.owners) & issued & ~clock
+        require(versions() == before, "publishing, an adoption or a fold changed a key's versions")
 
     def compare(self) -> None:
-        """Presence wins. Only an orphaned write may have been applied by just some owners."""
+        """Presence wins. Only the effect of an orphaned write that came with a fill clock or a
+        write-back may be undone. That needs no deferral, and no deferred write may add to it."""
         for key in self.keys:
             stored = union(node.replica.versions[key] for node in self.owners)
-            undone = union(write.replaces for write in self.writes if write.dot & self.orphans)
+            undone = union(write.replaces for write in self.writes
+                           if write.dot & self.orphans & self.untraced[key])
             for node in self.owners:
                 if absent := stored & ~node.replica.versions[key]:
                     require(not absent & ~undone, "equal clocks have different versions")
@@ -433,6 +492,7 @@ class Cluster:
             change(node.replica)
             require(number != node.durable or node.replica.clock == node.offered,
                     "a replay did not reach the offered clock")
+        node.publishing = node.published = 0
         node.flush()
         self.renew(node)
 
@@ -458,7 +518,7 @@ class Cluster:
             kind = choice(["put", "blind", "replace", "delete", "carry", "carry", "write-back"])
             node = choice(self.serving()[:choice([1, 1, 1, N])])
             targets = [choice(self.fallbacks()) if self.random.random() < .2 else owner
-                       for owner in self.owners if owner is not node]
+                       for owner in self.owners if owner is not node] + self.pending
             self.write(node, key, kind, [one for one in targets if self.random.random() > loss])
         elif event < .80 - pulls:
             if self.network:
@@ -466,6 +526,8 @@ class Cluster:
         elif event < .80:
             self.pull(choice(self.owners + self.pending * 2), choice([node, *self.serving()]))
         elif event < .87:
+            if node.publishing and node in self.owners and (claims := self.unpublished(node)):
+                self.publish(node, claims)
             node.flush()
         elif event < .90:
             self.tokens[key] = self.read(key, [choice(self.serving()) for _ in range(2)])
@@ -478,10 +540,15 @@ class Cluster:
             self.change_plan()
         else:
             self.crash(node, self.random.randint(node.durable, len(node.log)))
-        for replica in (node.replica for node in self.nodes):
-            require(not union(replica.versions)
-                    & ~(replica.clock | replica.fill_clocks() | replica.deferred),
-                    "a stored version is outside the clock, fill clocks and deferred range")
+        for node in self.nodes:
+            self.check_versions(node.replica)
+
+    def check_versions(self, replica: Replica) -> None:
+        known = replica.clock | replica.ahead()
+        if outside := union(replica.versions) & ~known:
+            carried = union(write.delta.versions for write in self.writes if write.dot & known)
+            require(not outside & ~carried,
+                    "neither the clock, a claim nor a known write represents a stored version")
 
     def play(self) -> None:
         """The first complete owner coordinates most writes, so its loss orphans the most dots."""
@@ -507,7 +574,7 @@ class Cluster:
                 self.maintain(partial(self.adopt, node))
             self.settle()
         else:
-            raise Violation("extra context or a deferred range remains")
+            raise Violation("extra context or a claim remains")
         self.compare()
         replaced = union(write.replaces for write in self.writes)
         for write in self.writes:
@@ -533,15 +600,63 @@ class Cluster:
         if event == "replace":
             self.destroy(node)
         for _ in range(3 * len(self.keys)):
-            load(["replace", "carry", "carry", "delete"], self.owners[1:])
+            live = self.pending if self.random.random() < .5 else []  # no conditional write is sent
+            load(["replace", "carry", "carry", "delete"], self.owners[1:] + live)
             for _ in range(2):
                 self.pull(node, source)
                 self.deliver_all()
-                require(runs(node.replica.clock) <= self.scattered + WINDOW + HOT,
+                require(runs(node.replica.clock) <= self.gaps_max + 1 + WINDOW + HOT,
                         "repair scattered the clock")
             if node.replica.is_complete and node.replica.clock == source.replica.clock:
                 return self.finish()
         raise Violation("repair did not end under load")
+
+    # ---- schedules that the random ones do not reach
+
+    def pull_while(self, node: Node, source: Node, condition: Callable[[], object]) -> None:
+        while condition() and self.pull(node, source):
+            self.deliver_all()
+
+    def adopt_before_transfer(self) -> None:
+        """Dots that were adopted under another key reach a new replica before their versions."""
+        lost, adopter, source, node, _ = self.nodes
+        for key in reversed(self.keys[1:]):
+            self.write(lost, key, "blind", [])
+            self.write(lost, key, "carry", [adopter, source])
+        self.deliver_all()
+        self.destroy(lost)
+        self.maintain(partial(self.adopt, adopter))
+        self.pending = [node]
+        self.pull(node, source)
+        self.pull_while(source, adopter, lambda: True)
+        self.pull_while(node, source, lambda: True)
+        self.change_plan()
+
+    def sync_unlogged_version(self) -> None:
+        """A sync defers a version whose dot has left the source's dot log, and inherits nothing."""
+        writer, node, source = self.owners
+        for key in self.keys[1:]:
+            self.write(writer, key, "blind", [source])
+        self.write(source, 3, "blind", [])
+        self.deliver_all()
+        source.replica.prune(of_actor(source.actor))
+        self.pull_while(node, source, lambda: not node.replica.versions[3])
+        self.destroy(source)
+
+
+# The rules do not hold in these yet. Each must fail, so that a repair also updates this list.
+KNOWN_FAILURES = [Cluster.adopt_before_transfer, Cluster.sync_unlogged_version]
+
+
+def scripted_failure(schedule: Callable[[Cluster], None]) -> str:
+    cluster = Cluster(0, "", 9, Counter())
+    cluster.gaps_max = 0
+    try:
+        schedule(cluster)
+        cluster.finish()
+    except Violation as violation:
+        return str(violation)
+    return ""
 
 
 def failure(seed: int, mistake: str, counts: Counter[str]) -> str:
@@ -566,10 +681,15 @@ def main() -> int:
     print(f"the rules fail with {found}" if found else f"the rules hold with {seeds} seeds")
     print(", ".join(f"{count} {name}" for name, count in sorted(counts.items())))
     is_good = not found and all(counts[name] for name in (
-        "deferrals", "adopted deferred versions", "folds", "cut hot keys", "aborted plans"))
+        "deferrals", "published keys", "adopted deferred versions", "folds", "cut hot keys",
+        "aborted plans", "live writes to a pending replica"))
     for mistake, known in MISTAKES.items():
         found = first_failure(mistake, [known, *range(6000)], Counter())
         print(f"{mistake}: {found or 'not found'}")
+        is_good &= bool(found)
+    for schedule in KNOWN_FAILURES:
+        found = scripted_failure(schedule)
+        print(f"known failure {schedule.__name__}: {found or 'no longer fails'}")
         is_good &= bool(found)
     return 0 if is_good else 1
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# The rules for deferred dots hold in their model, and the model finds each mistake.
+# The rules for deferred dots hold in random schedules of their model, which finds each mistake.
 set -u
 cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=tests/lib/need.sh
