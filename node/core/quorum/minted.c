@@ -6,7 +6,6 @@
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/runtime/send.h"
-#include "node/core/shard/repair_state.h"
 #include "node/data/region.h"
 
 static bool mints(const struct node *node, uint32_t shard)
@@ -94,10 +93,6 @@ int minted_repair(struct node *node, const struct key *key, const struct delta *
     uint64_t position;
     int err;
 
-    // Without a new dot, each repair could add a run to the clock. Anti-entropy keeps their order.
-    if (!mints(node, key->shard) && store_defers(node->store) &&
-        store_clock(node->store, key->shard)->count > store_runs_limit(node->store, LONG_RUNS))
-        return 0;
     if (!mints(node, key->shard))
         return store_apply(node->store, key, repair, &node->arena, &position);
     err = store_read(node->store, key, &node->arena, &own);
@@ -110,6 +105,17 @@ int minted_repair(struct node *node, const struct key *key, const struct delta *
     if (object_same_versions(&merged, &own.object))
         return 0;
     return state_write(node, key, &state, &own.object.rest);
+}
+
+int minted_repair_optional(struct node *node, const struct key *key, const struct delta *repair)
+{
+    enum { RUNS_MAX = 256 };
+    uint32_t runs = store_clock(node->store, key->shard)->count;
+
+    if (!mints(node, key->shard) && store_defers(node->store) &&
+        runs > store_runs_limit(node->store, RUNS_MAX))
+        return ERR_AGAIN;
+    return minted_repair(node, key, repair);
 }
 
 int minted_replace(struct node *node, const struct key *key, const struct object *stored,

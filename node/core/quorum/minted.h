@@ -10,6 +10,10 @@
 // of store_apply.
 int minted_repair(struct node *node, const struct key *key, const struct delta *repair);
 
+// The same for a read repair on which nothing relies. Without a new dot, each can add a run to the
+// shard clock, so a long clock leaves them to anti-entropy (ERR_AGAIN).
+int minted_repair_optional(struct node *node, const struct key *key, const struct delta *repair);
+
 // Gives a dot to the present state of a key that has just been replaced without one.
 // Errors are those of store_read and store_apply.
 int minted_state(struct node *node, const struct key *key);

@@ -58,7 +58,7 @@ static void repair_send(struct node *node, struct poll *poll, struct answer *ans
     node->counts.repairs += 1;
     trace(poll, "%s is stale: read repair sent", node_name_of(node, answer->node));
     if (answer->node == node->settings.self.id)
-        (void)minted_repair(node, &poll->key, &message.replica.delta);
+        (void)minted_repair_optional(node, &poll->key, &message.replica.delta);
     else
         node_send(node, answer->node, &message);
 }

@@ -240,7 +240,8 @@ static void pull_apply(struct node *node, struct pull *pull, struct page page)
     pull->state = PULL_APPLYING;
     result = page_merge(node, pull, &page);
     if (pull->is_transfer && pull->method == PULL_SYNC && result.next != NEXT_RETRY) {
-        pull->cannot_sync = result.err || result.next == NEXT_OTHER_METHOD;
+        pull->cannot_sync =
+            (result.err && result.err != ERR_AGAIN) || result.next == NEXT_OTHER_METHOD;
         result = (struct page_result){NEXT_PAGE, 0};
     }
     // While this region supplies the writes of other regions, they need not cross the WAN again.

@@ -41,9 +41,9 @@ static void missing_find(struct node *node, const struct pull *pull, struct cloc
     clock_subtract(out, &pull->skipped);
 }
 
-// A pending replica gets no live writes. If it fetched them only after a long transfer, they could
-// have left the source's dot log, and so could those that arrive during the next transfer. The size
-// of the local dot log serves as an estimate of the source's.
+// A replica can miss live writes, and a pending one gets no conditional writes. After a long
+// transfer they could have left the source's dot log, and so could those of the next transfer.
+// The size of the local dot log serves as an estimate of the source's.
 bool sync_is_due(struct node *node, const struct pull *pull)
 {
     const struct own_copy *own = own_copy_find(node, pull->shard);

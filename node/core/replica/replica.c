@@ -96,7 +96,7 @@ static int delta_apply(struct node *node, const struct key *key, const struct me
     if (err)
         return err;
     err = !message->op && !delta->dots.count
-              ? minted_repair(node, key, delta)
+              ? minted_repair_optional(node, key, delta)
               : store_apply(node->store, key, delta, &node->arena, out_position);
     if (err == ERR_DAMAGED)
         rebuild_start(node, key);

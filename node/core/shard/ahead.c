@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Inherited dots are rare, so one record of the store lists them for all shards. An entry has the
-// number of shards at its time and the shard, as varints, and then a clock. It counts for all
-// shards that descend from that one, until their clocks cover it.
+// Few shards have inherited dots at a time, so one record of the store lists them for all shards.
+// An entry has the number of shards at its time and the shard, as varints, and then a clock. It
+// counts for all shards that descend from that one, until their clocks cover it.
 #include "node/core/shard/ahead.h"
 
 #include "node/core/shard/copies.h"
@@ -33,7 +33,8 @@ static bool entry_next(struct reader *reader, struct entry *entry)
 static bool entry_counts(const struct node *node, const struct entry *entry, uint32_t shard)
 {
     return shard % entry->shards == entry->shard &&
-           (replica_born(node, shard) || copy_is_owned(node, shard)) &&
+           (replica_born(node, shard) || copy_is_owned(node, shard) ||
+            replica_is_part(node, shard)) &&
            !clock_covers(store_clock(node->store, shard), &entry->dots);
 }
 
@@ -48,9 +49,12 @@ static bool entry_is_live(const struct node *node, const struct entry *entry)
 
 static void inherited_join(const struct node *node, uint32_t shard, struct clock *into)
 {
+    const struct own_copy *own = own_copy_find(node, shard);
     struct buffer list = {0};
     struct entry entry = {0};
 
+    if (own && own->version && !own->has_inherited) // each round of offers asks for every shard
+        return;
     (void)store_meta_get(node->store, ahead_meta, &list);
     for (struct reader reader = reader_of(buffer_slice(&list)); entry_next(&reader, &entry);) {
         if (entry_counts(node, &entry, shard))

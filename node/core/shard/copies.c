@@ -136,6 +136,7 @@ void own_copy_free(struct node *node, struct own_copy *own)
     free(own->handoff);
     free(own->corruption);
     free(own->adoption);
+    free(own->publishing);
     free(own->horizon);
     clock_done(&own->ours.clock);
     clock_done(&own->next.clock);

@@ -2,12 +2,44 @@
 #include "node/core/shard/orphans.h"
 
 #include "node/core/runtime/owners.h"
+#include "node/core/shard/ahead.h"
 #include "node/core/shard/era.h"
 
 enum {
     ADOPT_DOTS = 65536, // of one key, at one time
     ADOPT_RUNS = 4096,  // as far as a clock may grow by it
 };
+
+struct clock orphans_among(struct node *node, uint32_t shard, const struct clock *dots)
+{
+    struct clock beyond = clock_in(&node->arena), orphans = clock_in(&node->arena);
+
+    clock_copy(&beyond, dots);
+    clock_subtract(&beyond, store_clock(node->store, shard));
+    for (uint32_t i = 0; i < beyond.count; i++) {
+        if (!era_life_goes_on(node, beyond.runs[i].actor))
+            clock_add_run(&orphans, beyond.runs[i]);
+    }
+    check_slow(!clock_overlaps(&orphans, store_clock(node->store, shard)));
+    return orphans;
+}
+
+struct clock orphans_ahead(struct node *node, uint32_t shard)
+{
+    struct clock ahead = clock_in(&node->arena);
+
+    ahead_join(node, shard, &ahead);
+    return orphans_among(node, shard, &ahead);
+}
+
+bool owners_have_orphans(const struct own_copy *own)
+{
+    bool any = own->has_orphans;
+
+    for (uint32_t i = 0; i < own->other_count; i++)
+        any |= own->others[i]->offer.flags & OFFER_ORPHANS;
+    return any;
+}
 
 // The first so many dots: what a token that was made up names may be endless, and each enters the
 // dot log. The others follow when all owners have these. What is of too many lives to be true stays

@@ -3,7 +3,16 @@
 #ifndef NODE_CORE_SHARD_ORPHANS_H
 #define NODE_CORE_SHARD_ORPHANS_H
 
-#include "node/core/runtime/machine.h"
+#include "node/core/shard/copies.h"
+
+// The dots of ended actors among `dots` that the shard clock lacks, in the arena.
+struct clock orphans_among(struct node *node, uint32_t shard, const struct clock *dots);
+
+// The same among the dots by which the replica is ahead of its clock (ahead.h).
+struct clock orphans_ahead(struct node *node, uint32_t shard);
+
+// Whether this replica or another has yet to publish orphaned writes (prune/publish.h).
+bool owners_have_orphans(const struct own_copy *own);
 
 // Enters dots as writes without a version: so many of them as a clock and a dot log may take.
 // `item` is the record under whose key they enter, or has only a tree key. It keeps its versions.

@@ -93,8 +93,9 @@ struct own_copy {
     struct replica_repair *repair;
     struct handoff_wait *handoff;
     struct replica_corruption *corruption;
-    struct adoption *adoption; // prune/
-    struct horizon *horizon;   // prune/
+    struct adoption *adoption;     // prune/
+    struct publishing *publishing; // prune/
+    struct horizon *horizon;       // prune/
 };
 
 // What members say about themselves beside their offers.

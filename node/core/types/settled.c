@@ -8,6 +8,7 @@
 #include "node/core/runtime/owners.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/era.h"
+#include "node/core/shard/orphans.h"
 #include "node/core/types/api.h"
 
 // `settled` is the first dot that counted then: when the copy is erased all begins anew.
@@ -49,7 +50,8 @@ static bool owners_agree(struct node *node, const struct own_copy *own)
 {
     struct clock ours = of_ended(node, store_clock(node->store, own->shard));
     struct clock durable = of_ended(node, &own->ours.clock);
-    bool agree = clock_equal(&ours, &durable) && (own->ours.flags & OFFER_SERVES);
+    bool agree = clock_equal(&ours, &durable) && (own->ours.flags & OFFER_SERVES) &&
+                 !owners_have_orphans(own);
 
     for (uint32_t i = 0; agree && i < own->other_count; i++) {
         const struct peer_copy *other = own->others[i];

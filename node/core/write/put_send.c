@@ -214,8 +214,8 @@ uint32_t put_send_regions(struct node *node, struct put *put, struct message *ap
     return remote;
 }
 
-// A pending replica counts towards no quorum, so it does not answer, and anti-entropy brings what it
-// misses. Its offer shows whether its transfer has begun; earlier writes come with that transfer.
+// A pending replica counts towards no quorum, so it does not answer, and anti-entropy brings what
+// it misses. Its offer shows whether its transfer has begun, which brings the earlier writes.
 void put_send_pending(struct node *node, struct put *put, struct message *apply)
 {
     const struct own_copy *own = own_copy_find(node, put->poll.key.shard);

@@ -119,7 +119,8 @@ static void test_names_come_and_stay(void **state)
                                                      1,
                                                      dots_run(&kit, 50, 1, 9),
                                                      dots_run(&kit, 50, 9, 9),
-                                                     {0}},
+                                                     {0},
+                                                     false},
                                      &kit.arena, &position),
                          ERR_INVALID);
         kit_done(&kit);

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/core/prune/publish.h"
+
+#include "node/core/quorum/minted.h"
+#include "node/core/runtime/owners.h"
+#include "node/core/shard/ahead.h"
+#include "node/core/shard/copies.h"
+#include "node/core/shard/era.h"
+#include "node/core/shard/orphans.h"
+#include "node/core/shard/table.h"
+#include "node/data/confirm.h"
+
+enum { PAGE_ITEMS = 512 };
+
+// This is not stored, so a restart publishes the keys again.
+struct publishing {
+    uint64_t running, done; // the orphans_sum of the scan in progress, and of the last complete one
+    uint8_t after[TREE_KEY_SIZE];
+};
+
+// Identifies the orphaned dots that the replica has yet to publish, or is 0. Adopting some of them
+// does not change it, because it includes the dots that the clock has.
+static uint64_t orphans_sum(struct node *node, const struct own_copy *own)
+{
+    struct clock ahead = clock_in(&node->arena), ended = clock_in(&node->arena);
+    uint64_t sum;
+
+    if (!store_defers(node->store) || !own->owned || !own->other_count)
+        return 0;
+    ahead_join(node, own->shard, &ahead);
+    for (uint32_t i = 0; i < ahead.count; i++) {
+        if (!era_life_goes_on(node, ahead.runs[i].actor))
+            clock_add_run(&ended, ahead.runs[i]);
+    }
+    if (clock_covers(store_clock(node->store, own->shard), &ended))
+        return 0;
+    sum = clock_sum(&ended) | 1;
+    return own->publishing && own->publishing->done == sum ? 0 : sum;
+}
+
+bool publish_is_needed(struct node *node, const struct own_copy *own)
+{
+    return orphans_sum(node, own);
+}
+
+// Equal clocks show that no owner has the dots. The scan's own writes do not interrupt it.
+bool publish_is_due(const struct own_copy *own)
+{
+    return own->has_orphans && (own->equal_us || (own->publishing && own->publishing->running));
+}
+
+// `deferred` is the part of `orphans` outside the fill clocks. A deferred delete leaves no other
+// trace than such a dot in the extra context, which the key shares with others.
+static int item_publish(struct node *node, const struct store_item *item,
+                        const struct clock *orphans, const struct clock *deferred)
+{
+    struct key key = key_locate_tree(node, item->tree_key);
+    bool is_affected = clock_overlaps(&item->object.rest, deferred);
+    int err;
+
+    for (uint32_t i = 0; i < item->object.count; i++)
+        is_affected |= clock_contains(orphans, item->object.versions[i].dot);
+    key.bucket = item->bucket;
+    key.key = item->key;
+    err = is_affected ? minted_merge(node, &key, &(struct object){0}) : 0;
+    // The adoption still enters the versions of a key that is too large for one record.
+    return err == ERR_TOO_LARGE ? 0 : err;
+}
+
+void publish_some(struct node *node, struct own_copy *own)
+{
+    struct store_scan scan = {
+        .shard = own->shard, .items_max = PAGE_ITEMS, .bytes_max = PAGE_BYTES};
+    struct clock orphans = orphans_ahead(node, own->shard);
+    struct clock deferred = clock_in(&node->arena), filled = clock_in(&node->arena);
+    uint64_t sum = orphans_sum(node, own);
+    struct publishing *state;
+    struct store_page page;
+
+    if (!own->publishing)
+        own->publishing = memory_new(sizeof *own->publishing);
+    state = own->publishing;
+    scan.after = state->running == sum ? state->after : NULL;
+    if (!sum || store_scan(node->store, &scan, &node->arena, &page))
+        return;
+    budget_spend(&node->replicas->budget, 0, page.count);
+    fill_clocks_join(node, own->shard, &filled);
+    clock_copy(&deferred, &orphans);
+    clock_subtract(&deferred, &filled);
+    for (uint32_t i = 0; i < page.count; i++) {
+        if (item_publish(node, &page.items[i], &orphans, &deferred))
+            return;
+        state->running = sum;
+        memcpy(state->after, page.items[i].tree_key, TREE_KEY_SIZE);
+    }
+    state->running = page.more ? sum : 0;
+    if (page.more)
+        memcpy(state->after, page.reached, TREE_KEY_SIZE);
+    else
+        state->done = sum;
+}
