@@ -343,7 +343,7 @@ class Cluster:
 
     def take_sync(self, node: Node, key: int, item: State, dots: Dots, window: Dots,
                   clock: Dots) -> None:
-        defers = self.page_defers(node, dots & ~window, clock)
+        defers = self.page_defers(node, (dots | item.versions) & ~window, clock)
         self.apply(node, key, item, dots & window if defers else dots, defers)
 
     def send_fill(self, node: Node, theirs: Replica) -> None:
@@ -438,9 +438,14 @@ class Cluster:
             self.adopt_dots(node, key, node.replica.rests[key] & dead)
 
     def adopt_dots(self, node: Node, key: int, dots: Dots) -> None:
+        dots &= ~node.replica.clock
+        self.counts["adopted deferred versions"] += bool(union(node.replica.versions) & dots)
+        for own, versions in enumerate(node.replica.versions):
+            versions &= dots
+            if versions and own != key and self.mistake != "adopt a version under another key":
+                self.apply(node, own, State(versions, versions), versions)
         if dots := dots & ~node.replica.clock:
             carried = node.replica.versions[key] & dots
-            self.counts["adopted deferred versions"] += bool(union(node.replica.versions) & dots)
             if self.mistake == "adoption does not carry the record's versions":
                 carried = 0
             self.apply(node, key, State(carried, dots), dots)
@@ -644,12 +649,12 @@ class Cluster:
         self.destroy(source)
 
 
-# The rules do not hold in these yet. Each must fail, so that a repair also updates this list.
-KNOWN_FAILURES = [Cluster.adopt_before_transfer, Cluster.sync_unlogged_version]
+# Random schedules do not reach these.
+SCHEDULES = [Cluster.adopt_before_transfer, Cluster.sync_unlogged_version]
 
 
-def scripted_failure(schedule: Callable[[Cluster], None]) -> str:
-    cluster = Cluster(0, "", 9, Counter())
+def scripted_failure(schedule: Callable[[Cluster], None], mistake: str) -> str:
+    cluster = Cluster(0, mistake, 9, Counter())
     cluster.gaps_max = 0
     try:
         schedule(cluster)
@@ -687,10 +692,13 @@ def main() -> int:
         found = first_failure(mistake, [known, *range(6000)], Counter())
         print(f"{mistake}: {found or 'not found'}")
         is_good &= bool(found)
-    for schedule in KNOWN_FAILURES:
-        found = scripted_failure(schedule)
-        print(f"known failure {schedule.__name__}: {found or 'no longer fails'}")
-        is_good &= bool(found)
+    for schedule in SCHEDULES:
+        found = scripted_failure(schedule, "")
+        print(f"{schedule.__name__}: {found or 'holds'}")
+        is_good &= not found
+    found = scripted_failure(Cluster.adopt_before_transfer, "adopt a version under another key")
+    print(f"adopt a version under another key: {found or 'not found'}")
+    is_good &= bool(found)
     return 0 if is_good else 1
 
 
