@@ -799,6 +799,7 @@ Lost shards
 	_deadline_: a hash or set had the deadline _saved_, and has none now.
 
 	_earlier_: a hash or set now expires before the deadline _saved_, which is _never_ if it had none. Its restored entries expire with it.
+	In JSON, these keys are in the array _expire_earlier_ instead.
 
 	_expired_: a hash or set exists, but saved entries of it have expired and are not restored.
 

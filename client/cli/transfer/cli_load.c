@@ -500,6 +500,7 @@ static void load_free(struct load *load)
     collections_done(&load->collections);
     table_done(&load->lacking);
     buffer_done(&load->named_json);
+    buffer_done(&load->earlier_json);
     sorter_done(&load->keys);
     order_done(&load->order);
     source_close(&load->source);

@@ -214,6 +214,9 @@ static void summary_json(struct load *load, const struct summary *summary)
         json_open(&json, "not_restored", '[');
         buffer_add_slice(&json, buffer_slice(&load->named_json));
         json_close(&json, ']');
+        json_open(&json, "expire_earlier", '[');
+        buffer_add_slice(&json, buffer_slice(&load->earlier_json));
+        json_close(&json, ']');
     }
     if (load->source.redis)
         json_number(&json, "unsupported", load->source.unsupported);
@@ -411,7 +414,7 @@ void load_report_end(struct load *load)
     if (load->named)
         complain("restore: saved numbers and deadlines that are not restored: %" PRIu64 ". Check "
                  "each counter before you add its saved total, and add it only once. With --format "
-                 "json, \"not_restored\" has the whole list",
+                 "json, \"not_restored\" and \"expire_earlier\" have the whole list",
                  load->named);
     if (load->supply)
         return;

@@ -28,6 +28,7 @@ struct load {
     uint64_t removed;         // members and fields that the restore point lacks
     uint64_t named;           // totals and deadlines that were not restored (cli_merge.h)
     struct buffer named_json; // the same, as the elements of an array
+    struct buffer earlier_json;       // those that now expire earlier, which have their own array
     const struct load_supply *supply; // NULL: the records come from `source`
     bool is_second_pass;              // see cli_restore.h
     bool stop;

@@ -25,7 +25,9 @@ static void name_add(struct buffer *out, struct slice name)
 static void entry_name(struct load *load, const char *reason, const char *sentence,
                        const struct writer_entry *saved, const struct quorate_value *current)
 {
-    struct buffer line = {0}, *json = &load->named_json;
+    // Scripts compare "not_restored" with what they expect, so it gains no further reason.
+    struct buffer *json = strcmp(reason, "earlier") == 0 ? &load->earlier_json : &load->named_json;
+    struct buffer line = {0};
 
     load->named++;
     if (load->cli->format == FORMAT_JSON) {

@@ -193,6 +193,7 @@ list_is_whole() {
     has "$start\"earlier\",$bucket"':"gains","saved":"never"}'
     has "$start\"earlier\",$bucket"':"members","saved":"never"}'
     has "$start\"expired\",$bucket"':"brief"'
+    [[ ${out%%\"expire_earlier\"*} != *earlier* ]] || fail "not_restored has a new reason: $out"
     [ "$(grep -o '"reason"' <<<"$out" | wc -l)" = 14 ] || fail "other keys are named too: $out"
 }
 
