@@ -80,6 +80,7 @@ static void configure_store(void *data, struct store_settings *store)
     store->feed_files = simulated.feed_files;
     store->feed_bytes = settings->feed_bytes;
     store->indexed = settings->indexed;
+    store->is_upgraded = settings->is_upgraded;
     if (settings->dot_log_bytes)
         store->dot_log_bytes = settings->dot_log_bytes;
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// A sole owner whose transfer has lost its source adopts the copied writes, unless they are many.
+// A sole owner whose transfer has lost its source adopts the copied writes, and its clock stays
+// short. Before format 7, it therefore does not adopt many.
 #include "base/err.h"
+#include "node/core/runtime/machine.h"
 #include "tests/lib/query.h"
 
 #include <setjmp.h>
@@ -62,17 +64,21 @@ static void copy_partly(struct world *world, uint32_t count)
     free(all);
 }
 
-static void adoption_check(uint32_t count, bool is_adopted)
+static void adoption_check(uint32_t count, bool is_upgraded, bool is_adopted)
 {
-    struct world_settings settings = {.nodes = 1, .seed = 7, .delay_us_max = 1, .calm_us = SECOND};
+    struct world_settings settings = {
+        .nodes = 1, .seed = 7, .delay_us_max = 1, .calm_us = SECOND, .is_upgraded = is_upgraded};
     struct world *world = world_new(&settings);
     struct request put = query_put("k0", "new");
     const struct clock *clock;
 
     assert_int_equal(world_init(world, 1, 1), 0);
     copy_partly(world, count);
-    world_run(world, 60 * (uint64_t)SECOND);
     clock = store_clock(world_node(world, 0)->turn.store, 0);
+    for (int second = 0; second < 120; second++) {
+        world_run(world, SECOND);
+        assert_in_range(clock->count, 0, TOKEN_RUNS_MAX / SPACING + 2);
+    }
     assert_in_range(clock->count, 0, 2);
     assert_int_equal(clock_last(clock, source), is_adopted ? SPACING * count : 0);
 
@@ -87,13 +93,15 @@ static void adoption_check(uint32_t count, bool is_adopted)
 static void few_copied_writes_are_adopted(void **state)
 {
     (void)state;
-    adoption_check(500, true);
+    adoption_check(500, false, true);
+    adoption_check(500, true, true);
 }
 
 static void many_copied_writes_do_not_fragment_the_clock(void **state)
 {
     (void)state;
-    adoption_check(5000, false);
+    adoption_check(5000, false, true);
+    adoption_check(5000, true, false);
 }
 
 int main(void)
