@@ -54,6 +54,14 @@
     X(SYNC_STALE, "a sync asked below the floor")                                                  \
     X(FILLED, "a replica was filled")                                                              \
     X(FILL_REFUSED, "a source could not go on with a fill")                                        \
+    X(WRITE_DEFERRED, "a replica deferred a version that a write carried")                         \
+    X(SYNC_DEFERRED, "a sync deferred the dots of a key")                                          \
+    X(TRANSFER_DEFERRED, "a transfer continued with deferred dots")                                \
+    X(TRANSFER_SYNCED, "a replica synced during a transfer")                                       \
+    X(HOT_KEY, "a page omitted dots of a hot key")                                                 \
+    X(PUBLISHING, "a replica had orphaned dots to publish")                                        \
+    X(ADOPTED, "an adoption was checked")                                                          \
+    X(CAUGHT_UP, "a replica had to catch up under load")                                           \
     X(NAMED, "an owner named a damaged key")                                                       \
     X(REGIONS_PLACED, "a topology with regions was checked")                                       \
     X(REGION_GAINED, "a cluster gained a region under load")                                       \

@@ -185,6 +185,8 @@ static uint64_t draw_one(enum knob knob, uint64_t seed)
         return 0;
     case KNOB_THIN_KIB: // it costs as much as two runs
         return rng_below(&rng, 100) ? 0 : 128 + rng_below(&rng, 512);
+    case KNOB_TRANSFER: // a sixth of the runs
+        return rng_below(&rng, 6) ? 0 : 1 + rng_below(&rng, rows[knob].most);
     case KNOB_FINALIZED:
         return rng_below(&rng, 8) != 0;
     case KNOB_BURST:
@@ -485,7 +487,7 @@ static void clients_choose(struct knobs *knobs, uint64_t seed, const struct knob
                                       KNOB_COPYSETS,      KNOB_MAINTENANCE,   KNOB_OUTAGE,
                                       KNOB_DIFF_RECORDS,  KNOB_LIMIT_SHIFT,   KNOB_ASIDE,
                                       KNOB_SLOW_NODES,    KNOB_LIBRARY,       KNOB_INSPECTORS,
-                                      KNOB_LOST_SHARDS,   KNOB_UPGRADED};
+                                      KNOB_LOST_SHARDS,   KNOB_UPGRADED,      KNOB_TRANSFER};
     bool mixes = (!set->is[KNOB_MIX] || set->to[KNOB_MIX]) && !set->to[KNOB_BOOTSTRAP];
     struct knobs chosen;
 

@@ -8,6 +8,7 @@
 #include "sim/cluster/world/host.h"
 #include "sim/cluster/world/net.h"
 #include "sim/faults/check/deadlines.h"
+#include "sim/faults/check/deferral.h"
 #include "sim/faults/check/liveness.h"
 #include "sim/faults/check/machines.h"
 
@@ -328,6 +329,8 @@ static void on_applied(void *data, uint32_t node, const struct key *key, const s
         recorder_applied(&run->recorder, node, key, delta);
         see_redelivery(run, node, key, delta);
         see_dots(run, node, key, delta);
+        deferral_applied(run->sim, delta);
+        adoption_check(run->sim, node, key, delta, &run->verdict);
         watched_applied(watchers_checker(run->watchers), key, delta);
         // Dots without a key's name are adopted: the node knew them, and nobody waits for them.
         if (key_is_named(key))
@@ -402,6 +405,7 @@ static void on_message(void *data, uint32_t from, uint32_t to, const struct mess
     if (message->kind == MESSAGE_APPLY_ALL)
         watched_committed(watchers_checker(run->watchers), message->payload);
     deadlines_message(run->users, to, message);
+    deferral_message(run->sim, from, message);
     recorder_message(&run->recorder, from, to, message);
     early_message(&run->early, run->sim, from, message, &run->verdict);
     see_key(run, from, to, message);

@@ -38,6 +38,7 @@
 //   S19 abandoned    an abandoned write undoes no later one    sim/faults/native/retriers.h
 //   S20 short TTL    an acknowledged put has its whole TTL     sim/faults/check/deadlines.h
 //   S21 client       the C library keeps its failure contract  sim/faults/native/library.h
+//   S22 adoption     an adoption deletes no version            sim/faults/check/deferral.h
 //   L1  diverged     owners become equal, rests and dot logs   states (states_converged)
 //                    empty
 //   L2  guest left   stand-ins give all back and forget it     states (states_converged)
@@ -48,10 +49,11 @@
 //                    and local requests wait for no other
 //   L8  catch-up     repair over a slow link wastes little     sim/faults/check/thin.h
 //   L9  shares       light clients are served; quotas hold     sim/faults/check/tenants.c
+//   L10 transfer     a replica catches up under load           sim/faults/check/transfer.h
 //   --  broken state the invariants of one replica             states (states_check), and
 //                                                              messages as they are sent
 //
-// S1..S21 and L1..L9 number the promises of a store of this kind; L3 (membership agrees) and L5
+// S1..S22 and L1..L10 number the promises of a store of this kind; L3 (membership agrees) and L5
 // (hand-over of ownership ends) are seen by neither histories nor replicas and are judged
 // elsewhere.
 #ifndef SIM_FAULTS_CHECKER_VERDICT_H
@@ -87,6 +89,7 @@
     X(VERDICT_ABANDONED, "S19 abandoned")                                                          \
     X(VERDICT_SHORT_TTL, "S20 short TTL")                                                          \
     X(VERDICT_CLIENT, "S21 client")                                                                \
+    X(VERDICT_ADOPTION, "S22 adoption")                                                            \
     X(VERDICT_DIVERGED, "L1 diverged")                                                             \
     X(VERDICT_GUEST, "L2 guest left")                                                              \
     X(VERDICT_UNANSWERED, "L4 unanswered")                                                         \
@@ -94,6 +97,7 @@
     X(VERDICT_WAN, "L7 WAN")                                                                       \
     X(VERDICT_CATCH_UP, "L8 catch-up")                                                             \
     X(VERDICT_SHARES, "L9 shares")                                                                 \
+    X(VERDICT_TRANSFER, "L10 transfer")                                                            \
     X(VERDICT_STATE, "broken state")
 
 enum verdict_kind {
