@@ -270,7 +270,8 @@ void change_apply(struct store *store, struct change *change, const struct delta
 }
 
 // Whether the shard clock gains no run, and the key's whole context is short. Its extra context
-// then has at most the runs of both.
+// then has at most the runs of both. During a transfer, the clock may grow up to its own limit,
+// because a sync that closes new gaps can first add a run.
 static bool adds_no_run(const struct store *store, const struct change *change,
                         const struct clock *context)
 {
@@ -279,7 +280,8 @@ static bool adds_no_run(const struct store *store, const struct change *change,
 
     clock_copy(&all, clock);
     clock_join(&all, &change->dots);
-    if (all.count > clock->count)
+    if (all.count > clock->count &&
+        (!change->replica->filling || all.count > store_runs_limit(store, CLOCK_RUNS_MAX / 2)))
         return false;
     clock_join(&all, context);
     clock_join(&all, &change->passed);
