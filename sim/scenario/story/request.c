@@ -6,9 +6,11 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "base/text.h"
+#include "node/data/group.h"
 #include "node/data/status.h"
 #include "sim/cluster/world/host.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -547,7 +549,8 @@ static bool load_one(struct stage *stage, struct phrase *words, struct request *
     if (!asked)
         return false;
     answer_await(stage, asked);
-    ok = asked->text.size > 3 && memcmp(asked->text.data, "ok,", 3) == 0;
+    ok = asked->text.size > 3 &&
+         (memcmp(asked->text.data, "ok,", 3) == 0 || isdigit(asked->text.data[0])); // or a total
     buffer_done(&asked->text);
     stage->asked_count -= 1;
     return ok;
@@ -560,21 +563,28 @@ void scene_load(struct stage *stage, struct phrase *words)
     const char *prefix = phrase_value(words, "prefix", "k");
     const char *same = phrase_value(words, "key", NULL);
     bool del = phrase_flag(words, "delete");
+    bool typed = phrase_flag(words, "typed"), adds = typed && phrase_flag(words, "add");
+    struct buffer name = {0};
     uint64_t done = 0;
     char value[VALUE_MAX];
     char key[64];
     struct request request;
 
-    request_make(stage, words, del ? METHOD_DELETE : METHOD_PUT, &request);
+    request_make(stage, words, del ? METHOD_DELETE : adds ? METHOD_ADD : METHOD_PUT, &request);
     memset(value, 'v', sizeof value);
-    if (!del)
-        request.write.value = slice_of(value, size);
+    if (adds)
+        request.write.amount = 1;
+    else if (!del)
+        request.write.value = typed ? stage_value(stage, words) : slice_of(value, size);
     (void)phrase_value(words, "via", NULL);
     for (uint64_t i = 0; i < count && !stage->wrong[0]; i++) {
         snprintf(key, sizeof key, "%s%04" PRIu64, prefix, i);
-        request.key = slice_of_text(same ? same : key);
+        name.size = 0;
+        group_encode(slice_of_text(same ? same : key), slice_of_text(""), &name);
+        request.key = typed ? buffer_slice(&name) : slice_of_text(same ? same : key);
         done += load_one(stage, words, &request);
     }
+    buffer_done(&name);
     stage_pass(stage, SETTLE_US);
     buffer_add_format(stage->out, "%" PRIu64 " of %" PRIu64 " acknowledged\n", done, count);
     stage_tell_events(stage, false);

@@ -387,6 +387,8 @@ void scene_cluster(struct stage *stage, struct phrase *words)
         stage_number(stage, phrase_value(words, "memtable_bytes", "67108864"), UINT32_MAX);
     settings.limit_shift =
         (uint32_t)stage_number(stage, phrase_value(words, "limit_shift", "0"), 12);
+    settings.repair_keys_per_s =
+        stage_number(stage, phrase_value(words, "repair_keys", "50000"), UINT32_MAX);
     if (!settings.operations_max)
         stage_wrong(stage, "operations must be at least 1");
     settings.data = stage;
