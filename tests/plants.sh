@@ -57,6 +57,12 @@ knobs() {
     local small=old=0,nodes=3,replicas=3,moves-ms=0,fold-ms=0,native=0
     local healthy=fault-ms=3600000,loss=0,corrupt=0,reorder=0,tail-us=0
     local moving=moves-ms=1000,bury=0,fold-ms=0,old=0,seconds=8,fighters=0,counting=0
+    case $1 in
+    scatter-* | adopt-keyless | adopt-unpublished) # the default seeds must find these
+        echo mix=1
+        return
+        ;;
+    esac
     printf mix=0,page-keys=0,step-bytes=0,
     [[ $1 == regions-* || $1 == redis-regional-* ]] || printf regions=0,
     [[ $1 == feed-* ]] || printf watchers=0,
