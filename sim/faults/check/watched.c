@@ -583,15 +583,20 @@ static void key_compare(struct comparison *comparison, const struct key *key,
            comparison->extra.counter, comparison->node + 1);
 }
 
-// A feed from now owes no event for what was written before it began.
+// A feed from now owes no event for what was written before it began. Such a version can have a
+// deferred dot, whose event is owed only once the cursor has that dot.
 static bool predates(const struct consumer *consumer, const struct key *key,
                      const struct store_item *item)
 {
     bool all = consumer->request.feed.start == FEED_FROM_NOW &&
                !mirror_is_swept(&consumer->mirror, feed_hash(item->tree_key));
 
-    for (uint32_t i = 0; all && i < item->object.count; i++)
-        all = clock_contains(&place_of(&consumer->start, key)->done, item->object.versions[i].dot);
+    for (uint32_t i = 0; all && i < item->object.count; i++) {
+        struct dot dot = item->object.versions[i].dot;
+
+        all = clock_contains(&place_of(&consumer->start, key)->done, dot) ||
+              !clock_contains(&place_of(&consumer->progress, key)->done, dot);
+    }
     return all;
 }
 
