@@ -224,31 +224,49 @@ static void rests_adopt(struct node *node, struct own_copy *own)
 // feed would count them as delivered. Fill clocks are therefore adopted first, on all owners.
 static bool has_lost_fill(struct node *node, const struct own_copy *own)
 {
-    return (node->settings.feeds || store_defers(node->store)) && own->equal_us &&
-           orphans_ahead(node, own->shard).count > 0;
+    if (store_defers(node->store))
+        return own->ahead_us;
+    return node->settings.feeds && own->equal_us && orphans_ahead(node, own->shard).count > 0;
+}
+
+static bool all_owners_serve(const struct own_copy *own)
+{
+    bool all = own->owned && own->ours.flags & OFFER_SERVES;
+
+    for (uint32_t i = 0; i < own->other_count; i++)
+        all &= !own->others[i]->owner || own->others[i]->offer.flags & OFFER_SERVES;
+    return all;
 }
 
 // The report outlasts the adoption, so that the other owners learn of the new clock first.
 void adopt_look(struct node *node, struct own_copy *own)
 {
     own->has_orphans = publish_is_needed(node, own);
+    if (!store_defers(node->store) || !orphans_ahead(node, own->shard).count ||
+        !all_owners_serve(own)) {
+        own->ahead_us = 0;
+    } else if (!own->ahead_us) {
+        own->ahead_us = node->now_us;
+        if (own->adoption) // an earlier scan may have passed versions of these dots
+            adopt_later(node, own);
+    }
     if (has_lost_fill(node, own))
         node->replicas->lost_fill_us = node->now_us + node->settings.repair_cool_down_us;
 }
 
-// From format 7 on, a scan of a fill's versions goes on although it makes the clocks differ.
-bool adopt_wanted(const struct node *node, const struct own_copy *own)
+// A replica that is ahead serves no feed or backup, so it does not wait for an idle shard.
+bool adopt_wanted(struct node *node, const struct own_copy *own)
 {
-    const struct adoption *adoption = own->adoption;
+    uint64_t since_us = own->ahead_us ? own->ahead_us : own->equal_us;
 
-    if (!own->owned || !(own->ours.flags & OFFER_RESTS))
+    if (!own->owned || !(own->ours.flags & OFFER_RESTS) || !since_us ||
+        (own->ahead_us && !orphans_are_confirmed(node, own)))
         return false;
     if (owners_have_orphans(own))
-        return publish_is_due(own);
-    if (leftover_is_open(node, own->shard) || (adoption && node->now_us < adoption->next_us))
-        return false;
-    return (adoption && adoption->versions && adoption->has_after && store_defers(node->store)) ||
-           (own->equal_us && node->now_us >= own->equal_us + node->settings.repair_cool_down_us);
+        return own->has_orphans && own->ahead_us;
+    return (!own->adoption || node->now_us >= own->adoption->next_us) &&
+           (own->ahead_us || !leftover_is_open(node, own->shard)) &&
+           node->now_us >= since_us + node->settings.repair_cool_down_us;
 }
 
 void adopt_some(struct node *node, struct own_copy *own)
@@ -258,8 +276,6 @@ void adopt_some(struct node *node, struct own_copy *own)
     if (own->has_orphans || publish_is_needed(node, own)) {
         publish_some(node, own);
         adopt_later(node, own);
-        // The other owners must get those writes first.
-        own->adoption->next_us = node->now_us + node->settings.repair_cool_down_us;
         return;
     }
     if (!own->adoption->versions && has_lost_fill(node, own)) {

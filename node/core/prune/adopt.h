@@ -6,7 +6,7 @@
 #include "node/core/shard/repair_state.h"
 
 void adopt_look(struct node *node, struct own_copy *own); // before each round of offers
-bool adopt_wanted(const struct node *node, const struct own_copy *own);
+bool adopt_wanted(struct node *node, const struct own_copy *own);
 void adopt_some(struct node *node, struct own_copy *own); // when all are well
 
 #endif

@@ -43,12 +43,6 @@ bool publish_is_needed(struct node *node, const struct own_copy *own)
     return orphans_sum(node, own);
 }
 
-// Equal clocks show that no owner has the dots. The scan's own writes do not interrupt it.
-bool publish_is_due(const struct own_copy *own)
-{
-    return own->has_orphans && (own->equal_us || (own->publishing && own->publishing->running));
-}
-
 // `deferred` is the part of `orphans` outside the fill clocks. A deferred delete leaves no other
 // trace than such a dot in the extra context, which the key shares with others.
 static int item_publish(struct node *node, const struct store_item *item,

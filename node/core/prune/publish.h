@@ -12,9 +12,6 @@
 // Whether the replica has such keys to publish. Always false before format 7.
 bool publish_is_needed(struct node *node, const struct own_copy *own);
 
-// Whether publish_some may run now.
-bool publish_is_due(const struct own_copy *own);
-
 // Publishes the next page of keys, if that is needed.
 void publish_some(struct node *node, struct own_copy *own);
 

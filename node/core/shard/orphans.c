@@ -41,6 +41,36 @@ bool owners_have_orphans(const struct own_copy *own)
     return any;
 }
 
+static bool are_proposed(struct node *node, uint32_t shard, const struct clock *dots)
+{
+    uint64_t position;
+    const struct acceptor *acceptor = store_acceptor(node->store, shard, &position);
+    bool any = false;
+
+    for (uint32_t i = 0; i < acceptor->count; i++) {
+        struct reader commit = reader_of(acceptor->opens[i].bytes);
+
+        for (struct written written; !any && written_next(&commit, &node->arena, &written);)
+            any = clock_overlaps(dots, &written.delta.dots);
+    }
+    return any;
+}
+
+// Covering the offers also means that this replica has what their senders have published.
+bool orphans_are_confirmed(struct node *node, const struct own_copy *own)
+{
+    struct clock orphans;
+
+    if (!own->ahead_us)
+        return false;
+    for (uint32_t i = 0; i < own->other_count; i++) {
+        if (!clock_covers(store_clock(node->store, own->shard), &own->others[i]->offer.clock))
+            return false;
+    }
+    orphans = orphans_ahead(node, own->shard);
+    return orphans.count && !are_proposed(node, own->shard, &orphans);
+}
+
 // The first so many dots: what a token that was made up names may be endless, and each enters the
 // dot log. The others follow when all owners have these. What is of too many lives to be true stays
 // in the rest, where it does no harm: in the clock it would end all writing.

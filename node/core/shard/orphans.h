@@ -14,6 +14,10 @@ struct clock orphans_ahead(struct node *node, uint32_t shard);
 // Whether this replica or another has yet to publish orphaned writes (prune/publish.h).
 bool owners_have_orphans(const struct own_copy *own);
 
+// Whether the replica is ahead by dots that no owner offers and no open proposal has. This can hold
+// under writes, when the owners' clocks are never equal.
+bool orphans_are_confirmed(struct node *node, const struct own_copy *own);
+
 // Enters dots as writes without a version: so many of them as a clock and a dot log may take.
 // `item` is the record under whose key they enter, or has only a tree key. It keeps its versions.
 int dots_adopt(struct node *node, const struct store_item *item, struct clock *dead);

@@ -79,6 +79,7 @@ struct own_copy {
     bool doubts;         // one of them has said that it does not serve, and may have gone since
     bool has_new_offers; // its own or another's, since handoff/ or prune/ last compared them
     uint64_t equal_us;   // since when all owners are known to be equal; 0: they are not
+    uint64_t ahead_us;   // since when it is ahead by orphaned dots while all owners serve, or 0
     bool has_inherited;  // dots that the clock lacks, as of the last offer or page (ahead.h)
     bool has_orphans;    // see OFFER_ORPHANS
     bool settles;        // earlier lives of this node are to be (settled.c)
