@@ -67,10 +67,17 @@ function distinct(values) {
 
 // Buffer.from makes one byte of each element of an array, which destroys strings and objects.
 function mergedBytes(merged) {
-    const isNoByte = (item) => (typeof item === 'string' ? isNaN(item) : Object(item) === item);
+    const isNoByte = (item) =>
+        (typeof item === 'string' ? Number(item) !== (item & 0xff) : Object(item) === item);
     if (Array.isArray(merged) && merged.some(isNoByte))
         throw new QuorateError('INVALID', 'merge must return a string or a Buffer, not a list');
     return Buffer.from(merged);
+}
+
+function isHiddenFromJson(value) {
+    const tag = Object.prototype.toString.call(value);
+    const hasEntries = / (Map|Set)]$/.test(tag) && value.size > 0;
+    return (hasEntries || /(Promise|Iterator|Generator)]$/.test(tag)) && !value.toJSON;
 }
 
 function toJson(value) {
@@ -82,7 +89,7 @@ function toJson(value) {
     }
     if (text === undefined)
         throw new QuorateError('INVALID', `the value cannot be encoded as JSON: ${typeof value}`);
-    if (text === '{}' && !value.toJSON && (value.then || value.next || value.size))
+    if (text === '{}' && isHiddenFromJson(value))
         throw new QuorateError('INVALID', 'the value cannot be encoded as JSON: a promise, ' +
             'iterator, Map or Set would become {}; await it, or convert it to an array or object');
     return text;
@@ -233,6 +240,9 @@ class Entry {
 // own parameters and default options, so neither can say that the values are JSON.
 const jsonChanges = new WeakSet();
 
+// Tells `put` that putJson got an array's index. A subclass may give a fourth argument a meaning.
+let isArrayCallback = false;
+
 class Bucket {
     constructor(cluster, name, options) {
         this.cluster = cluster;
@@ -287,13 +297,19 @@ class Bucket {
 
     // As the callback of an array's `map` or `forEach`, it gets an index and the array.
     async put(key, value, options, array) {
-        if (typeof options === 'number' && options > 0 && !Array.isArray(array))
+        if (typeof options === 'number' && options > 0 && !Array.isArray(array) && !isArrayCallback)
             warnOnce('put ignores a number as its options; pass { ttl: MILLISECONDS }');
         return this.ask('put', [key, value], options);
     }
 
-    async putJson(key, value, options, ...others) {
-        return this.put(key, toJson(value), options, ...others);
+    async putJson(key, value, options, array) {
+        const text = toJson(value);
+        isArrayCallback = Array.isArray(array);
+        try {
+            return this.put(key, text, options);
+        } finally {
+            isArrayCallback = false;
+        }
     }
 
     async delete(key, options) {

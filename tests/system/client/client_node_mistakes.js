@@ -41,6 +41,7 @@ async function checkSiblingsStay(bucket, method, mine, other) {
 async function checkWrongMerges() {
     const cases = [
         [union, 'update', ['pen'], ['tea']],
+        [union, 'update', ['17'], ['4200']],
         [union, 'update', [{ a: 1 }], [{ b: 2 }]],
         [(values) => values.slice(-1), 'update', 1, 2],
         [union, 'updateJson', ['pen'], ['tea']],
@@ -76,6 +77,16 @@ async function checkSubclass() {
     const recording = new Recording(undefined, { timeout: 20000, merge: union });
     await checkSiblingsStay(recording, 'updateJson', [17], [4200]);
     assert.deepStrictEqual(calls, [[undefined], [undefined]]);
+
+    class Tagging extends Client {
+        put(key, value, options, tag = '0') {
+            return super.put(key, value + tag, options);
+        }
+    }
+    const tagging = new Tagging(undefined, { timeout: 20000 });
+    const key = keyNew();
+    await Promise.all([5].map(tagging.putJson.bind(tagging, key)));
+    await assertStored(key, '50');
 }
 
 async function checkJson() {
@@ -87,7 +98,7 @@ async function checkJson() {
     await assertStored(key, '["old"]');
 
     const accepted = [{}, new Map(), { size: 1, next: 2 }, { inner: new Set([1]) }, null,
-        { size: 1, toJSON: () => ({}) }];
+        { size: 1, toJSON: () => ({}) }, Object.create({ size: 10, next() {} })];
     for (const value of accepted) {
         await client.updateJson(key, () => value);
         await assertStored(key, JSON.stringify(value));
