@@ -104,7 +104,8 @@ static const char *counter_sentence(double saved_total, const struct quorate_val
 {
     double total;
 
-    if (score_parse(slice_of_bytes(current->value), &total) && total > saved_total)
+    if (score_parse(slice_of_bytes(current->value), &total) &&
+        (saved_total < 0 ? total < saved_total : total > saved_total))
         return "the counter may have survived, because it exceeds its saved total of";
     return "the counter has probably restarted without its saved total of";
 }

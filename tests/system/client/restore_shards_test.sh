@@ -150,6 +150,7 @@ redis 'SADD to-hash old' 1
 redis 'SET to-set text' OK
 for key in total intact whole survivor replaced '"odd\xff\n\x00%s"' "$long"; do redis "INCRBY $key 1000" 1000; done
 redis 'INCR equal' 1
+redis 'DECRBY debt 1000' -1000
 redis 'HINCRBY plain visits 50' 50
 for ttl in 2 8 32; do # this hash must outlast the backup, even on a busy machine
     redis 'HSET brief old 1' 1
@@ -160,7 +161,7 @@ for ttl in 2 8 32; do # this hash must outlast the backup, even on a busy machin
 done
 
 for key in plain gains moves shrinks loses untouched members scores to-string to-hash to-set total whole \
-    replaced '"odd\xff\n\x00%s"' "$long" equal; do
+    replaced '"odd\xff\n\x00%s"' "$long" equal debt; do
     redis "DEL $key" 1
 done
 for key in plain gains moves shrinks loses brief; do redis "HSET $key new 2 both later" 2; done
@@ -173,6 +174,7 @@ redis 'HSET to-hash new 2' 1
 redis 'SADD to-set new' 1
 for key in total equal '"odd\xff\n\x00%s"' "$long"; do redis "INCR $key" 1; done
 redis 'INCR survivor' 1001
+redis 'DECR debt' -1
 redis 'SET replaced 5' OK
 redis 'HINCRBY plain visits 2' 2
 while ((SECONDS <= brief_end)); do sleep 0.2; done
@@ -194,7 +196,7 @@ list_is_whole() {
     has "$start\"earlier\",$bucket"':"members","saved":"never"}'
     has "$start\"expired\",$bucket"':"brief"'
     [[ ${out%%\"expire_earlier\"*} != *earlier* ]] || fail "not_restored has a new reason: $out"
-    [ "$(grep -o '"reason"' <<<"$out" | wc -l)" = 14 ] || fail "other keys are named too: $out"
+    [ "$(grep -o '"reason"' <<<"$out" | wc -l)" = 15 ] || fail "other keys are named too: $out"
 }
 
 says 0 restore r --shards 0-3 --dry-run --format json
@@ -206,6 +208,7 @@ has '$redis.0 plain, field visits: the counter has probably restarted without it
 has '$redis.0 odd\xff\x0a\x00%s: the counter'
 has "\$redis.0 $long: the counter"
 has '$redis.0 equal: the counter has probably restarted'
+has '$redis.0 debt: the counter has probably restarted'
 has '$redis.0 survivor: the counter may have survived, because it exceeds its saved total of 1000'
 has '$redis.0 loses: the key has no deadline now'
 has '$redis.0 gains: the key now expires earlier; its saved deadline is never'
