@@ -59,18 +59,15 @@ uint64_t running_differences(struct running *run)
 }
 
 // Where a tree hides records all owners are asked for all keys of its blocks, some times over, and
-// no faster than their budgets allow. Orphaned dots are adopted at one window per cool-down, and
-// limit-shift halves that window up to eight times.
+// no faster than their budgets allow.
 static uint64_t rounds_max(const struct running *run)
 {
     const uint64_t *at = run->knobs.at;
     uint64_t asked = ASKED_TIMES * at[KNOB_KEYS] * at[KNOB_REPLICAS];
-    uint64_t halvings = at[KNOB_LIMIT_SHIFT] < 8 ? at[KNOB_LIMIT_SHIFT] : 8;
-    uint64_t rounds = CONVERGE_ROUNDS * (1 + (UINT64_C(1) << halvings) / 8);
 
     if (!at[KNOB_FAULT_HIDE])
-        return rounds;
-    return rounds + asked * SECOND_US / at[KNOB_REPAIR_KEYS] / ROUND_US;
+        return CONVERGE_ROUNDS;
+    return CONVERGE_ROUNDS + asked * SECOND_US / at[KNOB_REPAIR_KEYS] / ROUND_US;
 }
 
 void running_converge(struct running *run)
