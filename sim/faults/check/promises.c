@@ -362,6 +362,19 @@ static uint32_t hosts_count(const struct sim *sim, uint64_t nodes)
     return count;
 }
 
+// A fallback node that coordinates a write may have no other node to send it to.
+static uint64_t sole_fallback(const struct sim *sim, const struct reply *reply)
+{
+    for (uint32_t node = 0; reply->kv.acks == 1 && reply->fallbacks && node < sim_nodes(sim);
+         node++) {
+        const struct store *store = host_store(sim, node);
+
+        if (store && era_actor_is_of(reply->kv.dot.actor, store_life(store)))
+            return UINT64_C(1) << node;
+    }
+    return UINT64_MAX;
+}
+
 uint64_t acks_reply(const struct acks *acks, const struct sim *sim, struct early *early,
                     const struct acks_told *told, struct verdict *verdict)
 {
@@ -371,8 +384,10 @@ uint64_t acks_reply(const struct acks *acks, const struct sim *sim, struct early
     uint32_t level, count;
     uint64_t holders;
 
-    if (told->reply->err || !write || dot_compare(write->dot, dot) != 0)
+    if (told->reply->err)
         return UINT64_MAX;
+    if (!write || dot_compare(write->dot, dot) != 0)
+        return sole_fallback(sim, told->reply);
     level = level_now(acks, sim, write->coordinator, told->level);
     holders = write->holders->acked | write->holders->senders;
     for (uint32_t node = 0; node < sim_nodes(sim); node++) {
