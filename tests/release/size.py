@@ -22,9 +22,22 @@ def disk_bytes(folder):
     return total
 
 
-def survivor_stays_intact(cluster):
+def unfinalized_drill(cluster, *shape):
+    """An upgraded cluster keeps format 6, in which a transfer can still stall."""
+    cluster.programs = Path(os.environ["OLD_BIN"])
+    drill = CatchUpDrill(cluster, *shape)
+    running = list(cluster.nodes)
+    cluster.stop(*running)
+    cluster.programs = BIN
+    for name in running:
+        cluster.start(name)
+    cluster.await_health()
+    return drill
+
+
+def survivor_stays_intact(is_finalized, cluster):
     """The copied keys would add about 70,000 runs to the shard clock, which cannot be decoded."""
-    drill = CatchUpDrill(cluster, 3, 2, 1)
+    drill = (CatchUpDrill if is_finalized else unfinalized_drill)(cluster, 3, 2, 1)
     drill.interrupt_owner(400000, 92000)
     before = drill.dump(1)
     copied, folder = drill.copied_in(before), cluster.folder / drill.receiver
@@ -36,8 +49,9 @@ def survivor_stays_intact(cluster):
 
     drill.remove_source()
     (pending,) = set(cluster.nodes) - {drill.receiver}
-    until("the pending replica to stall",
-          lambda: check_size() or drill.status(pending)["shards_stalled"])
+    outcome = "shards_born" if is_finalized else "shards_stalled"
+    until(f"{outcome} on the pending replica",
+          lambda: check_size() or drill.status(pending)[outcome])
     cluster.kill(drill.receiver)
     cluster.start(drill.receiver)
     cluster.await_status(rf"(?m)^{drill.receiver} +alive .* MiB")
@@ -67,11 +81,9 @@ def check_until_return(drill, copied, rebuilt=None):
     drill.expect("deleted keys", deleted)
 
 
-# ---- the workarounds in docs/reference/known-bugs.md
-
-def stalled_copy(step, cluster):
-    drill = CatchUpDrill(cluster, 3, 2, 16)
-    cluster.plan("commit --inline 'label n1 --host other' --wait")  # votes are simpler in epoch 1
+def lose_source(drill, step):
+    # Votes are simpler in epoch 1.
+    drill.cluster.plan("commit --inline 'label n1 --host other' --wait")
     drill.survey()
     drill.write_kinds()
     drill.interrupt_owner(60000, 20000)
@@ -80,6 +92,26 @@ def stalled_copy(step, cluster):
         drill.replace([drill.source])
     else:
         drill.remove_source()
+
+
+def survivor_is_copied(step, cluster):
+    """At format 7, the new owner copies a replica whose own transfer was interrupted."""
+    drill = CatchUpDrill(cluster, 3, 2, 16)
+    lose_source(drill, step)
+    until("the end of all transfers", lambda: 2 * 16 == sum(
+        status["shards_born"] - status["shards_filling"]
+        for status in map(drill.status, cluster.nodes)))
+    cluster.await_health()
+    cluster.run("verify --wait 2m --timeout 30s")
+    drill.check_kinds()
+    drill.check_copied()
+
+
+# ---- the workarounds in docs/reference/known-bugs.md
+
+def stalled_copy(step, cluster):
+    drill = unfinalized_drill(cluster, 3, 2, 16)
+    lose_source(drill, step)
     rebuilt = [drill.receiver, drill.await_stall()]
     if step == "remove":  # without two other voters, the rebuilt nodes would never vote again
         for name in ("n8", "n9"):
@@ -198,29 +230,25 @@ def abandoning_at_two(cluster):
 
 
 def reused_context(cluster):
-    """The put with over 4,096 runs is refused and writes nothing. A read lets the writer go on."""
+    """Each put adds a run to the context, and the coordinator keeps it below the limit of 4,096."""
     cluster.settings = ["--durability=interval=100"]  # a slow disk would add minutes
     cluster.form(3, 3, 1)
-    context, refused = None, []
+    context = None
     with quorate.Client(map(cluster.address, cluster.nodes), timeout=30) as client:
         for number in range(1, 4501):
-            try:
-                context = client.put("key", str(number), context=context).context
-            except quorate.InvalidError as error:
-                entry = client.get("key", r="all")
-                assert list(entry.values) == [b"%d" % (number - 1)], entry.values
-                refused.append((number > 4096, error.code, error.unknown))
-                context = client.put("key", str(number), context=entry.context).context
+            context = client.put("key", str(number), context=context).context
             client.put("other", "value", blind="overwrite")  # leaves a gap in the context
-        assert refused == [(True, "TOKEN", False)], refused
         assert list(client.get("key", r="all").values) == [b"4500"]
     cluster.run("verify --wait 2m --timeout 30s")
 
 
 run_cases({
-    "the survivor stays intact": survivor_stays_intact,
-    "a replacement stalls": partial(stalled_copy, "replace"),
-    "a pending replica stalls": partial(stalled_copy, "remove"),
+    "the survivor stays intact": partial(survivor_stays_intact, True),
+    "the survivor stays intact at format 6": partial(survivor_stays_intact, False),
+    "a replacement copies the survivor": partial(survivor_is_copied, "replace"),
+    "a pending replica copies the survivor": partial(survivor_is_copied, "remove"),
+    "a replacement stalls at format 6": partial(stalled_copy, "replace"),
+    "a pending replica stalls at format 6": partial(stalled_copy, "remove"),
     "a move is redirected": redirected_move,
     "the source of a move returns": source_returns,
     "1.1.0 abandoned a transfer": abandoned,
