@@ -5,9 +5,12 @@ The clients' writes are the measure of duration, so a slow machine gets more tim
 """
 import io
 import time
+from contextlib import suppress
 
+import quorate
 from loss_drill import Drill
 from quorate._types import record_of
+from real_cluster import until
 from transfer_writers import FAILED, OLD, Redis, Writer, batches
 
 # A sync fetches 4,096 writes at a time, which can leave 2,048 gaps until it has them all.
@@ -103,10 +106,18 @@ class TransferDrill(Drill):
 
     # ---- the receiver
 
+    def ask(self, name, method, *parameters):
+        def attempt():
+            with suppress(quorate.NetworkError):  # a fragmented clock can block a node for seconds
+                return self.call(lambda client: client._cluster.request(
+                    method, list(parameters), address=self.cluster.address(name)))
+        return until(f"an answer from {name}", attempt)
+
+    def status(self, name):
+        return self.ask(name, "status", {})
+
     def clocks(self):
-        address = self.cluster.address(self.receiver)
-        reply = self.call(lambda client: client._cluster.request(
-            "replicas", [0, {"items": 1024}], address=address))
+        reply = self.ask(self.receiver, "replicas", 0, {"items": 1024})
         return [runs_of(replica["clock"]) for replica in reply["replicas"]]
 
     def runs(self):
@@ -124,8 +135,9 @@ class TransferDrill(Drill):
         while not condition(status := self.status(self.receiver)):
             assert self.writes() < writes_max, \
                 f"{WRITES_MAX} writes have passed without {what}, at {status['keys']} keys"
-            if self.runs_max and status["epoch"]:
+            if status["epoch"]:
                 self.peak_runs = max(self.peak_runs, self.runs())
+            if self.runs_max:
                 assert self.peak_runs <= self.runs_max, f"a clock has {self.peak_runs} runs"
                 assert not status["shards_stalled"], status["stalled_why"]
             time.sleep(0.3)
