@@ -128,6 +128,8 @@ void need_encode_sync(const struct need *need, struct buffer *out)
     buffer_add_varint(out, need->shard);
     clock_encode(&need->have, out);
     clock_encode(&need->want, out);
+    if (need->seen.count)
+        clock_encode(&need->seen, out);
 }
 
 void need_encode_fill(const struct need *need, struct buffer *out)
@@ -145,9 +147,11 @@ void need_encode_fill(const struct need *need, struct buffer *out)
 int need_decode_sync(struct reader *reader, struct arena *arena, struct need *out)
 {
     *out = (struct need){.shard = read_u32(reader, SHARD_NAMES_MAX - 1)};
-    if (read_clock(reader, arena, &out->have))
+    if (read_clock(reader, arena, &out->have) || read_clock(reader, arena, &out->want))
         return ERR_PROTOCOL;
-    return read_clock(reader, arena, &out->want);
+    if (reader_left(reader) && (read_clock(reader, arena, &out->seen) || !out->seen.count))
+        return ERR_PROTOCOL;
+    return 0;
 }
 
 static void read_tree_key(struct reader *reader, uint8_t out[TREE_KEY_SIZE])

@@ -100,6 +100,7 @@ struct need {
     // sync
     struct clock have; // the asker's clock now; also of a fill with `takes_parts`
     struct clock want; // what it was offered
+    struct clock seen; // versions with deferred dots, whose values need not be sent again
     // fill
     enum fill_mode mode;
     struct clock start;           // of the fill that goes on; empty: a new one begins
@@ -108,7 +109,7 @@ struct need {
     bool takes_parts;             // the asker accepts pages with `is_part`
 };
 
-//   sync:  varint shard, clock have, clock want
+//   sync:  varint shard, clock have, clock want; from format 7 on, clock seen unless it is empty
 //   fill:  varint shard, u8 mode, clock start, u8 flags (1 after, 2 takes parts), with 1: 16 bytes,
 //          with 2: clock have
 void need_encode_sync(const struct need *need, struct buffer *out);

@@ -273,6 +273,7 @@ void pull_release(struct node *node, struct pull *pull)
     held_page_done(node, &pull->held);
     clock_done(&pull->skipped);
     clock_done(&pull->window);
+    clock_done(&pull->seen);
     *pull = (struct pull){.state = PULL_FREE};
 }
 

@@ -14,6 +14,7 @@
 #include "node/core/repair/sync.h"
 
 #include "node/core/repair/api.h"
+#include "node/core/repair/seen.h"
 #include "node/core/repair/stall.h"
 #include "node/core/repair/state.h"
 #include "node/core/runtime/action.h"
@@ -76,6 +77,11 @@ void sync_ask(struct node *node, struct pull *pull, struct peer_copy *other)
         clock_subtract(&need->want, &pull->skipped);
     }
     clock_copy(&pull->window, &need->want);
+    if (pull->seen_is_stale)
+        clock_done(&pull->seen);
+    pull->seen_is_stale = false;
+    need->seen = clock_in(&node->arena);
+    clock_copy(&need->seen, &pull->seen);
     node_send(node, pull->source, &message);
 }
 
@@ -113,6 +119,7 @@ void sync_asked(struct node *node, uint64_t from, const struct message *message)
         page->more = true;
         page->is_part = store_defers(node->store);
     }
+    seen_omit(&message->need->seen, page);
     page_answer(node, from, &answer, page, store_end(node->store));
 }
 
@@ -139,9 +146,9 @@ static int corrupt_apply(struct node *node, const struct key *key, const struct 
     return 0;
 }
 
-// `window` has the only dots that may enter the shard clock, or is NULL if all may.
-static int item_apply(struct node *node, const struct page *page, struct page_item *item,
-                      const struct clock *window)
+// With `defers`, only the dots of the pull's window enter the shard clock.
+static int item_apply(struct node *node, struct pull *pull, const struct page *page,
+                      struct page_item *item, bool defers)
 {
     struct delta delta;
     uint64_t position;
@@ -151,14 +158,21 @@ static int item_apply(struct node *node, const struct page *page, struct page_it
     if (err)
         return 0;
     page_item_delta(page, item, &node->arena, &delta);
-    delta.defers = window;
-    if (window)
-        clock_intersect(&delta.dots, window);
+    delta.defers = defers;
+    if (defers)
+        clock_intersect(&delta.dots, &pull->window);
     for (uint32_t i = 0; i < delta.count; i++)
         node_see_stamp(node, delta.versions[i].stamp);
-    err = node->repair->hooks.admit(node, &key, &delta, false);
+    err = pull->method == PULL_SYNC ? seen_restore(node, &key, &pull->seen, &delta) : 0;
+    pull->seen_is_stale |= err == ERR_AGAIN;
+    if (err == ERR_AGAIN)
+        return 0; // its dots are still missing, and the next request brings the values
+    if (!err)
+        err = node->repair->hooks.admit(node, &key, &delta, false);
     if (!err)
         err = store_apply(node->store, &key, &delta, &node->arena, &position);
+    if (!err)
+        seen_note(node, key.shard, &delta, &pull->seen);
     check_slow(err || clock_covers(store_clock(node->store, key.shard), &delta.dots));
     if (err == ERR_DAMAGED && item->bucket.size)
         node->repair->hooks.found_corrupt(node, &key);
@@ -177,7 +191,7 @@ static int page_apply(struct node *node, struct pull *pull, const struct page *p
     if (err)
         return err;
     for (uint32_t i = 0; i < page->count && (!err || err == ERR_DISK_FULL); i++) {
-        int refusal = item_apply(node, page, &page->items[i], defers ? &pull->window : NULL);
+        int refusal = item_apply(node, pull, page, &page->items[i], defers);
 
         if (refusal == ERR_DAMAGED || refusal == ERR_COLLISION) {
             clock_join(&pull->skipped, &page->items[i].dots);
