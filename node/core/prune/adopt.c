@@ -153,7 +153,7 @@ static void fills_adopt(struct node *node, struct own_copy *own)
     if (!scan.after)
         own->adoption->upto = window_end(node, own->shard);
     dead = window_of(node, own);
-    err = dead.count ? store_scan(node->store, &scan, &node->arena, &page) : 0;
+    err = dead.count ? orphans_scan(node, &scan, &page) : 0;
     for (uint32_t i = 0; dead.count && !err && i < page.count; i++)
         err = item_adopt(node, own, &page.items[i], &dead);
     if (dead.count && !err && adopt_moves(node, own, &page))
@@ -254,13 +254,15 @@ void adopt_look(struct node *node, struct own_copy *own)
         node->replicas->lost_fill_us = node->now_us + node->settings.repair_cool_down_us;
 }
 
-// A replica that is ahead serves no feed or backup, so it does not wait for an idle shard.
+// A replica that is ahead serves no feed or backup, so it does not wait for an idle shard. Its
+// scans must leave the budget to the peers that fetch what it adopts, even after their backoff.
 bool adopt_wanted(struct node *node, const struct own_copy *own)
 {
     uint64_t since_us = own->ahead_us ? own->ahead_us : own->equal_us;
 
     if (!own->owned || !(own->ours.flags & OFFER_RESTS) || !since_us ||
-        (own->ahead_us && !orphans_are_confirmed(node, own)))
+        (own->ahead_us && (node->now_us < node->replicas->refused_us + AGAIN_US_MAX + OFFER_US ||
+                           !orphans_are_confirmed(node, own))))
         return false;
     if (owners_have_orphans(own))
         return own->has_orphans && own->ahead_us;
@@ -273,6 +275,8 @@ void adopt_some(struct node *node, struct own_copy *own)
 {
     if (!own->adoption)
         own->adoption = memory_new(sizeof *own->adoption);
+    if (own->ahead_us && node->replicas->next_us > node->now_us + BUSY_US)
+        node->replicas->next_us = node->now_us + BUSY_US;
     if (own->has_orphans || publish_is_needed(node, own)) {
         publish_some(node, own);
         adopt_later(node, own);

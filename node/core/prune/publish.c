@@ -75,7 +75,7 @@ void publish_some(struct node *node, struct own_copy *own)
         own->publishing = memory_new(sizeof *own->publishing);
     state = own->publishing;
     scan.after = state->running == sum ? state->after : NULL;
-    if (!sum || store_scan(node->store, &scan, &node->arena, &page))
+    if (!sum || orphans_scan(node, &scan, &page))
         return;
     budget_spend(&node->replicas->budget, 0, page.count);
     fill_clocks_join(node, own->shard, &filled);

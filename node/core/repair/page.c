@@ -21,8 +21,10 @@ int giver_allows(struct node *node, uint64_t from, uint32_t shard, bool whole)
         (whole || (owner_is_self(node, shard) && !store_defers(node->store))))
         return ERR_NOT_SERVING;
     // Requests wait for the little that a new owner lacks (anti_entropy.c).
-    if (!budget_allows(&node->replicas->budget) && !owner_takes_over(node, shard, from))
+    if (!budget_allows(&node->replicas->budget) && !owner_takes_over(node, shard, from)) {
+        node->replicas->refused_us = node->now_us;
         return ERR_OVERLOADED;
+    }
     if (node->wait_count >= WAITS_MAX || node->memory >= node->settings.memory_max)
         return ERR_OVERLOADED;
     return 0;

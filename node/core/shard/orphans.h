@@ -11,6 +11,9 @@ struct clock orphans_among(struct node *node, uint32_t shard, const struct clock
 // The same among the dots by which the replica is ahead of its clock (ahead.h).
 struct clock orphans_ahead(struct node *node, uint32_t shard);
 
+// As store_scan, but may skip the keys that cannot show an orphaned write.
+int orphans_scan(struct node *node, const struct store_scan *scan, struct store_page *out);
+
 // Whether this replica or another has yet to publish orphaned writes (prune/publish.h).
 bool owners_have_orphans(const struct own_copy *own);
 

@@ -33,6 +33,7 @@ struct replica_table {
     uint32_t doubting;         // copies with `doubts`
     uint64_t asked_us;         // when all members were last asked for actor and guests
     uint64_t waits_warn_us;    // when owners whose word is lacking may be reported again
+    uint64_t refused_us;       // when a peer last got no page for lack of budget
     uint64_t lost_fill_us;     // until when this node reports a lost fill
     uint64_t unsettled_us;     // when it was last unclear which members can receive writes
     bool offers_due;           // at once: a link came up, somebody asks
