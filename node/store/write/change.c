@@ -78,6 +78,22 @@ bool object_keeps_name(const struct store *store, const uint8_t tree_key[TREE_KE
            replica->clock.count;
 }
 
+// An extra context has a run for each gap of the shard clock. The key's whole context is then far
+// shorter, and means the same, because every read strips what the clock has.
+static void record_encode(struct store *store, const struct key *key, const struct clock *clock,
+                          const struct object *object)
+{
+    struct object whole = {object->versions, object->count, {0}};
+
+    if (object->rest.count > 1 && store_would_scatter(store, &object->rest, 0)) {
+        clock_copy(&whole.rest, clock);
+        clock_join(&whole.rest, &object->rest);
+        object = whole.rest.count < object->rest.count ? &whole : object;
+    }
+    object_record_put(key, object, &store->scratch);
+    clock_done(&whole.rest);
+}
+
 struct memtable_entry *object_replace(struct store *store, const struct key *key,
                                       const uint8_t tree_key[TREE_KEY_SIZE],
                                       const struct object *object, const struct lookup *old)
@@ -95,7 +111,7 @@ struct memtable_entry *object_replace(struct store *store, const struct key *key
     }
     record->size = 0;
     if (!object_is_empty(object))
-        object_record_put(key, object, record);
+        record_encode(store, key, &replica->clock, object);
     if (entry && record->size && record->size <= entry->size) {
         memcpy(entry->record, record->data, record->size);
         entry->size = (uint32_t)record->size;

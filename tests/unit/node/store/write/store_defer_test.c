@@ -206,6 +206,33 @@ static void a_full_clock_takes_what_adds_no_run(void **state)
     kit_done(&kit);
 }
 
+// Such a record must not grow with those gaps, and must mean the same after a checkpoint.
+static void a_record_does_not_store_the_gaps(void **state)
+{
+    enum { LAST = 4000 };
+    struct store_totals before, after;
+    struct store_view view;
+    struct key key;
+    struct kit kit;
+
+    (void)state;
+    kit_begin(&kit, 7);
+    for (uint64_t counter = 2; counter < LAST; counter += 2)
+        assert_int_equal(apply(&kit, removal(&kit, 0, counter, counter)), 0);
+    store_totals(kit.store, &before);
+    for (uint32_t i = 1; i < KEYS; i++)
+        assert_int_equal(apply(&kit, removal(&kit, i, 1, LAST + i)), 0);
+    store_totals(kit.store, &after);
+    assert_in_range(after.memory_bytes - before.memory_bytes, 0, KEYS * LAST / 10);
+    assert_int_equal(kit_checkpoint(&kit), 0);
+    replay_gives_the_same_clock(&kit);
+    key = kit_key(names[1]);
+    assert_int_equal(store_read(kit.store, &key, &kit.arena, &view), 0);
+    assert_int_equal(view.object.rest.count, LAST / 2);
+    assert_false(clock_overlaps(&view.object.rest, store_clock(kit.store, SHARD)));
+    kit_done(&kit);
+}
+
 // Two keys are deleted in turn, so each has too many runs for a message.
 static void a_hot_key_is_given_with_its_wanted_dots(void **state)
 {
@@ -250,6 +277,7 @@ int main(void)
         cmocka_unit_test(a_delta_without_dots_stands_for_its_versions),
         cmocka_unit_test(a_deferred_item_stays_in_its_context),
         cmocka_unit_test(a_full_clock_takes_what_adds_no_run),
+        cmocka_unit_test(a_record_does_not_store_the_gaps),
         cmocka_unit_test(a_hot_key_is_given_with_its_wanted_dots),
     };
 
