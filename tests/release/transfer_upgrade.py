@@ -171,7 +171,12 @@ def round_trip(event, cluster):
     drill.watch("the finalization",
                 lambda _: cluster.run("cluster finalize --timeout 30s", code=None).returncode == 0)
     cluster.limit_repair("2M")
-    drill.finish(may_fail=True)
+    if event == "move":
+        drill.finish(may_fail=True)
+        return
+    drill.stop_writers()  # as the manual asks, because 1.1.1 has fragmented this replica's clock
+    until("a healthy cluster", drill.is_healthy)
+    drill.check_data()
 
 
 run_cases({
