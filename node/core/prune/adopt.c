@@ -35,6 +35,7 @@ struct adoption {
     bool has_after;
     uint8_t after[TREE_KEY_SIZE];
     uint64_t checked_us; // the equal_us at which extra contexts had no orphaned version left
+    bool has_begun;      // for the present ahead_us
     struct dot upto;     // the last dot that the scan of a fill's versions adopts
 };
 
@@ -247,26 +248,43 @@ void adopt_look(struct node *node, struct own_copy *own)
         own->ahead_us = 0;
     } else if (!own->ahead_us) {
         own->ahead_us = node->now_us;
-        if (own->adoption) // an earlier scan may have passed versions of these dots
+        if (own->adoption) { // an earlier scan may have passed versions of these dots
             adopt_later(node, own);
+            own->adoption->has_begun = false;
+        }
     }
     if (has_lost_fill(node, own))
         node->replicas->lost_fill_us = node->now_us + node->settings.repair_cool_down_us;
+}
+
+// A removed member can still return with the writes behind orphaned dots, which an adoption would
+// erase. While one is listed, a first adoption therefore waits for an idle shard.
+static uint64_t calm_since_us(const struct node *node, const struct own_copy *own)
+{
+    bool may_return = false;
+
+    if (!own->ahead_us)
+        return own->equal_us;
+    for (uint32_t i = 0; i < members_count(node); i++)
+        may_return |= node->topology->members[i].role == ROLE_DEAD;
+    if (!may_return || (own->adoption && own->adoption->has_begun))
+        return own->ahead_us;
+    return own->equal_us && own->equal_us < own->ahead_us ? own->ahead_us : own->equal_us;
 }
 
 // A replica that is ahead serves no feed or backup, so it does not wait for an idle shard. Its
 // scans must leave the budget to the peers that fetch what it adopts, even after their backoff.
 bool adopt_wanted(struct node *node, const struct own_copy *own)
 {
-    uint64_t since_us = own->ahead_us ? own->ahead_us : own->equal_us;
+    uint64_t since_us = calm_since_us(node, own);
 
-    if (!own->owned || !(own->ours.flags & OFFER_RESTS) || !since_us ||
+    if (!own->owned || !(own->ours.flags & OFFER_RESTS) ||
         (own->ahead_us && (node->now_us < node->replicas->refused_us + AGAIN_US_MAX + OFFER_US ||
                            !orphans_are_confirmed(node, own))))
         return false;
     if (owners_have_orphans(own))
         return own->has_orphans && own->ahead_us;
-    return (!own->adoption || node->now_us >= own->adoption->next_us) &&
+    return since_us && (!own->adoption || node->now_us >= own->adoption->next_us) &&
            (own->ahead_us || !leftover_is_open(node, own->shard)) &&
            node->now_us >= since_us + node->settings.repair_cool_down_us;
 }
@@ -282,6 +300,7 @@ void adopt_some(struct node *node, struct own_copy *own)
         adopt_later(node, own);
         return;
     }
+    own->adoption->has_begun = true;
     if (!own->adoption->versions && has_lost_fill(node, own)) {
         own->adoption->versions = true;
         own->adoption->has_after = false;
