@@ -296,13 +296,13 @@ class Bucket {
     }
 
     // As the callback of an array's `map` or `forEach`, it gets an index and the array.
-    async put(key, value, options, array) {
+    async put(key, value, options, array = null) {
         if (typeof options === 'number' && options > 0 && !Array.isArray(array) && !isArrayCallback)
             warnOnce('put ignores a number as its options; pass { ttl: MILLISECONDS }');
         return this.ask('put', [key, value], options);
     }
 
-    async putJson(key, value, options, array) {
+    async putJson(key, value, options, array = null) {
         const text = toJson(value);
         isArrayCallback = Array.isArray(array);
         try {
@@ -394,7 +394,7 @@ class Bucket {
         return new Counter(this.types, key);
     }
 
-    set(key, value) {
+    set(key, value = null) {
         if (typeof value === 'string' || value instanceof Uint8Array)
             warnOnce('set(key) names a set and writes nothing; use put to write a value');
         return new Members(this.types, key);
