@@ -19,10 +19,10 @@ RESTART_RUNS = 8192
 class StallDrill(TransferDrill):
     """`values` has every acknowledged key of the default bucket."""
 
-    def __init__(self, cluster, count, *settings):
+    def __init__(self, cluster, count, *settings, shards=8):
         super().__init__(cluster, *settings)
         cluster.programs, self.values, self.runs_max = OLD_BIN, {}, None
-        self.form(count, 8)
+        self.form(count, shards)
         self.load([f"spread{number}" for number in range(1000)], "value")
 
     def shard_keys(self, prefix, count):
@@ -56,7 +56,7 @@ class StallDrill(TransferDrill):
 
 def lock_during_outage(cluster):
     """The fallback node has a gap for each use of a lock, and then becomes the pending replica."""
-    drill = StallDrill(cluster, 4)
+    drill = StallDrill(cluster, 4, shards=4)
     drill.kill_leaver()
     locker = drill.add_writer(lock_uses())
     for _ in range(2 * 17000):
