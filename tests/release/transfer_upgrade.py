@@ -121,7 +121,9 @@ def dots(drill):
 
 def replay_with(drill, programs):
     """Kills the receiver, so that the other release must replay its log."""
+    drill.stop_writers()  # under writes, a fragmented clock can keep 1.1.1 from answering
     keys, seen = drill.status(drill.receiver)["keys"], dots(drill)
+    drill.start_writers()
     drill.await_writes(2000)  # the log is written in the meantime
     drill.crash(drill.receiver, programs=programs)
     status = drill.status(drill.receiver)
