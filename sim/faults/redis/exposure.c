@@ -201,3 +201,15 @@ void redis_exposure_end(const struct frontend *frontend, const struct exposed_re
     if (request->run)
         request->run->ended = sim_now_us(frontend->setup.sim);
 }
+
+bool redis_exposure_has_stuck_peer(const struct frontend *frontend,
+                                   const struct exposed_request *request)
+{
+    const struct node *node = host_node(frontend->setup.sim, request->node);
+
+    for (uint32_t i = 0; node && i < members_count(node); i++) {
+        if (peer_is_stuck(node, member_at(node, i)))
+            return true;
+    }
+    return false;
+}

@@ -23,4 +23,8 @@ struct exposed_request redis_exposure_begin(const struct frontend *frontend, uin
 void redis_exposure_end(const struct frontend *frontend, const struct exposed_request *request,
                         int err);
 
+// Whether the request's node regards a member as stuck, and therefore does not wait for its reply.
+bool redis_exposure_has_stuck_peer(const struct frontend *frontend,
+                                   const struct exposed_request *request);
+
 #endif

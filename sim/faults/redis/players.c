@@ -227,8 +227,9 @@ static void record_whole(struct redis_player *player, const struct redis_reply *
     if (player->cursor || (op->action.verb == VERB_READ && op->outcome != OUTCOME_ANSWERED))
         return;
     if (command->row->form == FORM_KEYSPACE &&
-        (run->ports.overloaded_us >= player->began || op->ended - op->began >= COUNT_TIMEOUT_US))
-        return; // the counts of an overloaded or slow member are left out
+        (run->ports.overloaded_us >= player->began || run->ports.estimated_us >= player->began ||
+         op->ended - op->began >= COUNT_TIMEOUT_US))
+        return; // the counts of an overloaded, stuck or slow member are left out
     if (command->row->form == FORM_DBSIZE || command->row->form == FORM_KEYSPACE) {
         buffer_add(&run->sizes, op, sizeof *op);
         return;

@@ -15,6 +15,7 @@ struct redis_ports {
     struct sessions sessions[SIM_NODES_MAX];  // of each node's current process
     struct redis_link *served[SIM_NODES_MAX]; // its open connections, a list
     uint64_t overloaded_us;                   // when a request was last refused for overload
+    uint64_t estimated_us;                    // when a count of keys last left out a stuck member
     struct table leaderless;                  // hashes of the keys that caused lacked_leader
     struct buffer links;                      // pointers to all connections ever made
 };
