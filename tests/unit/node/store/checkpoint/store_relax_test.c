@@ -3,6 +3,7 @@
 #include "base/err.h"
 #include "node/store/checkpoint/checkpointer.h"
 #include "node/store/checkpoint/relax.h"
+#include "node/store/index/index_state.h"
 #include "node/store/memory/state.h"
 #include "tests/lib/store_site.h"
 
@@ -15,10 +16,21 @@
 
 #include <cmocka.h>
 
+enum { PATIENCE_MS = 20000 };
+
+// A thread builds the index, and the store then requests a checkpoint. If that happened during the
+// test's writes, it could divide them into two small checkpoints.
+static void index_await(struct site *site)
+{
+    for (int ms = 0; site->store->index->state != INDEX_WHOLE; ms++) {
+        site_turn(site);
+        assert_true(ms < PATIENCE_MS);
+        usleep(1000);
+    }
+}
+
 static void checkpoint_await(struct site *site)
 {
-    enum { PATIENCE_MS = 20000 };
-
     store_checkpoint(site->store);
     for (int ms = 0; relax_due(site->store) == UINT64_MAX; ms++) {
         site_turn(site);
@@ -37,6 +49,7 @@ static void large_checkpoint(struct site *site)
     site->settings.memtable_bytes = 8 << 20;
     assert_int_equal(site_open(site), 0);
     site_declare(site);
+    index_await(site);
     site_fill(site, KEYS, "value");
     checkpoint_await(site);
 }
