@@ -14,15 +14,16 @@ LOAD_KEYS = 40000  # a larger load is sorted into the order of a transfer, and w
 # After this many new runs, 1.1.1 begins a transfer again. It keeps the runs, and refuses all keys
 # once the clock has twice as many.
 RESTART_RUNS = 8192
+FULL_RUNS = 16380  # a fallback node of 1.1.1 refuses hinted writes a few runs later
 
 
 class StallDrill(TransferDrill):
     """`values` has every acknowledged key of the default bucket."""
 
-    def __init__(self, cluster, count, *settings, shards=8):
+    def __init__(self, cluster, count, *settings):
         super().__init__(cluster, *settings)
         cluster.programs, self.values, self.runs_max = OLD_BIN, {}, None
-        self.form(count, shards)
+        self.form(count, 8)
         self.load([f"spread{number}" for number in range(1000)], "value")
 
     def shard_keys(self, prefix, count):
@@ -56,11 +57,18 @@ class StallDrill(TransferDrill):
 
 def lock_during_outage(cluster):
     """The fallback node has a gap for each use of a lock, and then becomes the pending replica."""
-    drill = StallDrill(cluster, 4, shards=4)
+    drill = StallDrill(cluster, 4)
     drill.kill_leaver()
     locker = drill.add_writer(lock_uses())
-    for _ in range(2 * 17000):
-        locker.send(1)  # in a pipeline, the deletes would leave no gaps
+
+    def fills_clock():
+        """A busy fallback node misses some deletes, so no fixed number of uses is enough."""
+        runs = drill.runs()
+        for _ in range(2 * 1000):
+            locker.send(1)  # in a pipeline, the deletes would leave no gaps
+        return drill.runs() == runs >= FULL_RUNS
+
+    until("a full clock", fills_clock, 0)
     assert not locker.failures, locker.failures[:3]
     drill.writers.remove(locker)
     drill.load(drill.shard_keys("hinted", 500), "value")

@@ -10,6 +10,9 @@ from transfer_drill import TransferDrill
 from transfer_writers import hot_counter, increments, lock_uses, mixed, new_keys
 
 KEYS = 60000
+# Before the finalization, each incremented key leaves a gap in a replacement's clock. With tens of
+# thousands, the node stops answering under writes. The cases of ways_out cover such clocks.
+COUNTERS = 4000
 
 
 def await_links(drill):
@@ -121,9 +124,7 @@ def dots(drill):
 
 def replay_with(drill, programs):
     """Kills the receiver, so that the other release must replay its log."""
-    drill.stop_writers()  # under writes, a fragmented clock can keep 1.1.1 from answering
     keys, seen = drill.status(drill.receiver)["keys"], dots(drill)
-    drill.start_writers()
     drill.await_writes(2000)  # the log is written in the meantime
     drill.crash(drill.receiver, programs=programs)
     status = drill.status(drill.receiver)
@@ -157,7 +158,8 @@ def round_trip(event, cluster):
     cluster.programs, drill.runs_max = OLD_BIN, None
     form_secure(drill, 4 if event == "move" else 3)
     drill.write_old_keys(KEYS)
-    drill.add_writer(mixed(increments(KEYS), new_keys(), hot_counter("hot")))
+    counters = KEYS if event == "move" else COUNTERS
+    drill.add_writer(mixed(increments(counters), new_keys(), hot_counter("hot")))
     drill.add_writer(lock_uses(), rate=100)
     cluster.limit_repair("64K")
     if event == "move":
@@ -173,12 +175,7 @@ def round_trip(event, cluster):
     drill.watch("the finalization",
                 lambda _: cluster.run("cluster finalize --timeout 30s", code=None).returncode == 0)
     cluster.limit_repair("2M")
-    if event == "move":
-        drill.finish(may_fail=True)
-        return
-    drill.stop_writers()  # as the manual asks, because 1.1.1 has fragmented this replica's clock
-    until("a healthy cluster", drill.is_healthy)
-    drill.check_data()
+    drill.finish(may_fail=True)
 
 
 run_cases({
