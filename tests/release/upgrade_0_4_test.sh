@@ -41,6 +41,17 @@ logs_advice() {
     done
 }
 
+# refuses REQUEST: n1 answers this MessagePack request, given in printf's notation, with the advice.
+# The clients are not used, because they report only the last of their retries (see the known bugs).
+refuses() {
+    local link answer
+    exec {link}<>"/dev/tcp/127.0.0.1/${node_clients[1]}"
+    printf %b "$1" >&"$link"
+    answer=$(timeout 60 dd bs=4096 count=1 status=none <&"$link" | tr -d '\0')
+    exec {link}>&-
+    [[ $answer == *UNAVAILABLE*"$advice"* ]] || fail "the answer to $1 lacks the advice: $answer"
+}
+
 for n in 1 2 3; do
     node_start "$n" "$old"
 done
@@ -70,9 +81,13 @@ soon 0 put upgraded value --blind overwrite --w 2 -e "127.0.0.1:${node_clients[2
 for n in 1 2; do
     SOON_HAS='n3 runs an older' soon 7 cluster finalize -e "127.0.0.1:${node_clients[n]}"
 done
-QUORATE_DISCOVER=no SOON_HAS=$advice soon 3 watch -b load --once -e "127.0.0.1:${node_clients[1]}"
+refuses '\x94\x00\x01\xa7changes\x91\xa4load'
+QUORATE_DISCOVER=no says 3 watch -b load --once -e "127.0.0.1:${node_clients[1]}"
+has 'nothing was done'
 if [ "$release" != c328ad15 ]; then # counters have had their present format since 0.5
-    QUORATE_DISCOVER=no SOON_HAS=$advice soon 3 counter add visits 1 -e "127.0.0.1:${node_clients[1]}"
+    refuses '\x94\x00\x01\xa3add\x92\xa8\x24redis.0\xa7\x06visits'
+    QUORATE_DISCOVER=no says 3 counter add visits 1 -e "127.0.0.1:${node_clients[1]}"
+    has 'nothing was done'
 fi
 nodes_restart "$old" 1 2
 is_unchanged 'after the refusal'
