@@ -25,7 +25,7 @@ for guide in docs/guide/*.md; do
     esac
 done
 budget 20700 docs/guide docs/guide/*.md
-budget 67200 docs docs/*.md docs/*/*.md
+budget 67300 docs docs/*.md docs/*/*.md
 
 pages=$(all_files | grep '\.md$')
 all_files | awk -f tests/check/docs.awk - $pages && exit $status

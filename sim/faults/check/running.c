@@ -271,17 +271,20 @@ static uint64_t delta_id(const struct store *store, const struct key *key,
 }
 
 // S10. A store reports only deltas that change it, so an owner must not report one twice. Fallback
-// nodes erase what they have handed off, and can then take it again.
+// nodes erase what they have handed off, and can then take it again. If the first delivery has
+// deferred the dots of carried versions, one later delivery may add those dots.
 static void see_redelivery(struct running *run, uint32_t node, const struct key *key,
                            const struct delta *delta)
 {
+    static char deferred;
     const struct store *store = host_store(run->sim, node);
     uint64_t id = delta_id(store, key, delta), slots;
+    const void *earlier = table_find(&run->deltas, id);
 
     if (!recorder_is_owner(&run->recorder, node, key))
         return;
-    if (!table_find(&run->deltas, id)) {
-        table_set(&run->deltas, id, run);
+    if (!earlier || (earlier == &deferred && !delta->defers)) {
+        table_set(&run->deltas, id, delta->defers ? (void *)&deferred : run);
         return;
     }
     slots = slots_of_shard(key->shard, store_shards(store));
