@@ -50,6 +50,28 @@ void deferral_applied(struct sim *sim, const struct delta *delta)
         probe_hit(sim, delta->encoded.size ? PROBE_WRITE_DEFERRED : PROBE_SYNC_DEFERRED);
 }
 
+// ---- redelivery ---------------------------------------------------------------------------------
+
+bool deferral_ends(struct store *store, const struct key *key, const struct delta *delta)
+{
+    struct arena arena = {0};
+    struct clock clock = clock_in(&arena);
+    struct store_view view;
+    bool lacks_dot = false, ends = false;
+
+    clock_copy(&clock, store_clock(store, key->shard));
+    for (uint32_t i = 0; i < delta->count; i++)
+        lacks_dot |= !clock_contains(&clock, delta->versions[i].dot);
+    if (lacks_dot && !delta->defers && clock_covers(&clock, &delta->dots) &&
+        store_read(store, key, &arena, &view) == 0) {
+        struct object next = object_apply(&arena, &view.object, &clock, NULL, delta);
+
+        ends = object_same_versions(&view.object, &next);
+    }
+    arena_done(&arena);
+    return ends;
+}
+
 // ---- adoption -----------------------------------------------------------------------------------
 
 struct adopted {

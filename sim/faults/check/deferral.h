@@ -10,6 +10,10 @@
 void deferral_message(struct sim *sim, uint32_t from, const struct message *message);
 void deferral_applied(struct sim *sim, const struct delta *delta);
 
+// S10: whether a repeated delta, which the store has yet to apply, adds the deferred dot of a
+// version that it carries, and leaves the key's versions as they are.
+bool deferral_ends(struct store *store, const struct key *key, const struct delta *delta);
+
 // S22: an adoption removes no version from the merge of all owners. Call it from sim_calls.applied.
 void adoption_check(struct sim *sim, uint32_t node, const struct key *key,
                     const struct delta *delta, struct verdict *verdict);

@@ -271,22 +271,21 @@ static uint64_t delta_id(const struct store *store, const struct key *key,
 }
 
 // S10. A store reports only deltas that change it, so an owner must not report one twice. Fallback
-// nodes erase what they have handed off, and can then take it again. If the first delivery has
-// deferred the dots of carried versions, one later delivery may add those dots.
+// nodes erase what they have handed off, and can then take it again.
 static void see_redelivery(struct running *run, uint32_t node, const struct key *key,
                            const struct delta *delta)
 {
-    static char deferred;
     const struct store *store = host_store(run->sim, node);
     uint64_t id = delta_id(store, key, delta), slots;
-    const void *earlier = table_find(&run->deltas, id);
 
     if (!recorder_is_owner(&run->recorder, node, key))
         return;
-    if (!earlier || (earlier == &deferred && !delta->defers)) {
-        table_set(&run->deltas, id, delta->defers ? (void *)&deferred : run);
+    if (!table_find(&run->deltas, id)) {
+        table_set(&run->deltas, id, run);
         return;
     }
+    if (deferral_ends(host_store(run->sim, node), key, delta))
+        return;
     slots = slots_of_shard(key->shard, store_shards(store));
     if ((run->faults && faults_is_victim(run->faults, node) &&
          verdict_exempts_after(&run->verdict, EXEMPT_REPLICA_DAMAGED, INCIDENT_DISK_LOST, slots)) ||
