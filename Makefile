@@ -185,13 +185,6 @@ bench: bench-programs ## run benchmarks; PARTS='peers ycsb failures' compares wi
 bench-programs: deps
 	$(Q)$(MAKE) CFG=release cfg-programs cfg-library cfg-helpers $(patsubst %,build/release/tests/bench/%.so,cache_limit slow_disk)
 
-# Older names. In these, PARTS selects the steps of one part.
-$(addprefix bench-,balance grow large members peers processes regions scale size tls uncached): bench-programs
-	$(Q)QUORATE_BIN=$(BIN) tests/bench/run.sh $(if $(WRITE),--write) '$(@:bench-%=%):$(PARTS)'
-
-bench-release: bench-programs
-	$(Q)QUORATE_BIN=$(BIN) tests/bench/run.sh --write $(or $(SECTIONS:space=uncached:space),peers ycsb failures)
-
 profile: deps ## profile a node's CPU time and allocations under PUT and GET
 	$(Q)$(MAKE) CFG=release cfg-programs cfg-malloc-count
 	$(Q)QUORATE_BIN=$(BIN) tests/bench/profile.sh

@@ -59,12 +59,10 @@ struct option_row {
     bool rare;         // --help leaves it out, as a rule
     unsigned mark;     // bits that the table's marks get when the option is given
     unsigned commands; // bits of the commands that have it, as the program counts; 0: all
-    uint8_t later;     // the release that added it, such as 7 for 0.7; true: one from 0.2 to 0.6
     bool reloads;      // a number or word that the running program can take from its file again
 };
 
-// The beginning of a name stands for an option when no other begins so; that is said on stderr. It
-// goes on standing for it when an option of a `later` release begins so, too.
+// The beginning of a name stands for an option when no other begins so; that is said on stderr.
 
 #define OPTION_AT(type, field) .at = offsetof(type, field), .size = sizeof(((type *)0)->field)
 

@@ -182,9 +182,9 @@ static const struct command commands[] = {
      OPTIONS_SHOW, 0, 0, command_cluster_accept_loss, &cluster_accept_loss_table,
      .examples = "quorate cluster accept-loss"},
     {"cluster finalize", "",
-     "Complete an upgrade, which rules out a downgrade\v"
-     "Enables the storage format of 1.2, in which shard transfers end while clients keep writing. "
-     "Every member must be up and run 1.2. A new cluster needs no such step.",
+     "Confirm that an upgrade is complete\v"
+     "The nodes enable the current storage format by themselves, so an upgrade does not need this "
+     "command. It fails if a majority of the members is needed and cannot be reached.",
      OPTIONS_SHOW, 0, 0, command_cluster_finalize, NULL, .examples = "quorate cluster finalize"},
     {"cluster plan", "STEP",
      "Change the topology and rebalance\n\n"

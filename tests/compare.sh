@@ -22,7 +22,7 @@ seeds=${SEEDS:-50}
 old=build/compare/$base new=build/compare/tree jobs=${JOBS:-$(nproc)}
 
 # A third of the seeds get knobs for the code that few seeds reach by themselves.
-knobs=(moves-ms=1000 rolling=20 'aside=2,old=0' 'redis=4,moves-ms=1000' 'fighters=4,moves-ms=1000'
+knobs=(moves-ms=1000 rolling=20 aside=2 'redis=4,moves-ms=1000' 'fighters=4,moves-ms=1000'
     'regions=2,local-default=1,redis=4')
 
 # Prints the simulator's arguments for each run.

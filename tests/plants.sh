@@ -27,7 +27,7 @@ names() {
 # Short runs of a small cluster with many watchers.
 feed_knobs() {
     local steady=moves-ms=0,fold-ms=0 intact=rot=0,hide=0,rollback=0 log=feed-kib=16384
-    printf watchers=6,old=0,nodes=3,replicas=3,processes=0,seconds=8,fighters=0,counting=0,
+    printf watchers=6,nodes=3,replicas=3,processes=0,seconds=8,fighters=0,counting=0,
     [[ $1 == feed-torn-* ]] || printf think-us=20000,
     case $1 in
     feed-unnamed-skipped) echo "$steady,keys=300,feed-kib=1" ;;
@@ -54,9 +54,9 @@ fault-ms=3600000,delay-us=200,disk-us=200"
 }
 
 knobs() {
-    local small=old=0,nodes=3,replicas=3,moves-ms=0,fold-ms=0,native=0
+    local small=nodes=3,replicas=3,moves-ms=0,fold-ms=0,native=0
     local healthy=fault-ms=3600000,loss=0,corrupt=0,reorder=0,tail-us=0
-    local moving=moves-ms=1000,bury=0,fold-ms=0,old=0,seconds=8,fighters=0,counting=0
+    local moving=moves-ms=1000,bury=0,fold-ms=0,seconds=8,fighters=0,counting=0
     case $1 in
     scatter-* | adopt-keyless | adopt-unpublished) # the default seeds must find these
         echo mix=1
@@ -69,11 +69,11 @@ knobs() {
     [[ $1 == hosts-* ]] && printf hosts=3, || printf hosts=0,
     case $1 in
     one-source) # one disk is emptied often, and partitions keep writes on two copies of three
-        echo moves-ms=0,fold-ms=0,old=0,nodes=3,replicas=3,w=2,sloppy=0,keys=30,fault-ms=200,\
+        echo moves-ms=0,fold-ms=0,nodes=3,replicas=3,w=2,sloppy=0,keys=30,fault-ms=200,\
 fault-length-ms=1000,empty=3,halves=3,isolate=3,rollback=0,rot=0,hide=0
         ;;
     fill-forgets) # isolation interrupts slow full transfers
-        echo moves-ms=0,fold-ms=0,old=0,shards=1,seconds=5,keys=600,think-us=5000,dot-log-kib=1,fighters=0,\
+        echo moves-ms=0,fold-ms=0,shards=1,seconds=5,keys=600,think-us=5000,dot-log-kib=1,fighters=0,\
 counting=0,nodes=3,replicas=3,empty=0,isolate=50,kill=20,fault-ms=400,fault-length-ms=600,repair-keys=300
         ;;
     abandon-keeps-*) # coordinators are cut off in one direction
@@ -87,8 +87,7 @@ think-us=300000,fighters=0,counting=0
         ;;
     aside-*) echo "slow-nodes=4,nodes=3,seconds=1,moves-ms=0,fold-ms=0,$healthy" ;;
     outage-*) echo "outage=1,nodes=3,seconds=1,moves-ms=0,fold-ms=0,$healthy" ;;
-    upgrade-*) echo "finalized=0,nodes=3,seconds=1,moves-ms=0,fold-ms=0,$healthy" ;;
-    hang-*) echo "hang=1,old=0,nodes=3,replicas=3,w=2,shards=16,fighters=4,fought=5,speed-up=1,\
+    hang-*) echo "hang=1,nodes=3,replicas=3,w=2,shards=16,fighters=4,fought=5,speed-up=1,\
 moves-ms=0,fold-ms=0,seconds=3,rot=0,rollback=0,empty=0,hide=0" ;;
     suspend-*)
         echo suspend=10,ttl=50,nodes=3,replicas=3,moves-ms=0,fold-ms=0,seconds=15,think-us=50000,\
@@ -98,19 +97,19 @@ fault-ms=3600000,fighters=0,counting=0
     erase-memory-only) echo "$moving,memtable-keys=4" ;;
     moves-owners-feed) echo "$moving,replicas=2,dot-log-kib=1,keys=300,sloppy=100" ;;
     winner-looks-away) # many clients wait for few keys
-        echo moves-ms=0,fold-ms=0,old=0,nodes=3,replicas=3,fighters=8,fought=1,keys=1,counting=0,\
+        echo moves-ms=0,fold-ms=0,nodes=3,replicas=3,fighters=8,fought=1,keys=1,counting=0,\
 seconds=3,think-us=2000,fault-ms=400,fault-length-ms=300
         ;;
     winner-unfenced | winner-leases | winner-reads-alone) # partitions change leaders often
-        echo moves-ms=2000,bury=0,fold-ms=0,old=0,nodes=3,replicas=3,fighters=4,fought=2,counting=0,\
+        echo moves-ms=2000,bury=0,fold-ms=0,nodes=3,replicas=3,fighters=4,fought=2,counting=0,\
 seconds=8,think-us=20000,fault-ms=500,isolate=30,halves=30,detect-ms=200
         ;;
     moves-* | winner-*) echo moves-ms=2000,bury=0,fold-ms=0 ;;
     dynamo-txn-absence | dynamo-txn-read-old | dynamo-txn-token-only) # many transactions succeed
-        echo dynamo=4,moves-ms=0,fold-ms=0,old=0,fault-ms=3600000,loss=0,delay-us=200,disk-us=1000,\
+        echo dynamo=4,moves-ms=0,fold-ms=0,fault-ms=3600000,loss=0,delay-us=200,disk-us=1000,\
 seconds=60,nodes=3
         ;;
-    dynamo-feed-mark) echo dynamo=4,balance=1,fold-ms=0,old=0,fault-ms=3600000,loss=0,nodes=3 ;;
+    dynamo-feed-mark) echo dynamo=4,balance=1,fold-ms=0,fault-ms=3600000,loss=0,nodes=3 ;;
     dynamo-fence-ignored)
         echo "dynamo=8,$small,$healthy,delay-us=200,disk-us=1000,seconds=20"
         ;;
@@ -121,16 +120,16 @@ seconds=60,nodes=3
         echo "dynamo=4,$small,fault-ms=3600000,loss=30000,delay-us=200,disk-us=1000,seconds=60"
         ;;
     dynamo-entry-once) # the race is rare, and one node runs the most calls
-        echo dynamo=6,moves-ms=0,fold-ms=0,old=0,nodes=1,replicas=1,shards=1,fault-ms=3600000,loss=0,\
+        echo dynamo=6,moves-ms=0,fold-ms=0,nodes=1,replicas=1,shards=1,fault-ms=3600000,loss=0,\
 seconds=120,delay-us=200,disk-us=200,tail-us=0,operations=4096,memtable-keys=1000,memtable-kib=256
         ;;
-    dynamo-*) echo dynamo=4,moves-ms=0,fold-ms=0,old=0 ;;
+    dynamo-*) echo dynamo=4,moves-ms=0,fold-ms=0 ;;
     redis-flush-* | redis-keys-*) # short partitions of a small cluster
-        echo redis=4,nodes=3,replicas=3,moves-ms=0,old=0,fault-ms=1500,fault-length-ms=1000,\
+        echo redis=4,nodes=3,replicas=3,moves-ms=0,fault-ms=1500,fault-length-ms=1000,\
 halves=50,isolate=50,rot=0,rollback=0,empty=0,hide=0
         ;;
     redis-rename-again) # a few lost messages interrupt a rename and let its retry finish
-        echo redis=1,old=0,loss=15000,corrupt=0,fault-ms=3600000,moves-ms=0,seconds=100
+        echo redis=1,loss=15000,corrupt=0,fault-ms=3600000,moves-ms=0,seconds=100
         ;;
     redis-rename-untrue) # overloaded nodes refuse a later step of a rename
         echo "redis=2,$small,operations=4,fault-ms=300,fault-length-ms=300,seconds=20,rot=0,\
@@ -144,8 +143,8 @@ fault-ms=500,fault-length-ms=500,isolate=50,halves=50,detect-ms=200,break-ms=200
     redis-regional-refused) echo "redis=1,regions=2,$healthy,seconds=1" ;;
     redis-tags-first) echo "redis=1,redis-tags=1,$small,$healthy,seconds=3" ;;
     redis-commit-*) echo "redis=1,redis-tags=1,$small,fault-ms=3600000,loss=100000,seconds=20" ;;
-    redis-sorted-*) echo redis=1,redis-sorted=1,old=0,nodes=3,replicas=3,seconds=5,moves-ms=0 ;;
-    redis-renewal-*) echo "redis=1,redis-watch=1,balance=1,old=0,nodes=3,native=0,$healthy" ;;
+    redis-sorted-*) echo redis=1,redis-sorted=1,nodes=3,replicas=3,seconds=5,moves-ms=0 ;;
+    redis-renewal-*) echo "redis=1,redis-watch=1,balance=1,nodes=3,native=0,$healthy" ;;
     redis-*) echo redis=4 ;;
     regions-*) # short runs on machines that keep up, so that the WAN is watched
         echo copies=32,nodes=7,moves-ms=0,fold-ms=0,seconds=3,tail-us=0,memtable-kib=256,\
@@ -168,10 +167,10 @@ page-keys=16,empty=20,fighters=0,counting=0
     token-covers-unseen) echo moves-ms=0,fold-ms=0,limit-shift=5 ;; # a context of three runs is long
     dead-*) echo moves-ms=2000,bury=1,fold-ms=0 ;;
     fold-unequal) # lost messages keep the owners different
-        echo moves-ms=0,old=0,fold-ms=500,nodes=3,replicas=3,shards=1,loss=200000,kill=50,\
+        echo moves-ms=0,fold-ms=500,nodes=3,replicas=3,shards=1,loss=200000,kill=50,\
 seconds=10,fighters=0,counting=0
         ;;
-    fold-*) echo moves-ms=0,old=0,fold-ms=500 ;;
+    fold-*) echo moves-ms=0,fold-ms=500 ;;
     *) echo moves-ms=0,fold-ms=0 ;;
     esac
 }

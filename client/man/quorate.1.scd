@@ -387,9 +387,8 @@ If you set *QUORATE_ENDPOINTS* for one command only, set it for the pasted one t
 	_staged_ lists the steps of a plan that has not been committed. In JSON, it is null if the plan cannot be read.
 
 *cluster finalize*
-	Completes an upgrade, and rules out a downgrade. It enables storage format 7, in which shard transfers end while clients keep writing.
-	Exits with 7 unless every member that is not declared dead is up and runs 1.2. A cluster that only nodes of 1.2 have founded needs no such step.
-	In JSON, *cluster status* reports the _format_, and _finalized_ is true from format 6 on.
+	Confirms that the topology has the current storage format, and otherwise raises it, which needs a majority of the members.
+	The nodes do that by themselves, so an upgrade does not need this command. In JSON, *cluster status* reports the _format_, and _finalized_ is true from format 6 on.
 
 *cluster can-stop* [NODE...] [*--zone*=ZONE]... [*--wait*=TIME]
 	Exits with 0 if every shard keeps a majority of healthy, caught-up replicas without these nodes.

@@ -62,8 +62,7 @@ struct node_settings {
     // Only tests and simulations without a feed turn it off.
     bool feeds;
     bool probes_disk;           // writes to an idle disk every few seconds, to notice a hang
-    bool finalizes;             // false: it leaves its cluster unfinalized, to simulate old data
-    uint32_t founding_format;   // the highest FINALIZED_* of a cluster that it founds
+    bool finalizes;             // false: it founds at format 6 and stays, to simulate an upgrade
     uint32_t features;          // FEATURE_* that this node has; all, unless it is told otherwise
     const char *build;          // kept by reference
     const char *durability;     // "sync", "interval=1000"; kept by reference

@@ -102,7 +102,7 @@ struct topology {
     uint32_t era;            // of the dots that are made now (era.h)
     uint32_t fold;           // the eras before this one are folded: `era`, or the one before
     struct regions regions;
-    // The storage format: FINALIZED_X_Y once no member can return to a release before X.Y.
+    // The storage format: FINALIZED_X_Y if release X.Y introduced it. Each change raises it.
     // Before FINALIZED_0_4 it is 0, as are all fields below.
     uint32_t finalized;
     struct pin *pins; // ascending by shard

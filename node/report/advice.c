@@ -157,8 +157,7 @@ static enum advice about_steps(const struct top *top, const struct balance *bala
     buffer_add_slice(out, buffer_slice(&doubling));
     if (!doubles)
         moves_add(top, balance, 1, out);
-    buffer_add_format(out, " %s the plan step %s.",
-                      top->topology->finalized ? "Stage" : "Finalize the cluster, and stage",
+    buffer_add_format(out, " Stage the plan step %s.",
                       doubles ? "double, and after its commit the step balance" : "balance");
     buffer_done(&doubling);
     return doubles ? ADVICE_DOUBLE : ADVICE_BALANCE;

@@ -7,7 +7,7 @@ set -u
 # shellcheck source=tests/lib/campaign.sh
 . "$(dirname "$0")/../lib/campaign.sh"
 for run in '8 watchers=2' '4 watchers=4,feed-kib=1' '4 watchers=2,redis=4' '4 watchers=2,dynamo=4' \
-    '4 watchers=4,redis=1,redis-tags=1,finalized=1,seconds=5'; do
+    '4 watchers=4,redis=1,redis-tags=1,seconds=5'; do
     campaign_run --seeds "${run% *}" --set "mix=0,${run#* }"
 done
 campaign_reached 1 'a watcher received a '{put,delete,mark,sweep} 'a watcher was told of a gap' \

@@ -11,10 +11,10 @@ seeds=25
 campaign_run --seeds $seeds --set mix=0,redis=4
 campaign_reached $((10 * seeds)) 'a leader committed a Redis program'
 campaign_reached $((50 * seeds)) ordered # commands that were checked for linearizability
-campaign_run --seeds $((seeds / 5)) --set mix=0,redis=4,balance=1,finalized=0 # with an upgrade
-campaign_reached 1 'a running cluster was finalized'
+campaign_run --seeds $((seeds / 5)) --set mix=0,redis=4,balance=1,upgraded=1
+campaign_reached 1 'a cluster was finalized for 1.2 during the faults'
 # Scripts and plain commands at `local`, in long partial partitions.
 campaign_run --seeds 8..$((7 + seeds / 10)) --faults bridge,one-way \
     --set mix=0,regions=2,copies=21,nodes=5,local-default=1,redis=4,everywhere=2,watchers=0,native=0 \
-    --set old=0,moves-ms=0,seconds=20,fault-length-ms=6000,fault-ms=3000,bridge=10,one-way=10
+    --set moves-ms=0,seconds=20,fault-length-ms=6000,fault-ms=3000,bridge=10,one-way=10
 campaign_run --seeds $((seeds / 2)) --faults none --set mix=0,outage=1,nodes=3,regions=0,seconds=1

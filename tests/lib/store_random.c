@@ -33,8 +33,6 @@ void random_start(struct world *world)
         print_error("open: %s %s\n", err_code(err), world->found.error);
     assert_int_equal(err, 0);
     world->store->settings.memtable_bytes = world->settings.memtable_bytes;
-    if (world->lives > 1) // the block checksums change their format
-        store_finalize(world->store, 6);
     if (store_shards(world->store) == 0) {
         assert_int_equal(store_set_shards(world->store, world->model->first_shards, &position), 0);
         assert_int_equal(store_flush(world->store), 0);

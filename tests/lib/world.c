@@ -95,8 +95,6 @@ static void configure_node(void *data, struct node_settings *node)
     node->execute = simulated.execute;
     node->seed = rng_u64(&((struct world *)data)->rng);
     node->feeds = settings->feed_bytes > 0;
-    if (settings->is_upgraded)
-        node->founding_format = FINALIZED_0_6;
     node->fill_page_items_shared = settings->shared_items;
     if (settings->value_size_max)
         node->value_size_max = settings->value_size_max;

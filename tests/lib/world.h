@@ -31,7 +31,6 @@ struct world_settings {
     uint32_t shared_items;  // fill_page_items_shared
     uint64_t feed_bytes;    // of each change log; 0: none, and repairs have no dots
     bool indexed;           // stores have an index of names
-    bool is_upgraded;       // the cluster has format 6
     // Sees every message that is sent, also those that a cut loses; may be NULL.
     void (*watch)(void *data, uint32_t from, uint32_t to, const struct message *message);
     void *watch_data;

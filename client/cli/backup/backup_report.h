@@ -12,7 +12,7 @@ void backup_report_point(struct cli *cli, const struct backup_entry *point);
 #define BACKUP_METRICS_OPTION(type)                                                                \
     {                                                                                              \
         "metrics-file", "FILE", "Write the time of the newest good point here, for Prometheus",    \
-            option_text, OPTION_AT(type, metrics_file), .later = true, .repeat = OPTION_LAST       \
+            option_text, OPTION_AT(type, metrics_file), .repeat = OPTION_LAST                      \
     }
 
 // Replaces the metrics file, unless `path` is NULL. The time is 0 if there is no restore point.

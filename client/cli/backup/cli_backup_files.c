@@ -16,7 +16,7 @@ static struct verify_options {
 
 static const struct option_row rows[] = {
     {"against-cluster", NULL, "Also compare the newest point with quorum reads of all keys",
-     option_on, OPTION_AT(struct verify_options, against_cluster), .later = true},
+     option_on, OPTION_AT(struct verify_options, against_cluster)},
     BACKUP_KEY_OPTION(struct verify_options),
     BACKUP_METRICS_OPTION(struct verify_options),
     {0},

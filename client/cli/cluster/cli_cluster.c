@@ -50,11 +50,11 @@ static const struct option_row init_rows[] = {
     {"replicas", "COUNT", "Replication factor (3), or a count for each region: eu=3,us=3,ap=1",
      .read = read_replicas, .min = 1, .max = REPLICAS_MAX, .repeat = OPTION_LAST},
     {"partners", "COUNT", "Let each node share shards with at most this many others (no limit)",
-     option_number, AT(partners), NULL, 0, PARTNERS_MAX, .later = 6, .repeat = OPTION_LAST},
+     option_number, AT(partners), NULL, 0, PARTNERS_MAX, .repeat = OPTION_LAST},
     {"admin", "NAME", "Create this user with full permissions, for when access control is on",
-     option_text, AT(admin), .later = true, .repeat = OPTION_WARN},
+     option_text, AT(admin), .repeat = OPTION_WARN},
     {"if-absent", NULL, "Succeed if the node already belongs to a cluster", option_on,
-     AT(if_absent), .later = true},
+     AT(if_absent)},
     {0},
 };
 

@@ -39,8 +39,7 @@ static const struct option_row rows[] = {
      "For containers: fill DIR itself for all nodes and the admin, with one certificate for the "
      "HOSTs that follow DIR. Existing files are kept, and the CA goes to CA-DIR",
      option_text, AT(shared), .repeat = OPTION_ONCE},
-    {"renew", NULL, "With --shared: replace the existing certificates", option_on, AT(renews),
-     .later = 8},
+    {"renew", NULL, "With --shared: replace the existing certificates", option_on, AT(renews)},
     {0},
 };
 

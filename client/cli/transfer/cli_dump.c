@@ -43,7 +43,7 @@ static struct dump_options {
 
 static const struct option_row rows[] = {
     {"no-marks", NULL, "Omit the marks by which load detects a truncated dump", option_on,
-     OPTION_AT(struct dump_options, no_marks), .later = true},
+     OPTION_AT(struct dump_options, no_marks)},
     {0},
 };
 

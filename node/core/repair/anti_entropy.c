@@ -119,7 +119,7 @@ static void pull_ask(struct node *node, struct pull *pull)
     source->pulled_us = node->now_us;
     window_asked(node, pull);
     if (pull->method == PULL_SYNC)
-        sync_ask(node, pull, source); // sends both clocks: the local one and the offered one
+        sync_ask(node, pull);
     else if (pull->method == PULL_TRANSFER)
         fill_ask(node, pull); // sends a cursor, which is stored and so survives a restart
     else

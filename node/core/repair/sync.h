@@ -11,7 +11,7 @@ struct pull;
 // Whether a transfer should fetch a page of the writes since its fill clock before it continues.
 bool sync_is_due(struct node *node, const struct pull *pull);
 
-void sync_ask(struct node *node, struct pull *pull, struct peer_copy *other);
+void sync_ask(struct node *node, struct pull *pull);
 void sync_asked(struct node *node, uint64_t from, const struct message *message);
 struct page_result sync_taken(struct node *node, struct pull *pull, const struct page *page);
 

@@ -55,7 +55,7 @@ static struct owner_counts owners_count(const struct node *node, uint32_t shard,
     return counts;
 }
 
-bool owners_first_follows_decline(const struct node *node, const struct request *request)
+static bool follows_decline(const struct node *node, const struct request *request)
 {
     const struct event *arrival = node->new_request;
 
@@ -66,8 +66,7 @@ bool owners_first_follows_decline(const struct node *node, const struct request 
 static bool offer_admit(struct node *node, const struct origin *origin,
                         const struct request *request, uint32_t shard)
 {
-    bool must_report =
-        request->owners == OWNERS_CHECK || owners_first_follows_decline(node, request);
+    bool must_report = request->owners == OWNERS_CHECK || follows_decline(node, request);
     bool is_deaf = owners_unheard(node, shard); // even a strict request would then time out
     struct bucket_properties bucket;
     struct owner_counts counts;

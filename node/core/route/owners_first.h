@@ -10,9 +10,6 @@
 bool owners_first_admit(struct node *node, const struct origin *origin,
                         const struct request *request, uint32_t shard);
 
-// Such a request must not wait before owners_first_admit. Its client relies on it never running.
-bool owners_first_follows_decline(const struct node *node, const struct request *request);
-
 // A node that hears from no other owner refuses conditional requests that lack the option at
 // once, which leaves the client time to ask another node.
 int unheard_refusal(struct node *node, const struct request *request, uint32_t shard,

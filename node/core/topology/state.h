@@ -65,12 +65,9 @@ struct cluster_state {
     struct proposer proposer;
     struct past past;
     struct fold fold;
-    struct wait_queue held;    // requests that wait for finalization (finalize.c)
     uint32_t finalize_upkeeps; // for which finalization has been possible
     struct life early_life;    // the latest lost one that was reported too early (past_heard_early)
     uint64_t early_from;
-    bool is_full_stop;            // of the older release, as far as this node can see (finalize.c)
-    bool has_new_counters;        // it has begun to write their format of 0.5 before finalization
     uint8_t recovered[SLOTS / 8]; // a bit for each slot that has no divided commit left (moves.c)
 };
 

@@ -149,7 +149,7 @@ bool range_is_agreed(const struct node *node, const struct poll *poll);
 
 // ---- resets.c -----------------------------------------------------------------------------------
 
-// counter_remove for any put or delete, in a cluster that is finalized for 0.5.
+// counter_remove for any put or delete.
 bool resets_add(struct node *node, const struct key *key, struct counter_removal removal,
                 struct delta *delta);
 

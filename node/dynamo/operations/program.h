@@ -11,7 +11,7 @@
 #include "node/dynamo/operations/write.h"
 
 // Whether the leader can run the write. It cannot if index entries may have to precede the item.
-// The write needs a premise, which implies a finalized cluster and a store inside a node.
+// The write needs a premise, which implies a store inside a node.
 bool program_suits(const struct write *write);
 
 // Whether the response to a successful write depends on the old item.

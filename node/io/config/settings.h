@@ -195,7 +195,6 @@ struct settings {
     int argc;
     char **argv;
     uint64_t digests[SETTINGS_MAX]; // by row: of the value as given, before others are derived
-    int odd_space_line; // the last line of the file whose value has a Unicode space; 0: none
 };
 
 // All rows, over struct settings. Those that are `rare` are shown by --settings, not by --help;

@@ -20,9 +20,8 @@
 // 0 when `own` may hear `other`. ERR_WRONG_CLUSTER: both belong to a cluster, and not to the same
 // (a node without one may link to one that has one, to fetch the topology). ERR_CONFLICT: one id or
 // one life twice, a copied data directory. ERR_PROTOCOL: it speaks another version, or runs a
-// release before 0.9, or one that `topology` (may be NULL) excludes. `why`: a sentence.
-int handshake_judge(const struct hello *own, const struct hello *other,
-                    const struct topology *topology, struct buffer *why);
+// release before 1.2. `why`: a sentence.
+int handshake_judge(const struct hello *own, const struct hello *other, struct buffer *why);
 
 struct proof_terms {
     bool by_caller;         // who proves

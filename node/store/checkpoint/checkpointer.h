@@ -142,11 +142,10 @@ struct relax {
 struct compression {
     bool is_enabled; // the data file may have compressed records
     bool is_behind;
-    uint64_t opened_ms;   // store->now_ms at settings.wall_ms
-    uint64_t finalize_ms; // when to retry the marking
-    uint64_t verify_ms;   // when to check the dictionaries next
-    uint32_t corrupt;     // dictionaries with a corrupt copy
-    uint32_t retired;     // dictionaries that compress no further records
+    uint64_t opened_ms; // store->now_ms at settings.wall_ms
+    uint64_t verify_ms; // when to check the dictionaries next
+    uint32_t corrupt;   // dictionaries with a corrupt copy
+    uint32_t retired;   // dictionaries that compress no further records
     uint64_t train_after_bytes;
     uint64_t recent_in, recent_out; // decaying sums of record sizes, before and after compression
 

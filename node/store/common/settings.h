@@ -33,7 +33,7 @@ struct store_settings {
     uint64_t feed_bytes;     // bound of the change log; 0: there is none
     struct feed_files *feed_files; // its files, which outlive the store; NULL only without one
 
-    bool compresses;     // after store_finalize
+    bool compresses;
     bool compresses_all; // simulations only: even where it does not pay, because values are small
     uint32_t dictionary_bytes;
     uint64_t dictionary_age_ms; // at which dictionaries are replaced; 0: none are built

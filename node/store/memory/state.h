@@ -58,10 +58,7 @@ struct store {
     struct tree *tree;
     void (*release)(
         void *owner); // of disk, tree and lock, when they are the store's (engine_file.c)
-    // Makes older releases refuse the directory; may be NULL.
-    int (*mark_finalized)(void *owner, uint32_t format);
     void *owner;
-    uint32_t format; // that the data directory is marked with; 0 until store_finalize
 
     struct log log;
     uint64_t id;             // of the store: in segments and tree

@@ -15,7 +15,6 @@ struct sums {
     bool ahead;      // another one is under way; nobody changes blocks until sums_adopt
     bool is_exact;   // see sums.h; belongs to the job while `ahead`
     bool was_exact;  // when the job began
-    bool is_chained; // each chunk gets its own record, which release 0.5 cannot read
 
     atomic_uint_fast64_t finished; // the last serial whose sums a job has finished with
     uint64_t generation;           // of the stored filters (filters.h)

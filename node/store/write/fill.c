@@ -29,8 +29,6 @@
 
 static_assert((int)FILLS_MAX == (int)STORE_FILLS_MAX, "what is promised is what is stored");
 
-enum { SCATTERED_RUNS = CLOCK_RUNS_MAX / 8 };
-
 // A key here and what the stream has of it: object, dots and the page's context of a record.
 struct meeting {
     struct change change;
@@ -175,22 +173,6 @@ static void came_apply(struct store *store, struct meeting *meeting, uint64_t po
     change_put(store, change, &meeting->next, position);
 }
 
-// Until the store defers dots, those that the start clock lacks enter one by one. Each is then a
-// run until all have come, here and in the extra contexts of their keys. Before there is no room
-// for more, a new transfer must begin with a start clock that has them.
-static bool is_scattered(const struct store *store, const struct change *change)
-{
-    const struct replica *replica = change->replica;
-    uint32_t limit = store_runs_limit(store, SCATTERED_RUNS);
-    struct clock beyond = clock_in(change->arena);
-
-    if (change->dots.count == 0 || replica->clock.count < limit)
-        return false;
-    clock_copy(&beyond, &replica->clock);
-    clock_subtract(&beyond, &replica_fill(replica)->start);
-    return beyond.count >= limit;
-}
-
 // ---------------------------------------------------------------- what is here alone
 
 // Merges a key here with nothing, in the store's arena. Whatever is empty by now, though it may
@@ -206,36 +188,6 @@ static bool alone_merge(struct store *store, const struct walk_item *walk,
         return false;
     came_merge(store, &(struct log_record){.clock = record->clock, .defers = record->defers}, out);
     return true;
-}
-
-// Whether so many copied keys have yet to enter the clock, from among so many dots, that it would
-// reach the limit of context_too_large. Each dot that is known accounts for at most one key.
-static bool is_hopeless(const struct replica *replica, struct arena *arena)
-{
-    struct clock known = clock_in(arena), unknown = clock_in(arena);
-
-    clock_copy(&known, &replica->clock);
-    clock_join(&known, &replica_fill(replica)->start);
-    for (uint32_t i = 0; i < replica->fill_count; i++)
-        clock_join(&unknown, &replica->fills[i].start);
-    clock_subtract(&unknown, &known);
-    return !replica->uncounted && replica->keys > clock_size(&known) &&
-           replica->keys - clock_size(&known) > CLOCK_RUNS_MAX &&
-           clock_size(&unknown) / 2 > CLOCK_RUNS_MAX;
-}
-
-// The dots that an earlier transfer has copied also enter one by one, if this source lacks them. No
-// newer start clock would help, so a transfer that can still finish may scatter beyond that limit.
-static bool alone_is_too_large(struct store *store, const struct walk_item *walk,
-                               const struct log_record *record)
-{
-    const struct replica *replica = replica_of(store, walk->tree_key);
-    struct meeting meeting;
-
-    return !record->defers && replica->clock.count >= store_runs_limit(store, SCATTERED_RUNS) &&
-           alone_merge(store, walk, record, &meeting) && is_scattered(store, &meeting.change) &&
-           (context_too_large(store, &meeting.change, &meeting.context) ||
-            is_hopeless(replica, &store->arena));
 }
 
 // Merges all keys here up to `upto` with nothing. A replay does the same, so this has no limit.
@@ -271,11 +223,8 @@ static int stretch_step(struct store *store, const struct log_record *wanted, bo
     int err;
 
     record.defers = store_would_scatter(store, &replica_of(store, record.tree_key)->clock, 1);
-    for (; !(end = walk_next(store, &left, &walk)) && count < STORE_FILL_STEP; count++) {
-        if (alone_is_too_large(store, &walk, &record))
-            return ERR_TOO_LARGE;
+    for (; !(end = walk_next(store, &left, &walk)) && count < STORE_FILL_STEP; count++)
         memcpy(record.tree_key, walk.tree_key, TREE_KEY_SIZE);
-    }
     if (end && end != ERR_NOT_FOUND)
         return end;
     if (end)
@@ -423,8 +372,7 @@ int store_fill_item(struct store *store, const struct store_filled *filled, uint
         err = item_approach(store, filled, out_position);
     if (!err)
         err = item_merge(store, &record, &meeting);
-    if (!err && (context_too_large(store, &meeting.change, &meeting.context) ||
-                 is_scattered(store, &meeting.change)))
+    if (!err && context_too_large(store, &meeting.change, &meeting.context))
         err = ERR_TOO_LARGE;
     if (!err && item->object.count > 0)
         err = room_refusal(store);

@@ -46,7 +46,7 @@ struct write_state {
     size_t lapsed_bytes;         // of their values
     struct arena lapsed_arena;
     struct key_set provisional;
-    bool has_placeholders; // so the cluster is finalized, and the change log may have new kinds
+    bool has_placeholders; // so the change log may have their kinds of entries
     struct sweep_patrol patrol;
 };
 

@@ -332,16 +332,15 @@ static void on_applied(void *data, const struct key *key, const struct delta *de
     settings->calls.applied(settings->data, host->index, key, delta);
 }
 
-// Limits that refuse a change must stay above the number of actors in a run. A cluster that starts
-// at format 6 can stall at those limits, so it keeps them.
+// Limits that refuse a change must stay above the number of actors in a run.
 static void runs_limits_lower(const struct host *host, struct store_settings *out)
 {
     enum { SHIFT_MAX = 8, REFUSAL_SHIFT_MAX = 6 };
     uint32_t shift = host->settings->limit_shift;
-    uint32_t refusal_shift = host->has_older_format ? 0 : REFUSAL_SHIFT_MAX;
 
     out->runs_shift = shift < SHIFT_MAX ? shift : SHIFT_MAX;
-    out->spared_shift = out->runs_shift > refusal_shift ? out->runs_shift - refusal_shift : 0;
+    out->spared_shift =
+        out->runs_shift > REFUSAL_SHIFT_MAX ? out->runs_shift - REFUSAL_SHIFT_MAX : 0;
 }
 
 static void settings_make(struct sim *sim, struct host *host, struct store_settings *out)
@@ -459,9 +458,7 @@ static int open_node(struct sim *sim, struct host *host)
     settings.repair_keys_per_s = sim->settings.repair_keys_per_s;
     settings.fill_page_items_shared = sim->settings.fill_page_items_shared;
     settings.repair_cool_down_us = sim->settings.calm_us;
-    settings.finalizes = sim->settings.finalizes || host->life;
-    settings.founding_format = sim->settings.is_upgraded ? FINALIZED_0_6 : FINALIZED_RELEASE;
-    settings.features = net_features(sim, host->index);
+    settings.finalizes = !sim->settings.is_upgraded || host->life;
     settings.probes_disk = sim->settings.probes_disks;
     settings.limit_shift = sim->settings.limit_shift;
     settings.fold_lives = sim->settings.fold_lives;
@@ -663,12 +660,6 @@ void host_resume(struct sim *sim, uint32_t node)
     rumor_refresh(sim);
 }
 
-void host_upgrade(struct sim *sim, uint32_t node)
-{
-    check(sim->hosts[node].state == HOST_DOWN && node < 64);
-    sim->settings.old_nodes &= ~(UINT64_C(1) << node);
-}
-
 // ---- beginning and end --------------------------------------------------------------------------
 
 static void member_name(const struct sim_settings *settings, uint32_t index, struct member *member)
@@ -715,8 +706,6 @@ void host_init(struct sim *sim, uint32_t index)
     host->index = index;
     host->sim = sim;
     host->settings = &sim->settings;
-    host->has_older_format =
-        sim->settings.is_upgraded || sim->settings.old_nodes || !sim->settings.finalizes;
     rng_init(&host->disk_rng, seed ^ 0xd15c);
     rng_init(&host->process_rng, seed ^ 0x970c);
     happenings_init(&host->parked);

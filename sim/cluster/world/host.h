@@ -53,9 +53,6 @@ uint64_t host_monotonic_us(const struct sim *sim, uint32_t node);
 // Whether the node has yet to notice a suspend, or waits for the members' clocks because of one.
 bool host_is_waking(const struct sim *sim, uint32_t node);
 
-// A process that is down will start as the current release.
-void host_upgrade(struct sim *sim, uint32_t node);
-
 // Handling a message or request takes so many times as long (1: as ever); settings.service_us is
 // what it takes.
 void host_slow(struct sim *sim, uint32_t node, uint32_t factor);

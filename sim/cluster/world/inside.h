@@ -131,8 +131,7 @@ struct host {
     uint64_t wall_since_us;   // which was then,
     int32_t wall_drift;       // and has gained so many thousandths since
     uint64_t checkpoints;
-    bool set_back;         // its node has said so
-    bool has_older_format; // when the cluster starts
+    bool set_back; // its node has said so
     uint64_t topology_digest;
     uint64_t topology_epoch;
     uint64_t cluster;

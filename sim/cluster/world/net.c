@@ -115,19 +115,12 @@ static void break_by_silence(struct sim *sim, uint32_t from, uint32_t to)
              true);
 }
 
-uint32_t net_features(const struct sim *sim, uint32_t index)
-{
-    uint64_t bit = index < 64 ? UINT64_C(1) << index : 0;
-
-    return sim->settings.old_nodes & bit ? FEATURES_REQUIRED | FEATURE_SEALS : FEATURES_ALL;
-}
-
 static void tell_link(struct sim *sim, uint32_t who, uint32_t about, bool up)
 {
     struct host *host = &sim->hosts[who];
     struct event event = {.kind = EVENT_LINK, .from = sim->hosts[about].member.id, .up = up};
 
-    event.features = up ? net_features(sim, who) & net_features(sim, about) : 0;
+    event.features = up ? FEATURES_ALL : 0;
     event.is_refused = !up && sim->hosts[about].state == HOST_DOWN;
     event.epoch = sim->hosts[about].topology_epoch;
     event.life = host_store(sim, about) ? store_life(host_store(sim, about)) : 0;

@@ -49,9 +49,6 @@ void net_call_dead(struct sim *sim, uint32_t who, uint32_t about, uint64_t until
 void net_set_link(struct sim *sim, uint32_t who, uint32_t about, bool up);
 void net_announce(struct sim *sim, uint32_t who, uint32_t about);
 
-// The FEATURE_* bits of the release that the node behaves as.
-uint32_t net_features(const struct sim *sim, uint32_t index);
-
 bool net_is_linked(const struct sim *sim); // every node has a link to every other
 
 // Whether a request forwarded to this node has been in flight out of order since that time.

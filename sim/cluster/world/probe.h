@@ -81,7 +81,6 @@
     X(PROGRAM_COMMITTED, "a leader committed a Redis program")                                     \
     X(TRANSACTED, "a DynamoDB transaction committed")                                              \
     X(PREMISE_VERIFIED, "a DynamoDB table was verified for a leader")                              \
-    X(FINALIZED, "a running cluster was finalized")                                                \
     X(FINALIZED_1_2, "a cluster was finalized for 1.2 during the faults")                          \
     X(GUESTED, "a guest took a write")
 

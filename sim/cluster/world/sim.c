@@ -52,7 +52,6 @@ void sim_settings_init(struct sim_settings *settings)
                                       .repair_keys_per_s = 50000,
                                       .calm_us = 60000000,
                                       .fold_lives = 6,
-                                      .finalizes = true,
                                       .disk_us = 200,
                                       .tree_us = 5000,
                                       .delay_us = 200,

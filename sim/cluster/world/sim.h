@@ -68,7 +68,6 @@ struct sim_settings {
     uint64_t seed;
     struct sim_calls calls;
     void *data;               // of the calls
-    uint64_t old_nodes;       // bits, of the first 64: nodes that emulate release 0.9
     uint32_t host_labels;     // that the nodes share in turn; 0: each node has its own
     uint32_t host_span;       // consecutive nodes that get the same label in one turn; 0: one
     bool has_processes;       // nodes with the same label are the processes n1, n1.2 and so on
@@ -96,8 +95,7 @@ struct sim_settings {
     uint32_t fill_page_items_shared;
     uint32_t limit_shift;  // node_settings.limit_shift
     uint32_t diff_records; // node_settings.diff_records_max; 0: the default
-    bool finalizes;        // false: the cluster is unfinalized until a node restarts
-    bool is_upgraded;      // it starts finalized for 0.6, and not for this release
+    bool is_upgraded;      // the topology has format 6 until it changes or a node restarts
     bool probes_disks;     // node_settings.probes_disk
     uint64_t calm_us;      // node_settings.repair_cool_down_us
     uint32_t fold_lives;

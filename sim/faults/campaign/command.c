@@ -142,8 +142,7 @@ static int read_disabled(const struct option_row *row, void *at, const char *tex
     uint64_t named = exemptions_named(slice_of_text(text));
 
     (void)row;
-    if (!named && strcmp(text, "feed-relayed-fill") != 0 && // released names that never apply
-        strcmp(text, "counter-unfinalized") != 0 && strcmp(text, "redis-unfinalized") != 0)
+    if (!named)
         return option_refuse(why, "no exemption has this name or kind; --exemptions lists them");
     *(uint64_t *)at |= named;
     return 0;
@@ -228,8 +227,6 @@ static void check_options_read(struct check_options *options, int argc, char **a
     set->is[KNOB_NODES] |= set->to[KNOB_NODES] > 0;
     if (knobs_set_check(set, &why))
         option_fail(line.program, &why);
-    if (set->to[KNOB_OLD])
-        fputs("note: old nodes emulate release 0.9, the oldest supported peer\n", stderr);
     if (options->setup.virtual_us && options->setup.last == SEEDS_DEFAULT)
         options->setup.last = SEED_MAX; // as many as it takes
 }

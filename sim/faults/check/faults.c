@@ -172,8 +172,6 @@ static void start_node(void *data, uint64_t number)
     unknown_empty(faults, node);
     if (node != faults->victim)
         faults->restarted_us = now_us;
-    if (faults->upgraded >> node & 1)
-        host_upgrade(faults->sim, node);
     err = host_start(faults->sim, node);
     if (err)
         start_failed(faults, node, err);
@@ -500,7 +498,6 @@ static void begin_process(struct faults *faults, const struct fault *fault, uint
         take_down(faults, node, HOST_POWER_OFF, until_us);
         break;
     case FAULT_RESTART:
-        faults->upgraded |= (fault->draw >> 32 & 1) << node;
         host_terminate(faults->sim, node);
         break;
     case FAULT_ALL_DOWN:

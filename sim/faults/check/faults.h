@@ -66,7 +66,6 @@ struct faults {
     uint64_t restarted_us;  // when another node was last started anew
     uint64_t calm_until_us; // until then no fault begins
     uint64_t overtime_us; // for which faults go on after all clients but the watchers have stopped
-    uint64_t upgraded;    // the nodes that run the current release from their next start
     uint64_t hung;        // the node whose disk hangs, as a bit
     const struct fault *ambush; // the FAULT_PROPOSER that waits for a proposer; NULL: none
     bool ended;

@@ -131,14 +131,6 @@ static const struct {
     [KNOB_LINK_KIB] = {8, {0, 0, 0, 0, 0, 0, 16, 128}},
 };
 
-// A tenth of the runs have older nodes. Recorded seeds depend on the order of these draws.
-static uint64_t old_draw(struct rng *rng)
-{
-    uint64_t nodes = rng_below(rng, 5) ? 0 : 1 + rng_below(rng, rows[KNOB_OLD].most);
-
-    return rng_below(rng, 2) ? nodes : 0;
-}
-
 static uint64_t draw_one(enum knob knob, uint64_t seed)
 {
     struct rng rng;
@@ -160,8 +152,6 @@ static uint64_t draw_one(enum knob knob, uint64_t seed)
         return 3 + rng_below(&rng, 5);
     case KNOB_REGIONS: // a fifth of the runs
         return rng_below(&rng, 5) ? 0 : 2 + rng_below(&rng, 2);
-    case KNOB_OLD:
-        return old_draw(&rng);
     case KNOB_SECONDS:
         return 5 + rng_below(&rng, 56);
     case KNOB_KEYS: // half of the runs: one hot key
@@ -187,8 +177,6 @@ static uint64_t draw_one(enum knob knob, uint64_t seed)
         return rng_below(&rng, 100) ? 0 : 128 + rng_below(&rng, 512);
     case KNOB_TRANSFER: // a sixth of the runs
         return rng_below(&rng, 6) ? 0 : 1 + rng_below(&rng, rows[knob].most);
-    case KNOB_FINALIZED:
-        return rng_below(&rng, 8) != 0;
     case KNOB_BURST:
         return rng_below(&rng, 2);
     case KNOB_W: // 0: a majority
@@ -242,14 +230,6 @@ static void suit_processes(uint64_t *at)
     at[KNOB_REPLICAS] = at_most(at[KNOB_REPLICAS], 3);
 }
 
-static void releases_reconcile(uint64_t *at)
-{
-    at[KNOB_OLD] &= (UINT64_C(1) << at[KNOB_NODES]) - 1;
-    // Other regions join later, and a cluster that newer nodes have founded refuses older ones.
-    if (at[KNOB_REGIONS] && at[KNOB_OLD])
-        at[KNOB_OLD] |= 1;
-}
-
 // The limits shrink to the values: two siblings can exceed what a segment normally takes.
 static void suit_large(struct knobs *knobs)
 {
@@ -278,7 +258,6 @@ static void reconcile(struct knobs *knobs)
 
     if (at[KNOB_PROCESSES] && !at[KNOB_REGIONS])
         suit_processes(at);
-    releases_reconcile(at);
     at[KNOB_REPLICAS] = at_most(at[KNOB_REPLICAS], at[KNOB_NODES]);
     if (!at[KNOB_MOVES_MS])
         at[KNOB_BURY] = at[KNOB_BALANCE] = at[KNOB_FAULT_PROPOSER] = 0;
@@ -462,7 +441,7 @@ static void suit_lost_shards(struct knobs *knobs, const struct knobs_set *set)
 
     if (at[KNOB_REPLICAS] > 3 || at[KNOB_REPLICAS] >= at[KNOB_NODES] || !at[KNOB_NATIVE] ||
         at[KNOB_REGIONS] || at[KNOB_PROCESSES] || at[KNOB_HOSTS] || at[KNOB_WATCHERS] ||
-        at[KNOB_OLD] || at[KNOB_LOSS] > 50000 || (set->only_faults && !set->is[KNOB_LOST_SHARDS]))
+        at[KNOB_LOSS] > 50000 || (set->only_faults && !set->is[KNOB_LOST_SHARDS]))
         at[KNOB_LOST_SHARDS] = 0;
     if (!at[KNOB_LOST_SHARDS])
         at[KNOB_LOST_SOURCE] = 0;
@@ -476,22 +455,44 @@ static void suit_lost_shards(struct knobs *knobs, const struct knobs_set *set)
 // Decides which clients the run has, and adapts the other knobs to them.
 static void clients_choose(struct knobs *knobs, uint64_t seed, const struct knobs_set *set)
 {
-    static const enum knob mixed[] = {KNOB_NATIVE,        KNOB_REDIS,         KNOB_DYNAMO,
-                                      KNOB_PROCESSES,     KNOB_OLD,           KNOB_EVERYWHERE,
-                                      KNOB_SPEED_UP,      KNOB_ROLLING,       KNOB_FAULT_RESTART,
-                                      KNOB_FAULT_CUT_OFF, KNOB_LARGE,         KNOB_LINK_KIB,
-                                      KNOB_THIN_KIB,      KNOB_BALANCE,       KNOB_REDIS_WATCH,
-                                      KNOB_COMPRESS_MS,   KNOB_RETRIERS,      KNOB_FAULT_LONG_PAUSE,
-                                      KNOB_FAULT_LATE,    KNOB_FAULT_HANG,    KNOB_REDIS_SORTED,
-                                      KNOB_REDIS_TAGS,    KNOB_FAULT_SUSPEND, KNOB_FAULT_PROPOSER,
-                                      KNOB_COPYSETS,      KNOB_MAINTENANCE,   KNOB_OUTAGE,
-                                      KNOB_DIFF_RECORDS,  KNOB_LIMIT_SHIFT,   KNOB_ASIDE,
-                                      KNOB_SLOW_NODES,    KNOB_LIBRARY,       KNOB_INSPECTORS,
-                                      KNOB_LOST_SHARDS,   KNOB_UPGRADED,      KNOB_TRANSFER};
+    static const enum knob mixed[] = {KNOB_NATIVE,
+                                      KNOB_REDIS,
+                                      KNOB_DYNAMO,
+                                      KNOB_PROCESSES,
+                                      KNOB_EVERYWHERE,
+                                      KNOB_SPEED_UP,
+                                      KNOB_ROLLING,
+                                      KNOB_FAULT_RESTART,
+                                      KNOB_FAULT_CUT_OFF,
+                                      KNOB_LARGE,
+                                      KNOB_LINK_KIB,
+                                      KNOB_THIN_KIB,
+                                      KNOB_BALANCE,
+                                      KNOB_REDIS_WATCH,
+                                      KNOB_COMPRESS_MS,
+                                      KNOB_RETRIERS,
+                                      KNOB_FAULT_LONG_PAUSE,
+                                      KNOB_FAULT_LATE,
+                                      KNOB_FAULT_HANG,
+                                      KNOB_REDIS_SORTED,
+                                      KNOB_REDIS_TAGS,
+                                      KNOB_FAULT_SUSPEND,
+                                      KNOB_FAULT_PROPOSER,
+                                      KNOB_COPYSETS,
+                                      KNOB_MAINTENANCE,
+                                      KNOB_OUTAGE,
+                                      KNOB_DIFF_RECORDS,
+                                      KNOB_LIMIT_SHIFT,
+                                      KNOB_ASIDE,
+                                      KNOB_SLOW_NODES,
+                                      KNOB_LIBRARY,
+                                      KNOB_INSPECTORS,
+                                      KNOB_LOST_SHARDS,
+                                      KNOB_UPGRADED,
+                                      KNOB_TRANSFER};
     bool mixes = (!set->is[KNOB_MIX] || set->to[KNOB_MIX]) && !set->to[KNOB_BOOTSTRAP];
     struct knobs chosen;
 
-    knobs->at[KNOB_FINALIZED] |= !mixes;
     for (size_t i = 0; !mixes && i < sizeof mixed / sizeof *mixed; i++)
         knobs->at[mixed[i]] = 0;
     chosen = *knobs;
@@ -519,8 +520,7 @@ static bool has_effect(const struct knobs *knobs, enum knob knob)
     if (!knobs->at[KNOB_BOOTSTRAP])
         return knobs->at[KNOB_NATIVE] || !is_native;
     return knob == KNOB_BOOTSTRAP || knob == KNOB_REPLICAS || knob == KNOB_SHARDS ||
-           knob == KNOB_HOSTS || knob == KNOB_FINALIZED ||
-           (knob >= KNOB_SEGMENT_KIB && knob <= KNOB_GOSSIP_MS) ||
+           knob == KNOB_HOSTS || (knob >= KNOB_SEGMENT_KIB && knob <= KNOB_GOSSIP_MS) ||
            (knob >= KNOB_LOSS && knob <= KNOB_CORRUPT);
 }
 
@@ -611,12 +611,6 @@ int knobs_set_check(const struct knobs_set *set, struct buffer *why)
 
 // ---- reading ------------------------------------------------------------------------------------
 
-// Released names of `old`. Their masks add up, and their nodes emulate the oldest supported peer.
-static bool is_alias_of_old(struct slice name)
-{
-    return slice_is(name, "old-0.2") || slice_is(name, "old-0.3") || slice_is(name, "old-0.4");
-}
-
 static int knob_find(const char *name, size_t size)
 {
     for (int knob = 0; knob < KNOBS; knob++) {
@@ -645,9 +639,7 @@ int knobs_set_read(struct knobs_set *set, struct slice text, struct buffer *why)
 {
     const uint8_t *sign = text.size ? memchr(text.data, '=', text.size) : NULL;
     size_t size = sign ? (size_t)(sign - text.data) : text.size;
-    int knob = is_alias_of_old(slice_of(text.data, size))
-                   ? KNOB_OLD
-                   : knob_find((const char *)text.data, size);
+    int knob = knob_find((const char *)text.data, size);
     uint64_t value;
 
     if (knob < 0)
@@ -661,7 +653,7 @@ int knobs_set_read(struct knobs_set *set, struct slice text, struct buffer *why)
         return option_refuse(
             why, "give copies as two or three digits from 1, with a sum of at most 7, such as 331");
     set->is[knob] = true;
-    set->to[knob] = knob == KNOB_OLD ? set->to[knob] | value : value;
+    set->to[knob] = value;
     return 0;
 }
 

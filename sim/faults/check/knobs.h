@@ -10,7 +10,7 @@
 
 // X(NAME, name on the command line, least, most, what it is)
 #define KNOB_MAP(X)                                                                                \
-    X(MIX, "mix", 0, 1, "0: APIs, processes, older nodes and restarts only on request")            \
+    X(MIX, "mix", 0, 1, "0: APIs, processes and restarts only on request")                         \
     X(NODES, "nodes", 1, 9, "nodes")                                                               \
     X(REPLICAS, "replicas", 1, 7, "replication factor, N")                                         \
     X(HOSTS, "hosts", 0, 9, "host labels that the nodes share in turn; 0: each has its own")       \
@@ -27,9 +27,7 @@
     X(EACH, "each", 0, 100, "percent of the other writes at the level each")                       \
     X(PROCESSES, "processes", 0, 3, "processes of each node, which count as `nodes`; 0: one")      \
     X(SHARDS, "shards", 1, 256, "shards, a power of two")                                          \
-    X(OLD, "old", 0, 511, "bit mask of the nodes that emulate release 0.9, the oldest peer")       \
-    X(FINALIZED, "finalized", 0, 1, "0: also checks the upgrade of unfinalized data")              \
-    X(UPGRADED, "upgraded", 0, 2, "starts at format 6, and 1: is finalized for 1.2, 2: stays")     \
+    X(UPGRADED, "upgraded", 0, 1, "1: the topology starts at format 6, as after an upgrade")       \
     X(SECONDS, "seconds", 1, 100000, "length of the phase with faults")                            \
     X(KEYS, "keys", 1, 4096, "keys")                                                               \
     X(NATIVE, "native", 0, 1, "0: no native clients, only those of Redis or DynamoDB")             \

@@ -442,7 +442,7 @@ static void fold(void *data, uint64_t number)
     later(moves, KNOB_FOLD_MS, fold);
 }
 
-// The step is refused while a member is down or emulates an older release, so it is repeated.
+// The step fails without a majority, so it is repeated.
 static void finalize(void *data, uint64_t number)
 {
     struct moves *moves = data;
@@ -466,7 +466,7 @@ void moves_begin(struct moves *moves, uint32_t victim, const uint64_t *lost)
         sim_call(moves->sim, sim_now_us(moves->sim) + 1, change, moves, 0);
     if (moves->knobs->at[KNOB_FOLD_MS])
         later(moves, KNOB_FOLD_MS, fold);
-    if (moves->knobs->at[KNOB_UPGRADED] == 1) {
+    if (moves->knobs->at[KNOB_UPGRADED]) {
         uint64_t wait_us = rng_below(&moves->rng, moves->knobs->at[KNOB_SECONDS] * 1000000);
 
         sim_call(moves->sim, sim_now_us(moves->sim) + 1 + wait_us, finalize, moves, 0);

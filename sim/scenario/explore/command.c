@@ -182,9 +182,9 @@ static const struct option_row rows[] = {
     {"port", "PORT", "Port to listen on; 0 chooses a free one", option_number, AT(port), "0", 0,
      UINT16_MAX, .letter = 'p', .repeat = OPTION_LAST},
     {"bind", "ADDRESS", "Address to listen on; a container needs 0.0.0.0. There is no login",
-     read_host, AT(host), "127.0.0.1", .later = true, .repeat = OPTION_LAST},
+     read_host, AT(host), "127.0.0.1", .repeat = OPTION_LAST},
     {"export", "FOLDER", "Write the lessons as static pages, instead of serving them", option_text,
-     AT(folder), .later = true, .repeat = OPTION_ONCE},
+     AT(folder), .repeat = OPTION_ONCE},
     {0},
 };
 

@@ -179,8 +179,7 @@ static void cluster_create(struct map *map)
     struct zipf zipf;
 
     scenario_extend(map,
-                    arena_text(&map->arena,
-                               "cluster nodes=%d founders=%u replicas=%u shards=%u finalized\n",
+                    arena_text(&map->arena, "cluster nodes=%d founders=%u replicas=%u shards=%u\n",
                                MAP_NODES_MAX, setup->nodes, setup->replicas, setup->shards));
     zipf_init(&zipf, STORED_KEYS, setup->theta);
     for (uint32_t i = 0; i < STORED_KEYS; i++) {

@@ -341,14 +341,6 @@ static void placement_tell(struct stage *stage, uint32_t replicas)
     buffer_add_format(stage->out, "\n");
 }
 
-// A bit for each of the last nodes, as many as the word says.
-static uint64_t last_nodes(struct stage *stage, struct phrase *words, const char *key, uint32_t all)
-{
-    uint64_t last = stage_number(stage, phrase_value(words, key, "0"), all);
-
-    return ((UINT64_C(1) << last) - 1) << (all - last);
-}
-
 void scene_cluster(struct stage *stage, struct phrase *words)
 {
     struct sim_settings settings;
@@ -365,15 +357,8 @@ void scene_cluster(struct stage *stage, struct phrase *words)
         (uint32_t)stage_number(stage, phrase_value(words, "founders", "0"), settings.nodes);
     settings.founders = settings.founders ? settings.founders : settings.nodes;
     settings.seed = stage_number(stage, phrase_value(words, "seed", "1"), UINT32_MAX);
-    settings.finalizes = !phrase_flag(words, "unfinalized");
-    if (phrase_flag(words, "finalized") && !settings.finalizes)
-        stage_wrong(stage, "give either finalized or unfinalized");
     settings.is_upgraded = phrase_flag(words, "upgraded");
     settings.indexed = phrase_flag(words, "indexed");
-    settings.old_nodes = last_nodes(stage, words, "old", settings.nodes) |
-                         last_nodes(stage, words, "previous", settings.nodes) |
-                         last_nodes(stage, words, "old_0_4", settings.nodes);
-    settings.finalizes |= settings.old_nodes != 0; // or the others would refuse them
     settings.dot_log_bytes =
         stage_number(stage, phrase_value(words, "dot_log", "1048576"), UINT32_MAX);
     settings.siblings_max =
@@ -412,8 +397,6 @@ void scene_cluster(struct stage *stage, struct phrase *words)
         cast_tell(stage);
     else if (stage->topology->shards == 1)
         placement_tell(stage, stage->topology->replicas);
-    if (settings.old_nodes)
-        buffer_add_format(stage->out, "old nodes emulate release 0.9, the oldest supported peer\n");
 }
 
 // ---- time ---------------------------------------------------------------------------------------

@@ -40,11 +40,8 @@ grep -q '^redis-interleaved  *design  *[1-9]' exempt.txt || fail 'the exemption 
 redis --no-exempt redis-interleaved | grep -q '^repeat it: .* --no-exempt redis-interleaved' ||
     fail 'a disabled exemption still applies'
 
-"$sim" check --replay 1 --faults none --set mix=0,seconds=1,old-0.2=1,old-0.4=2 >old.txt 2>&1 &&
-    grep -q 'emulate release 0.9' old.txt || fail "released names of old nodes: $(cat old.txt)"
-
 for wrong in '--no-exempt knots' '--seeds x' '--set nodes=0' '--set knots=1' '--faults knots' '--keep 1-' 'word' \
-    '--set old=8,nodes=3'; do
+    '--set replicas=5,nodes=3'; do
     # shellcheck disable=SC2086
     "$sim" check $wrong 2>wrong.txt
     [ $? = 2 ] || fail "$wrong is taken"

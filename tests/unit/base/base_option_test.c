@@ -37,7 +37,7 @@ static const struct option_row rows[] = {
     {"bytes", "SIZE", "Bytes", option_size, AT(bytes), "2K", 1, 1 << 20, .rare = true,
      .repeat = OPTION_LAST},
     {"wait", "TIME", "Wait", option_ms, AT(wait_ms), "2s", 10, 60000, .repeat = OPTION_LAST},
-    {"waiting", "TIME", "Wait more", option_ms, AT(pause_ms), NULL, 1, 60000, .later = true,
+    {"waiting", "TIME", "Wait more", option_ms, AT(pause_ms), NULL, 1, 60000,
      .repeat = OPTION_LAST},
     {"pause", "TIME", "Pause", option_seconds, AT(pause_ms), "0.5", 1, 60000,
      .repeat = OPTION_LAST},
@@ -136,9 +136,9 @@ static void a_command_line_leaves_what_is_no_option(void **state)
     buffer_done(&noted);
 }
 
-static void beginnings_stay_with_older_options(void **state)
+static void unique_beginnings_stand_for_options(void **state)
 {
-    char words[][20] = {"program", "--wai=20", "--pau", "3", "--coun", "9"};
+    char words[][20] = {"program", "--wait=20", "--pau", "3", "--coun", "9"};
     char *argv[7] = {0};
     struct wanted wanted = {0};
     const struct option_line line = {.program = "program",
@@ -159,7 +159,7 @@ int main(void)
         cmocka_unit_test(defaults_go_into_fields_of_every_size),
         cmocka_unit_test(refusals_say_what_is_accepted),
         cmocka_unit_test(a_command_line_leaves_what_is_no_option),
-        cmocka_unit_test(beginnings_stay_with_older_options),
+        cmocka_unit_test(unique_beginnings_stand_for_options),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

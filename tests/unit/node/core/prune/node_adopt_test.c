@@ -64,10 +64,9 @@ static void copy_partly(struct world *world, uint32_t count)
     free(all);
 }
 
-static void adoption_check(uint32_t count, bool is_upgraded, bool is_adopted)
+static void adoption_check(uint32_t count)
 {
-    struct world_settings settings = {
-        .nodes = 1, .seed = 7, .delay_us_max = 1, .calm_us = SECOND, .is_upgraded = is_upgraded};
+    struct world_settings settings = {.nodes = 1, .seed = 7, .delay_us_max = 1, .calm_us = SECOND};
     struct world *world = world_new(&settings);
     struct request put = query_put("k0", "new");
     const struct clock *clock;
@@ -80,7 +79,7 @@ static void adoption_check(uint32_t count, bool is_upgraded, bool is_adopted)
         assert_in_range(clock->count, 0, TOKEN_RUNS_MAX / SPACING + 2);
     }
     assert_in_range(clock->count, 0, 2);
-    assert_int_equal(clock_last(clock, source), is_adopted ? SPACING * count : 0);
+    assert_int_equal(clock_last(clock, source), SPACING * count);
 
     put.write.token = query_expect(world, 0, "k0", "copied").reply->kv.token;
     put.write.has_token = true;
@@ -93,15 +92,13 @@ static void adoption_check(uint32_t count, bool is_upgraded, bool is_adopted)
 static void few_copied_writes_are_adopted(void **state)
 {
     (void)state;
-    adoption_check(500, false, true);
-    adoption_check(500, true, true);
+    adoption_check(500);
 }
 
 static void many_copied_writes_do_not_fragment_the_clock(void **state)
 {
     (void)state;
-    adoption_check(5000, false, true);
-    adoption_check(5000, true, false);
+    adoption_check(5000);
 }
 
 int main(void)

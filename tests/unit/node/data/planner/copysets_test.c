@@ -292,9 +292,6 @@ static void test_refusals(void **state)
     assert_non_null(strstr(refusal, "4 replicas need at least 6 partners"));
     assert_int_equal(commit("partners ", 65), -1);
     assert_non_null(strstr(refusal, "up to 64"));
-    cluster->finalized = FINALIZED_0_5;
-    assert_int_equal(commit("partners ", 4), -1);
-    assert_non_null(strstr(refusal, "not finalized yet"));
 }
 
 static void test_encoding(void **state)

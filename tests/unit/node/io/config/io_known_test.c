@@ -88,40 +88,34 @@ static void test_handshake(void **state)
 {
     const struct hello own = {
         .cluster = 1, .node = 2, .actor = 3, .protocol = PEER_PROTOCOL, .features = FEATURES_ALL};
-    const struct topology before = {.finalized = FINALIZED_0_6};
-    const struct topology after = {.finalized = FINALIZED_1_2};
     struct buffer why = {0};
     struct hello other = own, lone = own;
 
     (void)state;
     other.node = 20;
     other.actor = 30;
-    assert_int_equal(handshake_judge(&own, &other, NULL, &why), 0);
+    assert_int_equal(handshake_judge(&own, &other, &why), 0);
     other.cluster = 10;
-    assert_int_equal(handshake_judge(&own, &other, NULL, &why), ERR_WRONG_CLUSTER);
+    assert_int_equal(handshake_judge(&own, &other, &why), ERR_WRONG_CLUSTER);
     other.cluster = 0;
-    assert_int_equal(handshake_judge(&own, &other, NULL, &why), 0);
+    assert_int_equal(handshake_judge(&own, &other, &why), 0);
     lone.cluster = 0;
     other.cluster = 10;
-    assert_int_equal(handshake_judge(&lone, &other, NULL, &why), 0);
+    assert_int_equal(handshake_judge(&lone, &other, &why), 0);
     other.cluster = 1;
     other.actor = 3;
-    assert_int_equal(handshake_judge(&own, &other, NULL, &why), ERR_CONFLICT);
+    assert_int_equal(handshake_judge(&own, &other, &why), ERR_CONFLICT);
     other.actor = 30;
     other.node = 2;
-    assert_int_equal(handshake_judge(&own, &other, NULL, &why), ERR_CONFLICT);
+    assert_int_equal(handshake_judge(&own, &other, &why), ERR_CONFLICT);
     other.node = 20;
-    other.features = 0x7feff; // release 0.9 without a cluster key
-    assert_int_equal(handshake_judge(&own, &other, NULL, &why), 0);
-    assert_int_equal(handshake_judge(&own, &other, &before, &why), 0);
-    assert_int_equal(handshake_judge(&own, &other, &after, &why), ERR_PROTOCOL);
+    other.features = 0x7ffff; // release 1.1
+    assert_int_equal(handshake_judge(&own, &other, &why), ERR_PROTOCOL);
     other.features = 0xffeff; // release 1.2 without a cluster key
-    assert_int_equal(handshake_judge(&own, &other, &after, &why), 0);
-    other.features = 0x3ffff; // release 0.8
-    assert_int_equal(handshake_judge(&own, &other, NULL, &why), ERR_PROTOCOL);
+    assert_int_equal(handshake_judge(&own, &other, &why), 0);
     other.features = FEATURES_ALL;
     other.protocol++;
-    assert_int_equal(handshake_judge(&own, &other, NULL, &why), ERR_PROTOCOL);
+    assert_int_equal(handshake_judge(&own, &other, &why), ERR_PROTOCOL);
     buffer_done(&why);
 }
 

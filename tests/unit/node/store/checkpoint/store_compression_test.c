@@ -95,26 +95,25 @@ static void flush(struct kit *kit)
     settle(kit);
 }
 
-static void start(struct kit *kit, bool is_finalized)
+static void start(struct kit *kit, bool compresses)
 {
     kit_init(kit, 256 << 10);
-    kit->settings.compresses = true;
+    kit->settings.compresses = compresses;
     kit->settings.dictionary_bytes = 2000;
     kit->settings.dictionary_age_ms = kit->settings.wall_ms = AGE_MS;
     kit->settings.memtable_bytes = 128 << 10;
     kit->settings.step_bytes = 4000;
     restart(kit);
-    if (is_finalized)
-        store_finalize(kit->store, FINALIZED_FORMAT);
+    kit->settings.compresses = true; // from the next restart on
 }
 
-static void start_filled(struct kit *kit, bool is_finalized)
+static void start_filled(struct kit *kit, bool compresses)
 {
-    start(kit, is_finalized);
+    start(kit, compresses);
     documents_put(kit, 1, 0, KEYS);
     flush(kit);
-    assert_int_equal(objects_size(kit) < KEYS * VALUE_SIZE / 4, is_finalized);
-    assert_int_equal(dictionary_has(kit, 1), is_finalized);
+    assert_int_equal(objects_size(kit) < KEYS * VALUE_SIZE / 4, compresses);
+    assert_int_equal(dictionary_has(kit, 1), compresses);
 }
 
 static void test_small_and_random_values_stay_as_they_are(void **state)
@@ -147,13 +146,11 @@ static bool interrupt(bool rotates, uint32_t n, int err)
     kit.settings.wall_ms += 2 * (uint64_t)AGE_MS;
     restart(&kit);
     tree_memory_fail(kit.tree, n, err, true);
-    store_finalize(kit.store, FINALIZED_FORMAT);
     settle(&kit);
     has_failed = kit.err || kit.store->checkpoint.state != CHECKPOINT_IDLE;
     assert_int_equal(documents_check(&kit, 1, 0, KEYS), 0);
     restart(&kit);
     assert_int_equal(documents_check(&kit, 1, 0, KEYS), 0);
-    store_finalize(kit.store, FINALIZED_FORMAT);
     settle(&kit);
     restart(&kit);
     assert_int_equal(documents_check(&kit, 1, 0, KEYS), 0);
@@ -184,7 +181,6 @@ static void test_interrupted_compaction_of_a_conversion_is_repeated(void **state
     start_filled(&kit, false);
     kit.settings.reclaim_bytes = KEYS * VALUE_SIZE;
     restart(&kit);
-    store_finalize(kit.store, FINALIZED_FORMAT);
     for (int i = 0; i < 400 && !compact_copying(kit.store); i++)
         kit_turn(&kit);
     assert_true(compact_copying(kit.store));
@@ -208,9 +204,9 @@ static void test_the_pass_leaves_room_for_clients(void **state)
 
     (void)state;
     start_filled(&kit, false);
+    restart(&kit);
     kit.store->settings.memtable_keys = 20;
     tree_memory_eager(kit.tree, false);
-    store_finalize(kit.store, FINALIZED_FORMAT);
     for (int i = 1; i <= 10000; i++) {
         kit_turn(&kit);
         assert_int_equal(store_refusal(kit.store), 0);

@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-enum { KEYS = 1000, SLICE_KEYS = 3 * 16, FORMAT_0_6 = 6 };
+enum { KEYS = 1000, SLICE_KEYS = 3 * 16 };
 
 static struct kit kit;
 static struct cache_memory cache;
@@ -19,7 +19,6 @@ static uint32_t erased;
 static void reopen(void)
 {
     assert_int_equal(kit_open(&kit), 0);
-    store_finalize(kit.store, FORMAT_0_6);
 }
 
 static void restart(void)

@@ -256,19 +256,10 @@ static uint64_t members_log(struct bench *bench)
     return file_bytes(bench) - before;
 }
 
-static void members_have_full_entries_before_format_6(void **state)
+static void members_have_short_entries(void **state)
 {
     struct bench *bench = *state;
 
-    store_finalize(bench->kit.store, 5);
-    assert_true(members_log(bench) > 28 * MEMBERS);
-}
-
-static void members_have_short_entries_in_format_6(void **state)
-{
-    struct bench *bench = *state;
-
-    store_finalize(bench->kit.store, 6);
     assert_true(members_log(bench) < 10 * MEMBERS);
 }
 
@@ -282,8 +273,7 @@ int main(void)
         IN_BOTH(a_crash_loses_no_entry_and_repeats_none),
         IN_BOTH(reading_continues_at_the_entry_that_was_refused),
         IN_BOTH(the_oldest_entries_are_trimmed),
-        IN_BOTH(members_have_full_entries_before_format_6),
-        IN_BOTH(members_have_short_entries_in_format_6),
+        IN_BOTH(members_have_short_entries),
         IN_BOTH(the_files_of_other_data_are_removed),
         cmocka_unit_test_setup_teardown(a_corrupt_byte_hides_entries_and_invents_none, in_memory,
                                         bench_free),

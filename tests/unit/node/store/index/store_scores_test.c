@@ -217,7 +217,6 @@ static bool rotation_interrupt(uint32_t n)
     kit.settings.dictionary_age_ms = kit.settings.wall_ms = AGE_MS;
     kit.settings.step_bytes = 2000;
     restart();
-    store_finalize(kit.store, FINALIZED_FORMAT);
     for (int i = 0; i < MEMBERS; i++)
         change(i, 1, false);
     assert_int_equal(kit_checkpoint(&kit), 0);

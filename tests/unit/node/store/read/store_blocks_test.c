@@ -233,7 +233,7 @@ static void scans_get_rid_of_deleted_records(void **state)
 
 // ---------------------------------------------------------------- how much is written
 
-enum { FORMAT_0_5 = 5, FORMAT_0_6 = 6, SMALL_CHUNK = 8 };
+enum { SMALL_CHUNK = 8, WHOLE_PIECE = 4096 };
 
 static size_t sums_bytes;
 
@@ -249,14 +249,13 @@ static int put_counted(struct tree *tree, enum tree_table table, struct slice ke
     return plain->put(tree, table, key, value);
 }
 
-static void kit_begin_chunked(struct kit *kit, uint32_t format)
+static void kit_begin_chunked(struct kit *kit, uint32_t chunk_blocks)
 {
     static struct tree_calls counted;
 
     kit_begin(kit, 0);
-    kit->settings.chunk_blocks = SMALL_CHUNK;
+    kit->settings.chunk_blocks = chunk_blocks;
     restart(kit);
-    store_finalize(kit->store, format);
     write_and_checkpoint(kit, 0, KEYS - 1);
     write_and_checkpoint(kit, KEYS - 1, KEYS); // saves the cuts of the first checkpoint
     plain = kit->tree->calls;
@@ -285,20 +284,21 @@ static uint32_t records_count(struct kit *kit, struct slice *out_last)
     return count;
 }
 
-static void a_new_key_rewrites_one_chunk_after_finalization(void **state)
+// Formats before 6 have each piece in one record.
+static void a_piece_in_one_record_becomes_a_chain(void **state)
 {
     struct slice last;
     struct kit kit;
 
     (void)state;
-    kit_begin_chunked(&kit, FORMAT_0_5);
+    kit_begin_chunked(&kit, WHOLE_PIECE);
     assert_true(bytes_of_new_key(&kit, KEYS) > 2000);
     assert_int_equal(records_count(&kit, &last), 1);
+    kit.settings.chunk_blocks = SMALL_CHUNK;
     restart(&kit);
-    store_finalize(kit.store, FORMAT_0_6);
     assert_true(bytes_of_new_key(&kit, KEYS + 1) > 2000);
     assert_in_range(bytes_of_new_key(&kit, KEYS + 2), 1, 100);
-    restart(&kit); // the chain itself shows that the cluster is finalized
+    restart(&kit);
     assert_in_range(bytes_of_new_key(&kit, KEYS + 3), 1, 100);
     assert_blocks_are_small(&kit, KEYS + 4);
     kit_done(&kit);
@@ -311,7 +311,7 @@ static void erased_shards_leave_no_chunks(void **state)
     struct kit kit;
 
     (void)state;
-    kit_begin_chunked(&kit, FORMAT_0_6);
+    kit_begin_chunked(&kit, SMALL_CHUNK);
     assert_true(records_count(&kit, &last) > KEYS / SUMS_BLOCK_MAX / SMALL_CHUNK);
     for (uint32_t shard = 0; shard < KIT_SHARDS; shard++) {
         assert_int_equal(store_erase(kit.store, shard, &position), 0);
@@ -330,7 +330,7 @@ static void a_corrupt_chunk_proves_no_absence(void **state)
     struct kit kit;
 
     (void)state;
-    kit_begin_chunked(&kit, FORMAT_0_6);
+    kit_begin_chunked(&kit, SMALL_CHUNK);
     assert_true(records_count(&kit, &last) > 1);
     assert_true(tree_memory_flip(kit.tree, TREE_META, last, 12));
     restart(&kit);
@@ -470,7 +470,7 @@ int main(void)
         cmocka_unit_test(overwrites_are_verified_until_all_keys_are_counted),
         cmocka_unit_test(overwrites_are_verified_while_a_stray_is_hidden),
         cmocka_unit_test(scans_get_rid_of_deleted_records),
-        cmocka_unit_test(a_new_key_rewrites_one_chunk_after_finalization),
+        cmocka_unit_test(a_piece_in_one_record_becomes_a_chain),
         cmocka_unit_test(erased_shards_leave_no_chunks),
         cmocka_unit_test(a_corrupt_chunk_proves_no_absence),
         cmocka_unit_test(the_scrub_keeps_its_period_during_a_checkpoint),

@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-enum { KEYS = 1000, MORE = KEYS + 200, FORMAT_0_6 = 6 };
+enum { KEYS = 1000, MORE = KEYS + 200 };
 
 static struct kit kit;
 static struct cache_memory cache;
@@ -31,7 +31,6 @@ static int put_unless_ignored(struct tree *tree, enum tree_table table, struct s
 static void open_finalized(void)
 {
     assert_int_equal(kit_open(&kit), 0);
-    store_finalize(kit.store, FORMAT_0_6);
 }
 
 static void restart(void)

@@ -13,10 +13,9 @@ enum { SEGMENT = 1 << 20, SHARD = 1, KEYS = 200, FEW_RUNS = 24, OLD = 7, NEW = 8
 
 static char names[KEYS][8];
 
-static void kit_begin(struct kit *kit, uint32_t format)
+static void kit_begin(struct kit *kit)
 {
     kit_init(kit, SEGMENT);
-    store_finalize(kit->store, format);
     for (uint32_t i = 0, n = 0; i < KEYS; n++) {
         snprintf(names[i], sizeof names[i], "k%u", (unsigned)n % 100000);
         i += kit_key(names[i]).shard == SHARD;
@@ -53,7 +52,6 @@ static int apply(struct kit *kit, struct store_write write)
     return store_apply(kit->store, &write.key, &write.delta, &kit->arena, &position);
 }
 
-// The replay runs before store_finalize, so only the log can tell it what was deferred.
 static void replay_gives_the_same_clock(struct kit *kit)
 {
     struct clock before = {0};
@@ -84,7 +82,7 @@ static void carried_versions_do_not_scatter_the_clock(void **state)
     struct kit kit;
 
     (void)state;
-    kit_begin(&kit, 7);
+    kit_begin(&kit);
     for (uint32_t i = 0; i < KEYS; i++)
         assert_int_equal(apply(&kit, increment(&kit, i)), 0);
     assert_in_range(store_clock(kit.store, SHARD)->count, 2, FEW_RUNS);
@@ -104,7 +102,7 @@ static void a_commit_decides_once(void **state)
     struct kit kit;
 
     (void)state;
-    kit_begin(&kit, 7);
+    kit_begin(&kit);
     for (uint32_t i = 0; i < KEYS; i++)
         writes[i] = increment(&kit, i);
     assert_int_equal(store_apply_all(kit.store, writes, KEYS, &kit.arena, &position), 0);
@@ -114,27 +112,13 @@ static void a_commit_decides_once(void **state)
     kit_done(&kit);
 }
 
-static void format_6_defers_nothing(void **state)
-{
-    struct kit kit;
-
-    (void)state;
-    kit_begin(&kit, 6);
-    for (uint32_t i = 0; i < KEYS; i++)
-        assert_int_equal(apply(&kit, increment(&kit, i)), 0);
-    assert_int_equal(store_clock(kit.store, SHARD)->count, KEYS + 1);
-    store_finalize(kit.store, 7);
-    replay_gives_the_same_clock(&kit);
-    kit_done(&kit);
-}
-
 // An acknowledged write-back has no dot of its own, and a handoff watermark must cover it.
 static void a_delta_without_dots_stands_for_its_versions(void **state)
 {
     struct kit kit;
 
     (void)state;
-    kit_begin(&kit, 7);
+    kit_begin(&kit);
     for (uint32_t i = 0; i < KEYS; i++) {
         struct store_write write = increment(&kit, i);
 
@@ -156,7 +140,7 @@ static void a_deferred_item_stays_in_its_context(void **state)
     struct kit kit;
 
     (void)state;
-    kit_begin(&kit, 7);
+    kit_begin(&kit);
     key = kit_key(names[0]);
     item.bucket = key.bucket;
     item.key = key.key;
@@ -192,13 +176,10 @@ static void a_full_clock_takes_what_adds_no_run(void **state)
     struct kit kit;
 
     (void)state;
-    kit_begin(&kit, 6);
+    kit_begin(&kit);
     kit.store->settings.runs_shift = 8;
     while (apply(&kit, removal(&kit, 0, 1, counter)) == 0)
         counter += 2;
-    assert_int_equal(apply(&kit, removal(&kit, 0, 1, counter)), ERR_TOO_LARGE);
-    assert_int_equal(apply(&kit, removal(&kit, 0, 1, 3)), ERR_TOO_LARGE);
-    store_finalize(kit.store, 7);
     assert_int_equal(apply(&kit, removal(&kit, 0, 1, counter)), ERR_TOO_LARGE);
     for (uint64_t gap = 1; gap < counter; gap += 2)
         assert_int_equal(apply(&kit, removal(&kit, 0, 1, gap)), 0);
@@ -216,7 +197,7 @@ static void a_record_does_not_store_the_gaps(void **state)
     struct kit kit;
 
     (void)state;
-    kit_begin(&kit, 7);
+    kit_begin(&kit);
     for (uint64_t counter = 2; counter < LAST; counter += 2)
         assert_int_equal(apply(&kit, removal(&kit, 0, counter, counter)), 0);
     store_totals(kit.store, &before);
@@ -243,7 +224,7 @@ static void a_hot_key_is_given_with_its_wanted_dots(void **state)
     struct kit kit;
 
     (void)state;
-    kit_begin(&kit, 7);
+    kit_begin(&kit);
     for (uint32_t i = 1; i <= WRITES; i++)
         assert_int_equal(apply(&kit, removal(&kit, i % 2, 1, i)), 0);
     wanted = run_of(&kit, NEW, 1, 10);
@@ -273,7 +254,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(carried_versions_do_not_scatter_the_clock),
         cmocka_unit_test(a_commit_decides_once),
-        cmocka_unit_test(format_6_defers_nothing),
         cmocka_unit_test(a_delta_without_dots_stands_for_its_versions),
         cmocka_unit_test(a_deferred_item_stays_in_its_context),
         cmocka_unit_test(a_full_clock_takes_what_adds_no_run),

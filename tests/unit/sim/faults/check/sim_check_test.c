@@ -57,9 +57,9 @@ static void runs_are_dealt_as_promised(void **state)
 
 static void the_swarm_draws_features_together(void **state)
 {
-    static const enum knob features[] = {KNOB_NATIVE,    KNOB_REDIS,         KNOB_DYNAMO,
-                                         KNOB_PROCESSES, KNOB_REGIONS,       KNOB_WATCHERS,
-                                         KNOB_OLD,       KNOB_FAULT_RESTART, KNOB_FAULT_CUT_OFF};
+    static const enum knob features[] = {KNOB_NATIVE,        KNOB_REDIS,        KNOB_DYNAMO,
+                                         KNOB_PROCESSES,     KNOB_REGIONS,      KNOB_WATCHERS,
+                                         KNOB_FAULT_RESTART, KNOB_FAULT_CUT_OFF};
     enum { FEATURES = sizeof features / sizeof *features, SEEDS = 3000 };
     static struct knobs_set none;
     uint32_t pairs[FEATURES * FEATURES] = {0};

@@ -43,7 +43,7 @@ static bool has_succeeded(const struct coverage *coverage, const char *operation
 
 static void every_operation_has_a_simulated_workload(void **state)
 {
-    static const char *const knobs[] = {"mix=0", "dynamo=4", "nodes=1", "old=0"};
+    static const char *const knobs[] = {"mix=0", "dynamo=4", "nodes=1"};
     static struct coverage coverage;
     static struct trial trial = {.line = note_call, .data = &coverage};
     static struct trial_result result;

@@ -46,7 +46,6 @@ static void every_command_has_a_simulated_workload(void **state)
     assert_int_equal(knobs_set_read(&trial.set, slice_of_text("mix=0"), &why), 0);
     assert_int_equal(knobs_set_read(&trial.set, slice_of_text("redis-watch=1"), &why), 0);
     assert_int_equal(knobs_set_read(&trial.set, slice_of_text("redis-sorted=1"), &why), 0);
-    assert_int_equal(knobs_set_read(&trial.set, slice_of_text("finalized=1"), &why), 0);
     assert_int_equal(knobs_faults_read(&trial.set, "none", &why), 0);
     for (trial.seed = 1; trial.seed <= SEEDS_MAX && next < command_count; trial.seed++) {
         trial_run(&trial, &result);
