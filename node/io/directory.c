@@ -6,6 +6,7 @@
 #include "node/io/config/log_text.h"
 #include "node/io/replace.h"
 #include "node/io/slow_phase.h"
+#include "node/io/upgrade.h"
 
 #include <limits.h>
 #include <stdio.h>
@@ -82,7 +83,8 @@ int directory_open(const struct directory *directory, struct store **out_store,
     struct slow_phase *phase;
     int err;
 
-    if (place_find(directory, &place, why))
+    if (upgrade_check_peers(directory->settings->data, directory->known, directory->guard, why) ||
+        place_find(directory, &place, why))
         return ERR_INVALID;
     phase = slow_phase_begin("opening the store");
     err = engine_open_directory(&place, &wanted, out_store, out_found);

@@ -107,6 +107,10 @@ void store_abandon(struct store *store);
 int engine_open_directory(const struct engine_place *place, const struct store_settings *settings,
                           struct store **out, struct store_found *found);
 
+// The format that the directory is marked with (FINALIZED_*, or 1), which engine_open_directory
+// raises to the current one. 0: it has no valid identity file.
+uint32_t engine_directory_format(const char *path);
+
 // The checks of engine_open_directory that need no write, with the same errors. The log is not
 // read. ERR_LOCKED means that a process runs here and that nothing else is wrong.
 int engine_check_directory(const struct engine_place *place, const struct store_settings *settings,
