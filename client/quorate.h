@@ -360,8 +360,7 @@ struct quorate_result {
        were unreachable. The key may exist even if it was not found. With pr = 1, a get fails with
        QUORATE_UNAVAILABLE instead. */
     bool fallback_only;
-    /* How many of `replies` or `acks` are fallback nodes; the others are owners. Nodes before
-       release 0.8 do not report it, which gives 0. */
+    /* How many of `replies` or `acks` are fallback nodes; the others are owners. */
     uint32_t fallbacks;
 };
 
@@ -559,13 +558,12 @@ int quorate_bucket_set(struct quorate_client *client, struct quorate_bytes bucke
                        const struct quorate_bucket *properties, struct quorate_result **out);
 
 /* Show or change the cluster's defaults, which apply to every bucket that has no properties of its
-   own. Setting them fails with QUORATE_PRECONDITION while a member runs release 0.1, or is down and
-   might run it. */
+   own. */
 int quorate_defaults_show(struct quorate_client *client, struct quorate_result **out);
 int quorate_defaults_set(struct quorate_client *client, unsigned set,
                          const struct quorate_bucket *properties, struct quorate_result **out);
 
-/* Replaces both quotas of a bucket. Fails until an upgrade from release 0.3 is finalized. */
+/* Replaces both quotas of a bucket. */
 int quorate_quota_set(struct quorate_client *client, struct quorate_bytes bucket,
                       struct quorate_quota quota, struct quorate_result **out);
 

@@ -103,8 +103,8 @@ struct quorate_changes {
 
 /* Gets the next page of a feed. It requires read permission for the prefix, the bucket or all
    buckets. A page may be empty, and its cursor still replaces the old one. The first call of a feed
-   from now returns at once. The call fails with QUORATE_PRECONDITION while a member runs a release
-   before 0.3, and with QUORATE_INVALID if the cursor is corrupt or belongs to another feed. */
+   from now returns at once. The call fails with QUORATE_INVALID if the cursor is corrupt or
+   belongs to another feed. */
 int quorate_changes(struct quorate_client *client, const struct quorate_changes_options *options,
                     struct quorate_result **out);
 void quorate_changes_start(struct quorate_client *client,

@@ -62,22 +62,21 @@ struct quorate_status {
     uint32_t ended_runs; /* retired actors in the largest shard clock */
     uint32_t folds;      /* number of clock compactions */
     /* Members to which this node has no working peer link, and a line for each: its id as 16 hex
-       digits, a space, the reason. Releases 0.1 and 0.2 report none. */
+       digits, a space, the reason. */
     uint32_t links_down;
     const char *links_why;
-    /* 1 while the node has a new disk and cannot vote on topology changes. Releases 0.1 and 0.2
-       report 0. */
+    /* 1 while the node has a new disk and cannot vote on topology changes. */
     uint32_t vote_lost;
     uint32_t exposures; /* a bit for each finding of `quorate access check`; 0: not reported */
     uint32_t access_bypassable; /* 1: access is on, but the peer port is not authenticated */
-    uint32_t oldest_release;    /* that any member may be running: N for 0.N; 0: unknown */
+    uint32_t oldest_release;    /* always 9 */
     /* A line for each linked member whose round-trip time this node has measured: its id as 16 hex
-       digits, a space, microseconds. Releases 0.1 and 0.2 report none. */
+       digits, a space, microseconds. */
     const char *round_trips;
     uint32_t starting;       /* 1 after a restart, until the other members have answered */
     uint64_t replica_reads;  /* reads of this node's replicas for gets, whoever coordinates */
     uint64_t replica_writes; /* puts and deletes applied to them; repairs do not count */
-    /* The change feed. Releases 0.1 and 0.2 report 0. */
+    /* The change feed. */
     uint64_t feed_bytes;   /* size of the change log */
     uint32_t feed_waiting; /* requests in flight that may wait for events */
     uint64_t feed_events;  /* sent to consumers since the node started */
@@ -86,19 +85,17 @@ struct quorate_status {
     /* A line for each other region: its name, a space, the number of this node's writes that no
        replica there is known to have. */
     const char *region_lags;
-    /* These two add up over the nodes. Releases before 0.4 report 0. */
+    /* These two add up over the nodes. */
     uint64_t client_requests; /* reads and writes of keys that clients sent to this node */
     uint64_t repair_backlog;  /* writes that some owner lacks */
     uint32_t shards_stalled;  /* shards whose repair has kept failing for 30 seconds */
     const char *stalled_why;  /* the first of them, its source and the error */
     uint64_t moves_idle_ms;   /* for which a rebalancing has made no progress on this node */
     uint64_t disk_waits;      /* requests and peer messages that waited for uncached pages */
-    /* Releases before 0.5 report 0. */
-    uint32_t disk_stalled; /* 1 while the disk is hung or very slow */
-    uint64_t disk_stalls;  /* times that it has become so since the node started */
-    /* Releases before 0.6 report 0. */
-    uint64_t fallback_reads; /* reads that no owner answered, only fallback nodes */
-    uint64_t compactions;    /* of the data file, completed since the node started */
+    uint32_t disk_stalled;    /* 1 while the disk is hung or very slow */
+    uint64_t disk_stalls;     /* times that it has become so since the node started */
+    uint64_t fallback_reads;  /* reads that no owner answered, only fallback nodes */
+    uint64_t compactions;     /* of the data file, completed since the node started */
     uint64_t compaction_failures;
     uint64_t expiring_keys; /* stored keys with an expiry time, past or future */
     uint64_t expiry_lag_ms; /* by which the removal of expired keys is behind */
@@ -107,9 +104,8 @@ struct quorate_status {
     uint64_t pass_lag_ms; /* by which the slowest background pass is behind schedule */
     /* "none" below 5 minutes; otherwise "scrub", "index", "index-check", "count" or "sizes" */
     char lagging_pass[16];
-    /* When the node's or its CA's certificate expires, since 1970. 0 without TLS or before 0.7. */
+    /* When the node's or its CA's certificate expires, since 1970. 0 without TLS. */
     uint64_t certificate_end_ms;
-    /* Releases before 0.8 report 0 and an empty cause. */
     uint32_t avoid;           /* 1 if the node is slow, 2 if it is cut off: prefer another node */
     char slow_cause[16];      /* "disk", "cpu" or "network" while it is slow; otherwise "none" */
     uint64_t slow_verdicts;   /* times that it has become much slower than its peers */
@@ -117,13 +113,11 @@ struct quorate_status {
     uint64_t scrub_period_ms; /* between two scrubs, at the current pace */
     /* A line for each faulty link: the peer's id, a space, and flags for cluster status. */
     const char *link_symptoms;
-    /* Releases before 0.9 report 0. */
     uint64_t retained_strings;  /* expired Redis strings kept for an absent member, estimated */
     uint64_t disk_free_bytes;   /* on the data directory's disk; 0: not known */
     const char *gossip_address; /* "host:port", for quorate-members; "": not known */
-    /* Releases before 1.1 report 0 and an empty list. */
-    uint32_t shards_lost;    /* shards of this node that have no complete replica anywhere */
-    const char *lost_shards; /* the first 4,096 of those shards, as in "3,8-11" */
+    uint32_t shards_lost;       /* shards of this node that have no complete replica anywhere */
+    const char *lost_shards;    /* the first 4,096 of those shards, as in "3,8-11" */
 };
 
 #endif

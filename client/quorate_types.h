@@ -110,8 +110,7 @@ struct quorate_range_options {
 
 /* List one page of the members or fields in a range of names, in byte order, at a cost that follows
    the page. The result is as above. A page may be short or empty although `more` is set. A key of
-   another type has an empty range. They fail with QUORATE_PRECONDITION until every member of the
-   cluster runs release 0.3. */
+   another type has an empty range. */
 int quorate_set_range(struct quorate_client *client, struct quorate_key key,
                       const struct quorate_range_options *options, struct quorate_result **out);
 int quorate_hash_range(struct quorate_client *client, struct quorate_key key,

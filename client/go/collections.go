@@ -26,12 +26,12 @@ type collections struct {
 	param  string // names a member or field
 }
 
-// Sets returns a handle for the typed bucket "$redis.NAME". The endpoints need release 0.9.
+// Sets returns a handle for the typed bucket "$redis.NAME".
 func (c *Client) Sets(name string) *Sets {
 	return &Sets{collections{c, "/sets/" + url.PathEscape(name) + "/", "member"}}
 }
 
-// Hashes returns a handle for the typed bucket "$redis.NAME". The endpoints need release 0.9.
+// Hashes returns a handle for the typed bucket "$redis.NAME".
 func (c *Client) Hashes(name string) *Hashes {
 	return &Hashes{collections{c, "/hashes/" + url.PathEscape(name) + "/", "field"}}
 }

@@ -16,8 +16,7 @@ const (
 	surveyDelay  = 50 * time.Millisecond
 )
 
-// Replicas counts the replicas that answered a read or stored a write. Both counts are 0 if the
-// node runs release 0.7 or earlier.
+// Replicas counts the replicas that answered a read or stored a write.
 type Replicas struct {
 	Owners, Fallbacks int
 }

@@ -254,7 +254,7 @@ class Operation {
         const { hello, isPinging, hasOffered } = link;
         const isDegraded = hello.degraded || this.cluster.directory.topology?.down.size;
         const isSmall = this.bytes.length <= RESEND_MAX;
-        this.mayDecline = this.seeksOwners && !this.firstReply && hello.owners_option &&
+        this.mayDecline = this.seeksOwners && !this.firstReply &&
             (isDegraded || (this.isRead ? isPinging : isSmall));
         this.isCheck = Boolean(this.mayDecline && isDegraded && !isSmall);
         if (!this.mayDecline && this.route && !this.isRead && !this.only && !this.firstReply)

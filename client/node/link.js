@@ -119,7 +119,7 @@ class Link {
 
     // 1 if the node reports itself as slow, and 2 if cut off. Renews an old report.
     avoidance(now) {
-        if (now > this.pingedAt + PING_MS && this.hello.owners_option) { // since release 0.8
+        if (now > this.pingedAt + PING_MS) {
             [this.pingedAt, this.isPinging] = [now, true];
             this.socket.write(PING);
         }

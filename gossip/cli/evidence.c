@@ -15,7 +15,7 @@ static const struct row *link_next(const struct report *report, struct reader *l
     return row;
 }
 
-// Serf agents, nodes without a topology and releases before 0.7 report only their gossip states.
+// Serf agents and nodes without a topology report only their gossip states.
 static void answer_take(const struct report *report, const struct teller *teller,
                         struct diagnosed_member *member)
 {

@@ -5,7 +5,7 @@
 
 #include "base/buffer.h"
 
-// Reasons that cluster status recognizes. The last is a suffix, which releases before 0.7 omit.
+// Reasons that cluster status recognizes. The last is a suffix.
 #define LINK_NEVER_SEEN  "gossip has not seen it"
 #define LINK_SHUT_DOWN   "it has shut down"
 #define LINK_STILL_ALIVE " (alive in gossip)"
@@ -65,8 +65,7 @@ enum { SYMPTOMS_CURRENT = SYMPTOM_LOSS | SYMPTOM_TIMEOUTS };
 enum { FLAPPING_FAILURES = 3, FLAPPING_MINUTES = 5 };
 
 // The lines of status.link_symptoms have the format of round trips. The number is a set of enum
-// symptom, or the failures of a flapping member shifted by so many bits. Releases before 1.0 read
-// the latter as an empty set, so those lines come first.
+// symptom, or the failures of a flapping member shifted by so many bits.
 enum { FAILURES_SHIFT = 8 };
 void link_symptoms_add(struct buffer *lines, uint64_t peer, unsigned symptoms);
 bool link_symptoms_next(struct slice *rest, uint64_t *peer, unsigned *symptoms);

@@ -198,7 +198,7 @@ void topology_encode_regions(const struct topology *topology, struct buffer *out
 int topology_decode_regions(struct slice bytes, struct topology *topology);
 
 // The same for the extension of layout 5.
-// The extension for clients always says FINALIZED_0_4, because those of 0.4 refuse other values.
+// The extension for clients always says FINALIZED_0_4, which those of 1.2 expect.
 // It omits `partners` for the same reason.
 void topology_encode_extension(const struct topology *topology, struct buffer *out);
 int topology_decode_extension(struct slice bytes, struct topology *topology);

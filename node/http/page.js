@@ -57,10 +57,7 @@ function list(element, lines) {
 const rateOf = (id) => loads.get(id)?.rate ?? null;
 
 // By the member's own clock: asked again too soon it says the same, and the rate stays.
-// Releases before 0.4 have only a counter that includes forwarded requests.
-function loadOf({id, reachable, build, client_requests: own, requests: all, uptime_ms}) {
-    const isSameBuild = build === cluster.members.find(({name}) => name === cluster.node)?.build;
-    const requests = isSameBuild ? own : own || all;
+function loadOf({id, reachable, client_requests: requests, uptime_ms}) {
     const last = loads.get(id);
     const ms = last ? uptime_ms - last.uptime_ms : -1;
 

@@ -21,10 +21,9 @@
 //      u8 0xc1, u8 0, varint lease_end_us (not 0)
 enum { MARK = 0xc1, MODE = 3, RELEASES = 4, BARE = 8, REWRITES = 16, CONTINUED = 32, ADDS = 64 };
 enum { UPDATES = 128 }; // a put with `is_update`
-// Since 0.5. The id is followed by a varint size and the hashes of the keys.
+// The id is followed by a varint size and the hashes of the keys.
 enum { LOCK_SET = BARE | UPDATES };
 
-// Release 0.3 accepts ADDS and REWRITES only under an exclusive lock, and requires them there.
 static int follows_flag(const struct request *request)
 {
     if (request->method == METHOD_PUT)
@@ -106,14 +105,14 @@ static void lease_write(uint64_t lease_end_us, struct buffer *out)
     buffer_add_varint(out, lease_end_us);
 }
 
-// Nodes since release 0.5 may get this between the lease and the lock:
+// A node may get this between the lease and the lock:
 //
 //      u8 0xc1, u8 PREMISE, u8 flags, u64 premise.id, varint premise.ticket
 enum { PREMISE = 4 };              // has no lock mode
 enum { URGENT = 1, DISCARDS = 2 }; // of the lock
-enum { GLOBAL = 4 };               // since 0.7: request.is_global
-enum { WEAK = 16 };                // since 0.8: lock.is_weak
-enum { UNORDERED = 32 };           // since 0.9: see is_unordered
+enum { GLOBAL = 4 };               // request.is_global
+enum { WEAK = 16 };                // lock.is_weak
+enum { UNORDERED = 32 };           // see is_unordered
 
 // A plain Redis write, which has lock.releases but no lock prefix to carry it. The coordinator
 // needs that field, or the reads that this node forwards for other clients would wait for it.

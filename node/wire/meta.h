@@ -81,7 +81,7 @@ struct node_load {
     // The members of its topology that gossip has forgotten, as the records of an exchange
     // (gossip/exchange.h). Borrowed; it may be empty.
     struct slice forgotten;
-    // Releases before 0.7 omit the rest. The slices are borrowed, with little-endian numbers.
+    // The slices are borrowed, with little-endian numbers.
     // For each member of its topology, `links` has the id and a byte with an enum reach, which is
     // REACH_UNKNOWN if the member was declared dead. For each shard, `owners` has `replicas` 16-bit
     // indexes into `links`. It is sent only while a link is faulty, and only if it fits.
@@ -89,9 +89,9 @@ struct node_load {
     struct slice owners;
     uint64_t replicas;
     uint64_t certificate_end_ms; // since 1970; 0: no TLS
-    struct slice symptoms;       // like status.link_symptoms; since 0.8
-    uint64_t disk_full;          // 1: it refuses puts for lack of space; since 1.0.1
-    struct slice lost_shards;    // like status.lost_shards; since 1.1
+    struct slice symptoms;       // like status.link_symptoms
+    uint64_t disk_full;          // 1: it refuses puts for lack of space
+    struct slice lost_shards;    // like status.lost_shards
 };
 
 struct node_view {

@@ -137,7 +137,7 @@ static bool is_written(const struct option *option, const struct request *reques
     if (!option_suits(option, request->method))
         return false;
     if ((option->methods == RELAYED || option->methods == RELAY_TIMED) && !request->about)
-        return false; // older releases refuse these options, and a direct request needs neither
+        return false; // a direct request needs neither option
     if (option->set)
         return request->set & option->set;
     if (field->type == FIELD_TOKEN)

@@ -66,7 +66,7 @@
 //      16  apply, not with 8: the coordinator, which gets the answer (u64 id, not 0)
 //      32  read: a survey of bucket properties
 //      64  read: only the shard clock is wanted
-//      128 read, range: it precedes a removal; since release 0.8
+//      128 read, range: it precedes a removal
 
 enum {
     ROLE_GUEST = 1,

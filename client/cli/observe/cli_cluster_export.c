@@ -97,7 +97,7 @@ static void hot_keys_add(const struct top *top, struct buffer *out)
     json_close(out, ']');
 }
 
-// Release 0.3 can read the topology without its extension.
+// The export has the topology without its extension.
 static void export_topology_add(const struct topology *topology, struct buffer *out)
 {
     struct topology plain = *topology;

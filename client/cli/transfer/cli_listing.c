@@ -99,7 +99,7 @@ static bool replica_is_intact(struct verify *verify, uint64_t member, uint32_t s
 //
 // A list omits corrupt keys, and may be the first to find them. Such a key is either still corrupt
 // after the list, or the node has rebuilt it since the list began. A status walks all shards, so
-// it is requested only if the pages leave a doubt, as those of release 0.5 always do.
+// it is requested only if the pages leave a doubt.
 static bool shard_list(struct verify *verify, uint32_t shard, struct listing *names)
 {
     const struct shard_copies *copies = &verify->table[shard];

@@ -56,7 +56,7 @@ struct writer {
     bool follows;   // they wait for the record before them, although its key is another
     // Not 0: if they are skipped or kept, a stored value from before this time is refreshed.
     uint64_t refreshes_before_ms;
-    // A value without an expiry does not get its bucket's default TTL. Requires 0.3.
+    // A value without an expiry does not get its bucket's default TTL.
     bool keeps_expiry;
     // The records' expiry times are TTLs added to this machine's clock, which may be wrong.
     bool sends_ttl;

@@ -114,7 +114,7 @@ static enum owners_rule owners_rule_of(const struct link *link, const struct que
     const struct speed *speed = &question->site->speed;
     bool was_idle = client_now_ms(client) > link->alive_ms + IDLE_MS;
 
-    if (!link->has_owners_option || left_ms < question->request->timeout_ms / 2 ||
+    if (left_ms < question->request->timeout_ms / 2 ||
         (speed_is_known(speed) && speed_round_trip_us(speed) / 1000 > left_ms / 3))
         return OWNERS_ANY;
     if (request_write(question->request)->value.size > LARGE_VALUE)
@@ -256,7 +256,6 @@ static int greeting_answered(struct link *link, struct slice frame)
     if (!err && method == METHOD_PING && !reply.err) {
         link->cluster = reply.status->cluster;
         link->node = reply.status->id;
-        link->has_owners_option = reply.owners_option;
         if (link->site) {
             link->site->greeter = link->node;
             site_pinged(link->site, &reply);

@@ -61,7 +61,6 @@ struct link {
     bool left;    // asked nothing more: closes with its last question
     bool refused; // by the node
     // on the way up
-    bool has_owners_option;
     bool is_known;    // the node has said which cluster it belongs to: what follows is a login
     uint64_t cluster; // that
     uint64_t node;    // its id

@@ -15,7 +15,7 @@
 // - If it declines the request for that reason, or a read unexpectedly counts fallback nodes, a
 //   survey finds the node that reaches the most owners (owner_survey.h). The request goes there.
 // - If it answers UNAVAILABLE, or from fallback nodes alone, a search sends the request itself to
-//   the owners and a few endpoints, each once. This also works with nodes before release 0.8.
+//   the owners and a few endpoints, each once.
 // If no node does better, the operation continues with the reply that it has kept.
 #include "client/lib/machine/operation.h"
 

@@ -30,7 +30,7 @@ static void report_take(struct owner_survey *survey, const struct site *site,
     }
 }
 
-// Any other reply than a report, as from release 0.7, only rules its node out.
+// Any other reply than a report only rules its node out.
 static void check_answered(struct question *question, const struct outcome *outcome)
 {
     struct owner_survey *survey = question->data;

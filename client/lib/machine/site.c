@@ -100,8 +100,7 @@ void site_pinged(struct site *site, const struct reply *reply)
     site->starting = reply->status->starting;
     site->avoid = reply->status->avoid;
     site->suspect = site->was_slow = false;
-    if (reply->owners_option)
-        site->client->is_degraded = reply->degraded;
+    site->client->is_degraded = reply->degraded;
 }
 
 // A node that owes a reply may only be waiting for another node. Its answer to a ping shows that.

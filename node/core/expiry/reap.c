@@ -22,7 +22,7 @@
 #include "node/core/types/api.h"
 
 enum {
-    OVERDUE_MS = 60000, // then any owner acts: the first may have swept a member under release 0.3
+    OVERDUE_MS = 60000, // then any owner acts: in data before format 4, the first may lack a member
     CHECK_MS = 4000,    // after which the other owners look whether the first has deleted a record
     // The reads of a batch may cost this much: one for each record, and for each COST_BYTES.
     BATCH_COST = 4096,

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The question is a MESSAGE_FEED without shards, but with a `position`. Release 0.3
-// answers it at once, which makes the feed poll.
+// The question is a MESSAGE_FEED without shards, but with a `position`.
 #include "node/core/feed/idle.h"
 
 #include "base/backoff.h"

@@ -3,11 +3,10 @@
 // CURSOR_LOG add u8 flags, u64 member, varint disk, varint hint, the clock `done`, and then the
 // parts that the flags announce, in the order of the flags.
 //
-// CURSOR_LOG has no `after`, and stores `actor` and `position` in its bytes. Release 0.3 preserves
-// those bytes even when it takes over the place, so the actor's spare bits identify the member.
+// CURSOR_LOG has no `after`, and stores `actor` and `position` in its bytes. In a stored
+// cursor, those can be another member's, so the actor's spare bits identify the member.
 //
-// `is_whole` is stored as HAS_DUE with an empty clock. Release 0.6 accepts that but does not write
-// it back, so the flag cannot outlive a page that such a node has served.
+// `is_whole` is stored as HAS_DUE with an empty clock.
 #include "node/data/feed/cursor.h"
 
 #include "base/err.h"

@@ -21,7 +21,7 @@ enum feed_outcome {
 struct feed_shard {
     uint32_t shard;
     // In a question, FED_REFUSED asks only for a check of the place's disk. FED_MORE also asks for
-    // `is_whole`; release 0.6 treats it like FED_CURRENT.
+    // `is_whole`.
     enum feed_outcome outcome;
     struct cursor_place place;
 };
@@ -38,8 +38,7 @@ struct feed_ask {
     uint32_t bytes_max; // the last key may exceed it
     struct feed_shard *list;
     uint32_t count;
-    // In an answer, a series of feed_records. In a question, `shown` of each place in CURSOR_NEW,
-    // which release 0.3 neither sends nor reads.
+    // In an answer, a series of feed_records. In a question, `shown` of each place in CURSOR_NEW.
     struct slice events;
 };
 

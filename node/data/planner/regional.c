@@ -92,7 +92,7 @@ const char *regions_refusal(const struct topology *topology, struct arena *arena
         if (!topology->members[i].region[0])
             return arena_text(arena,
                               "%s has no region, but the cluster places its replicas by region: "
-                              "restart it with --region, which needs release 0.3",
+                              "restart it with --region",
                               topology->members[i].name);
     }
     for (uint32_t at = 0; at < topology->regions.count; at++) {

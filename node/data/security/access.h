@@ -18,7 +18,7 @@ enum {
 enum { ACCESS_READ = 1, ACCESS_WRITE = 2, ACCESS_ADMIN = 4, ACCESS_ALL = 7 };
 
 // The backup permission allows reading all buckets and the list of users. It is stored as read
-// permission for this reserved bucket, because release 0.3 rejects a list with other rights.
+// permission for this reserved bucket.
 #define ACCESS_BACKUP_BUCKET "$backup"
 
 // Whether clients are given contexts with a seal (node/io/loop/seals.h), and have to show one.

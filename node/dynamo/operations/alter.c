@@ -26,7 +26,7 @@ static void altered(struct operation *op, void *what, const struct dynamo_answer
     alteration->then(op, alteration, answer->err ? NULL : &alteration->table);
 }
 
-// Members of the record that clients do not see. Release 0.2 preserves those it does not know.
+// Members of the record that clients do not see.
 static const char ALTERED[] = "Altered";
 static const char INDEX_CHANGE[] = TABLE_INDEX_CHANGE;
 static const char RENEWAL[] = "Renewal";

@@ -182,7 +182,7 @@ static void change_start(struct operation *op, struct write *write)
     write->table = catalog_guess(op, json_member_text(op->request, "TableName"));
     write->then = changed;
     write->restart = change_restart;
-    if (write->table && lease_premise(write->table).id && write_check(&trial, write) == 0)
+    if (write->table && lease_premise(op, write->table).id && write_check(&trial, write) == 0)
         write_begin(op, write);
     else
         recheck_begin(op, write);

@@ -18,7 +18,7 @@
 
 enum {
     JOBS_MAX = 8,             // of one node, besides a check
-    SETTLE_MS = 2 * KNOWN_MS, // until cached descriptions have expired, which release 0.2 writes by
+    SETTLE_MS = 2 * KNOWN_MS, // until cached descriptions have expired
 };
 
 struct job {

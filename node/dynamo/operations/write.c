@@ -677,7 +677,7 @@ static void start(struct operation *op, struct write *write)
 void write_begin(struct operation *op, struct write *write)
 {
     if (write->kind != WRITE_RENEW)
-        write->premise = lease_premise(write->table);
+        write->premise = lease_premise(op, write->table);
     start(op, write);
 }
 

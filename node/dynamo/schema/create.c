@@ -392,7 +392,8 @@ int create_table(struct scope *scope, const struct json *request, const struct c
     description_write(out, request, how);
     json_id(out, "Id", how->id);
     copy(out, request, "Tags");
-    json_text(out, TABLE_LEASE, TABLE_LEASE_HELD);
+    if (how->is_leased)
+        json_text(out, TABLE_LEASE, TABLE_LEASE_HELD);
     json_close(out, '}');
     return 0;
 }

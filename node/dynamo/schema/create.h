@@ -8,6 +8,7 @@
 struct create {
     uint64_t id; // of the new table
     uint64_t now_ms;
+    bool is_leased;
 };
 
 // What is stored of the table that a CreateTable asks for, appended.

@@ -104,7 +104,7 @@ static int action_locate(struct operation *op, struct transact_action *action)
     if (write_check(&op->scope, write))
         return action_refuse(&op->scope, action);
     if (!action->transact->is_read)
-        write->premise = lease_premise(write->table);
+        write->premise = lease_premise(op, write->table);
     write->place = place_of_item(&op->arena, write->table, &write->given);
     for (const struct transact_action *one = action->transact->actions; one < action; one++) {
         if (place_equal(&one->write.place, &write->place))

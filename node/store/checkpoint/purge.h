@@ -3,7 +3,7 @@
 //
 // Reading a large uncached shard takes minutes, in which the next memtable would fill. Each
 // checkpoint therefore removes only a slice, and logs the erasure again after its own position, so
-// that replay hides the remaining records, even in release 0.7. Replay would hide newer records
+// that replay hides the remaining records. Replay would hide newer records
 // too, so a shard that is in use again is purged at once.
 #ifndef NODE_STORE_CHECKPOINT_PURGE_H
 #define NODE_STORE_CHECKPOINT_PURGE_H

@@ -6,7 +6,7 @@
 
 #include "node/store/write/change.h"
 
-// The record in TREE_META, which release 0.3 ignores: u8 has_placeholders, then the tree keys.
+// The record in TREE_META: u8 has_placeholders, then the tree keys.
 #define PROVISIONAL_NAME "provisional"
 
 // Appends the record's body. Returns false if it is unchanged since the last call.

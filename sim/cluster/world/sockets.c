@@ -129,7 +129,6 @@ static void on_connect(struct link *link, const char *address)
                                 .link = link,
                                 .number = (uint32_t)sockets->connections.count + 1,
                                 .node = sockets_node_at(sockets, address)};
-    conn->is_old = conn->node < 64 && sockets->old_nodes >> conn->node & 1;
     link->io = conn;
     table_set(&sockets->connections, conn->number, conn);
     link_resolved(link);

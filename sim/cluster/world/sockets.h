@@ -20,7 +20,7 @@ struct connection {
     size_t arrived; // of to_client
     uint64_t handed;
     // For the carrier
-    bool is_old, is_declining;
+    bool is_declining;
     struct tcp_stream requests, replies;
 };
 
@@ -36,7 +36,6 @@ struct sockets {
     struct sim *sim;
     const struct carrier *carrier;
     struct rng rng;
-    uint64_t old_nodes;         // connections to these get is_old, a bit for each
     struct table connections;   // by number; they stay until the end of the run
     struct connection *stalled; // it carries nothing until sockets_resume
 };

@@ -29,7 +29,6 @@ static void node_replies(void *data, uint64_t tag_and_id, const struct reply *re
 
     if (tag_and_id >> 32)
         faulty->put_answered(faulty, tag_and_id >> 32, reply);
-    sent.owners_option &= !conn->is_old;
     if (reply_kv(reply)->version_count == 1) {
         version = *reply->kv.versions;
         buffer_add_slice(&padded, version.value);
@@ -56,15 +55,11 @@ static void serve(struct connection *conn, struct wire_request *wire)
         if (tag == faulty->stall_tag)
             conn->sockets->stalled = conn;
     }
-    if (conn->is_old && wire->request.owners)
-        node_replies(conn, wire->id,
-                     &(struct reply){.method = wire->request.method, .err = ERR_INVALID});
-    else
-        (void)frontend_ask_native(
-            faulty->frontend, conn->node,
-            &(struct frontend_question){
-                &wire->request, {.is_node = true}, node_replies, conn, tag << 32 | wire->id},
-            &conn->is_declining);
+    (void)frontend_ask_native(
+        faulty->frontend, conn->node,
+        &(struct frontend_question){
+            &wire->request, {.is_node = true}, node_replies, conn, tag << 32 | wire->id},
+        &conn->is_declining);
 }
 
 static void to_node(struct connection *conn, struct host_call call)

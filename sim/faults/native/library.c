@@ -160,8 +160,6 @@ static void phase_begin(void *data, enum frontend_phase phase)
     struct library *all = data;
 
     all->faulty.is_on = phase == FRONTEND_FAULTS;
-    all->faulty.sockets.old_nodes =
-        all->faulty.is_on && !draw(all, 4) ? rng_u64(&all->faulty.sockets.rng) : 0;
     for (uint32_t i = 0; i < all->faulty.frontend->setup.clients; i++) {
         sockets_reopen(&all->faulty.sockets, &all->clients[i], 0);
         tick(all, i);

@@ -53,8 +53,7 @@ static bool topology_read(const struct json *root, struct export *out)
     return is_read;
 }
 
-// An export does not say for which release its cluster is finalized, so a forecast allows the steps
-// of all.
+// An export does not state its format, and a limit on partners is valid only in a recent one.
 static bool partners_read(const struct json *partners, struct topology *out)
 {
     double number = 0;

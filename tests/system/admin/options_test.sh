@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# Options as people type them. What began an option of a released version, and no other, goes on
-# standing for it, and its whole name is said; formats that a command does not have are refused, and
+# Options as people type them. A unique beginning of a name stands for its option, and the whole
+# name is said; formats that a command does not have are refused, and
 # so is --port. A repeated option drops no value silently unless it is a setting. No node is
 # asked anything.
 set -u
@@ -10,53 +10,8 @@ cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=tests/lib/says.sh
 . tests/lib/says.sh
 
-# begun NAME BEGINNING COMMAND...: the last word ends the program before it does anything.
-begun() {
-    local name=$1 beginning=$2
-    shift 2
-    out=$(timeout 10 "$QUORATE_BIN/$1" "${@:2}" "--$beginning=x" --help 2>&1 >/dev/null)
-    [[ $out != *'allow an argument'* ]] ||
-        out=$(timeout 10 "$QUORATE_BIN/$1" "${@:2}" "--$beginning" --help 2>&1 >/dev/null)
-    [[ $out == *"--$name"* && $out != *ambiguous* && $out != *unrecognized* ]] ||
-        fail "$*: --$beginning is not taken for --$name: ${out:0:200}"
-}
-
-# How many of the names begin so; a whole name counts for many.
-count=0
-count_begun() {
-    local beginning=$1 name
-    shift
-    count=0
-    for name in "$@"; do
-        [[ $name != "$beginning"* ]] || count=$((count + 1))
-        [[ $name != "$beginning" ]] || count=100
-    done
-}
-
-for file in tests/released/*/options.txt; do
-    while IFS=: read -r command names; do
-        [[ $command != '#'* ]] || continue
-        read -ra words <<<"$command"
-        read -ra options <<<"$names"
-        # The empty abbreviation makes a program list all its options.
-        mapfile -t current < <("$QUORATE_BIN/${words[0]}" "${words[@]:1}" --= 2>&1 </dev/null |
-            grep -oP "'--\K[\w-]+")
-        for option in "${options[@]}"; do
-            case $option in help | usage | version | program-name) continue ;; esac
-            for ((size = 1; size < ${#option}; size++)); do
-                count_begun "${option:0:size}" "${options[@]}"
-                [ "$count" = 1 ] || continue
-                count_begun "${option:0:size}" "${current[@]}"
-                [[ $count != 1 || " ${current[*]} " != *" $option "* ]] || break
-                # --memory has itself been released as an option since.
-                [ "${option:0:size}" = memory ] || begun "$option" "${option:0:size}" "${words[@]}"
-            done
-        done
-    done <"$file"
-done
-
-begun separator se quorate load # as in 0.5
-begun password-file pa quorate cluster init
+says 2 load --s 1 --help
+has ambiguous
 says 0 get --tim 5s --help
 has '--tim is read as --timeout: write it in full'
 says 0 get --timeout 5s --help

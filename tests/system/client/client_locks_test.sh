@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# The locks of the three clients: lost answers, renewal, loss, clients of release 0.3, and twenty
+# The locks of the three clients: lost answers, renewal, loss, and twenty
 # crashes of the leader. Most leases last an hour, so a lock that no client knows it holds fails the test.
 set -u
 cd "$(dirname "$0")/../../.." || exit 1
@@ -30,30 +30,6 @@ check_lost_answers() {
         echo rival >"$flag"
         agent_says "$language" 'PRECONDITION*holds*' lock "lossy-$language" $hour 0
     done
-}
-
-# old_lock LANGUAGE KEY: a client of release 0.3 takes the lock, and prints the token or an error code.
-old_lock() {
-    if [ "$1" = node ]; then
-        node -e "new (require('$TMPDIR/client/node').Client)().lock('$2', $hour, { wait: 0, timeout: 20000 })
-            .then(({ fence }) => fence, ({ code }) => code).then(console.log)"
-    else
-        PYTHONPATH=$TMPDIR/client/python python3 -c "import quorate
-try:
-    print(quorate.Client(timeout=20).lock('$2', 3600, wait=0).fence)
-except quorate.Error as error:
-    print(error.code)"
-    fi
-}
-
-check_old_client() {
-    local old=python
-    [ "$1" != python ] || old=node
-    agent_says "$1" 1 lock "old-$1" $hour 0
-    [ "$(old_lock "$old" "old-$1")" = PRECONDITION ] || fail "$1 does not exclude the old $old client"
-    agent_says "$1" ok release
-    [ "$(old_lock "$old" "old-$1")" = 2 ] || fail "the old $old client cannot follow $1"
-    agent_says "$1" 'PRECONDITION*' lock "old-$1" $hour 0
 }
 
 # outlives_ttl LANGUAGE: a busy machine can miss a renewal, so each attempt takes a longer lease.
@@ -159,12 +135,6 @@ nodes_found 4
 soon 0 put ready yes --if-absent --timeout 20s
 [[ ${languages[*]} != *python* ]] || check_lost_answers
 agents_start "127.0.0.1:${node_clients[1]}"
-if [ "${#languages[@]}" = 3 ] && git archive -o "$TMPDIR/old.tar" 7f95ae4d client/{node,python}; then
-    tar -xf "$TMPDIR/old.tar" -C "$TMPDIR"
-    each_language check_old_client
-else
-    echo 'skipped: the clients of release 0.3'
-fi
 check_full_bucket
 check_renewal
 check_crashes

@@ -20,15 +20,10 @@ await 'the cluster forms' logged 1 'has formed'
 echo 'seven long words' | utf16 >password
 login=(--password-file password --timeout 60s)
 says 0 user list --user root "${login[@]}"
-[[ $out != *warning* ]] || fail "the decoded password was not enough: $out"
 
-# The user "old" has the password that release 0.3 made of this file.
 export QUORATE_USER=root QUORATE_PASSWORD='seven long words'
 "$QUORATE_BIN/quorate" user add new --timeout 60s <password || fail 'no user new'
-printf '\xef\xbb\xbf\xff\xfes\n' | "$QUORATE_BIN/quorate" user add old --timeout 60s || fail 'no user old'
 says 0 ping --user new --timeout 60s
-says 0 ping --user old "${login[@]}"
-has 'user password old'
 echo s | utf16 >password
 says 7 user list --user new "${login[@]}"
 has 'password is wrong'

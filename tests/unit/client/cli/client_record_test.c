@@ -327,7 +327,6 @@ static void rules_come_back(void **state)
     buffer_done(&line);
 }
 
-// What a load may set: where nodes do not tell whose rules they show, those of the first day.
 static void rules_that_somebody_has_set_are_known(void **state)
 {
     const struct quorate_bytes bucket = quorate_text("b"), defaults = quorate_text("$default");
@@ -337,8 +336,6 @@ static void rules_that_somebody_has_set_are_known(void **state)
     (void)state;
     assert_false(rules_are_set(bucket, &shown));
     assert_true(rules_are_set(defaults, &shown));
-    shown.source = "unknown";
-    assert_true(rules_are_set(bucket, &shown));
     shown.bucket = &first;
     assert_false(rules_are_set(bucket, &shown));
     shown.source = "bucket";

@@ -131,70 +131,6 @@ static void what_may_have_happened_is_not_repeated(void **state)
     asker_close(&asker);
 }
 
-static uint64_t written_ttl_ms;
-
-// As release 0.2 answers: a put cannot carry an expiry time.
-static void answer_only_durations(struct guest *guest, const struct wire_request *request)
-{
-    struct reply reply = {.method = request->request.method};
-
-    if (reply.method != METHOD_GET && reply.method != METHOD_PUT) {
-        answer_well(guest, request);
-        return;
-    }
-    if (request->request.set & PUT_SET_EXPIRES) {
-        reply.err = ERR_INVALID;
-        reply.text = slice_of_text("put: no option expires_ms");
-    }
-    written_ttl_ms = request->request.write.ttl_ms;
-    guest_reply(guest, request->id, &reply);
-}
-
-static bool change_to_one(void *data, const struct quorate_result *read, struct quorate_bytes *out)
-{
-    (void)data;
-    (void)read;
-    *out = quorate_text("1");
-    return true;
-}
-
-// It blocks, so it runs in a thread beside the loop of the fake node.
-static void update_without_expiry(uv_work_t *work)
-{
-    const struct quorate_update_options options = {.set_ttl = true};
-    struct asker *asker = work->data;
-    struct quorate_client *client;
-
-    asker->err = quorate_open(asker->fakes[0].address, NULL, &client);
-    if (asker->err)
-        return;
-    asker->err = quorate_update(client, quorate_key("users", "ada"),
-                                (struct quorate_change){change_to_one, NULL}, &options, NULL);
-    quorate_close(client);
-}
-
-static void update_done(uv_work_t *work, int status)
-{
-    struct asker *asker = work->data;
-
-    assert_int_equal(status, 0);
-    asker->done++;
-}
-
-static void update_overrides_the_buckets_ttl_on_an_old_node(void **state)
-{
-    struct asker asker;
-    uv_work_t work = {.data = &asker};
-
-    (void)state;
-    asker_open(&asker, answer_only_durations);
-    assert_int_equal(uv_queue_work(&asker.loop, &work, update_without_expiry, update_done), 0);
-    asker_wait(&asker, 1);
-    assert_int_equal(asker.err, 0);
-    assert_int_equal(written_ttl_ms, TTL_MS_MAX);
-    asker_close(&asker);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -202,7 +138,6 @@ int main(void)
         cmocka_unit_test(a_missing_key_is_no_error),
         cmocka_unit_test(refusals_are_final_and_known),
         cmocka_unit_test(what_may_have_happened_is_not_repeated),
-        cmocka_unit_test(update_overrides_the_buckets_ttl_on_an_old_node),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

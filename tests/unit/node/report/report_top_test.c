@@ -324,7 +324,7 @@ static void a_busy_member_is_relieved(void **state)
             request(cluster, number);
     }
     assert_int_equal(merge(cluster), ADVICE_BALANCE);
-    assert_has(cluster, "Finalize the cluster, and stage the plan step balance.");
+    assert_has(cluster, "Stage the plan step balance.");
     cluster->reports[2].err = ERR_CONNECT;
     assert_int_equal(merge(cluster), ADVICE_IDLE);
     cluster->reports[2].err = 0;

@@ -249,9 +249,6 @@ static void impossible_steps_are_refused(void **state)
     assert_refused("unpin 3", "is pinned");
     assert_refused("balance shards=256,first=0,rest=1,256=9", "balance: the sample is malformed");
     assert_refused("double\nbalance shards=256,first=0,rest=1", "another number of shards");
-    cluster->finalized = 0;
-    assert_refused("move 0 n0 n1", "not finalized yet");
-    assert_int_equal(balance(), -1);
 }
 
 int main(void)

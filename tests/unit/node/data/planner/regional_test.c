@@ -195,6 +195,7 @@ static void test_encoding(void **state)
         assert_int_equal(topology_digest(back), topology_digest(topology));
         topology_free(back);
         assert_null(plan(&topology, "copies b=2,a=2,c=1"));
+        topology->finalized = 0; // the layouts without an extension
     }
     topology_free(topology);
     buffer_done(&whole);

@@ -126,7 +126,6 @@ static void test_quotes_and_blanks(void **state)
         "QUORATE_NODE_MEMORY=1Gi ", "QUORATE_NODE_PEER_PROOF='True'\r",
         "QUORATE_NODE_LOG_LEVEL=WARNING", "QUORATE_NODE_NAME=n1\r", "QUORATE_NODE_ZONE='a'"};
     char folder[4096], variable[4200];
-    const char *path = variable + strlen("QUORATE_NODE_DATA=");
     struct settings settings;
     struct buffer why = {0};
 
@@ -138,16 +137,13 @@ static void test_quotes_and_blanks(void **state)
     assert_true(settings.peer_proof);
     assert_int_equal(settings.log_level, LOG_WARNING);
     assert_string_equal(settings.name, "n1");
-    assert_string_equal(settings.zone, "'a'");
+    assert_string_equal(settings.zone, "a");
 
     files_make_folder(folder);
     snprintf(variable, sizeof variable, "QUORATE_NODE_DATA=%s\r", folder);
     assert_int_equal(read_environment(&settings, variable, &why), 0);
     assert_string_equal(settings.data, folder);
-    assert_int_equal(mkdir(path, 0700), 0); // as release 0.3 did
-    assert_int_equal(read_environment(&settings, variable, &why), 0);
-    assert_string_equal(settings.data, path);
-    assert_false(rmdir(path) || rmdir(folder));
+    assert_false(rmdir(folder));
     settings_done(&settings);
     buffer_done(&why);
 }

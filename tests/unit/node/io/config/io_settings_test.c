@@ -374,27 +374,6 @@ static void test_files_of_people(void **state)
     buffer_done(&why);
 }
 
-// The first release took the comment into a directory's name: its data are not left behind.
-static void test_directory_with_comment(void **state)
-{
-    char path[] = "/tmp/io_settings_test.XXXXXX # fast", text[64];
-    struct settings settings;
-    struct buffer why = {0};
-
-    (void)state;
-    settings_init(&settings);
-    assert_int_equal(close(mkstemps(path, (int)strlen(" # fast"))), 0);
-    snprintf(text, sizeof text, "data = %s\n", path);
-    assert_int_equal(read_text(text, &settings, &why), ERR_INVALID);
-    expect_says(&why, "rename it");
-    snprintf(text, sizeof text, "data = \"%s\"\n", path);
-    assert_int_equal(read_text(text, &settings, &why), 0);
-    assert_string_equal(settings.data, path);
-    unlink(path);
-    settings_done(&settings);
-    buffer_done(&why);
-}
-
 // Whatever the limit: what all may take together leaves room for the files.
 static void test_descriptors(void **state)
 {
@@ -492,7 +471,6 @@ int main(void)
         cmocka_unit_test(test_files),
         cmocka_unit_test(test_files_of_people),
         cmocka_unit_test(test_descriptors),
-        cmocka_unit_test(test_directory_with_comment),
         cmocka_unit_test(test_tls),
         cmocka_unit_test(test_shares_of_memory),
         cmocka_unit_test(test_limits_of_groups),

@@ -28,15 +28,10 @@ static int put_unless_ignored(struct tree *tree, enum tree_table table, struct s
     return plain->put(tree, table, key, value);
 }
 
-static void open_finalized(void)
-{
-    assert_int_equal(kit_open(&kit), 0);
-}
-
 static void restart(void)
 {
     assert_int_equal(store_close(kit.store), 0);
-    open_finalized();
+    assert_int_equal(kit_open(&kit), 0);
 }
 
 static void put_many(int from, int to)
@@ -67,7 +62,7 @@ static int begin(void **state)
     kit.tree->calls = &calls;
     kit.settings.sum_pieces = 1;
     kit.settings.chunk_blocks = 8;
-    open_finalized();
+    assert_int_equal(kit_open(&kit), 0);
     put_many(0, KEYS);
     restart();
     return 0;
@@ -191,7 +186,7 @@ static void a_crash_or_a_full_disk_at_any_commit_hides_no_key(void **state)
         } while (!kit.err && kit.store->frozen);
         kit_crash(&kit, DISK_CRASH_TEAR);
         tree_memory_fail(kit.tree, 0, 0, false);
-        open_finalized();
+        assert_int_equal(kit_open(&kit), 0);
         assert_all_found(MORE);
         for (int i = 0; i < 3; i++)
             (void)kit_checkpoint(&kit);
@@ -294,7 +289,7 @@ static void the_scrub_resumes_unless_its_position_is_corrupt(void **state)
     assert_true(kit.store->reads->recount.round.first[0] > left.first[0]);
     kit_crash(&kit, DISK_CRASH_KEEP);
     assert_true(tree_memory_flip(kit.tree, TREE_META, slice_of_text("scrub"), 12));
-    open_finalized();
+    assert_int_equal(kit_open(&kit), 0);
     assert_int_equal(kit.store->reads->recount.round.first[0], 0);
 }
 

@@ -153,66 +153,37 @@ static int transfer(struct kit *kit, uint64_t actor, uint64_t last)
     return err;
 }
 
-// The second source lacks the copied keys, and the clock has almost `runs` runs already.
-static void refusal_check(struct kit *kit, uint32_t copied, uint32_t runs)
+// The second source lacks the copied keys, and the clock has `runs` runs already.
+static void deferral_check(uint32_t copied, uint32_t runs)
 {
     struct store_shard shard;
-    uint64_t end;
-
-    kit_init(kit, SEGMENT);
-    copy_partly(kit, copied);
-    runs_add(kit, runs - 10);
-    assert_int_equal(transfer(kit, WRITER, 1), ERR_TOO_LARGE);
-    assert_in_range(store_clock(kit->store, SHARD)->count, runs, runs + STORE_FILL_STEP);
-
-    end = store_end(kit->store);
-    assert_int_equal(transfer(kit, WRITER, 1), ERR_TOO_LARGE);
-    assert_int_equal(store_end(kit->store), end);
-
-    kit_crash(kit, DISK_CRASH_KEEP);
-    assert_int_equal(kit_open(kit), 0);
-    store_shard(kit->store, SHARD, &shard);
-    assert_int_equal(shard.keys, copied);
-}
-
-static void a_transfer_stops_while_the_clock_can_be_decoded(void **state)
-{
     struct kit kit;
 
-    (void)state;
-    refusal_check(&kit, FEW, CLOCK_RUNS_MAX / 2);
-    kit_done(&kit);
-}
-
-static void a_transfer_that_cannot_finish_stops_early(void **state)
-{
-    enum { MANY = 80000 };
-    struct kit kit;
-
-    (void)state;
-    refusal_check(&kit, MANY, CLOCK_RUNS_MAX / 8);
-    kit_done(&kit);
-}
-
-static void a_transfer_that_can_finish_does(void **state)
-{
-    struct kit kit;
-
-    (void)state;
     kit_init(&kit, SEGMENT);
-    copy_partly(&kit, FEW);
-    runs_add(&kit, CLOCK_RUNS_MAX / 8);
+    copy_partly(&kit, copied);
+    runs_add(&kit, runs);
     assert_int_equal(transfer(&kit, WRITER, 1), 0);
+    assert_in_range(store_clock(kit.store, SHARD)->count, runs - 1, runs + 1);
+
+    kit_crash(&kit, DISK_CRASH_KEEP);
+    assert_int_equal(kit_open(&kit), 0);
+    store_shard(kit.store, SHARD, &shard);
+    assert_int_equal(shard.keys, copied);
     kit_done(&kit);
+}
+
+static void copied_keys_add_no_runs_to_a_fragmented_clock(void **state)
+{
+    (void)state;
+    deferral_check(FEW, CLOCK_RUNS_MAX / 2 - 10);
+    deferral_check(80000, CLOCK_RUNS_MAX / 8);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_fragmented_replica_is_stripped_once_it_is_complete),
-        cmocka_unit_test(a_transfer_stops_while_the_clock_can_be_decoded),
-        cmocka_unit_test(a_transfer_that_cannot_finish_stops_early),
-        cmocka_unit_test(a_transfer_that_can_finish_does),
+        cmocka_unit_test(copied_keys_add_no_runs_to_a_fragmented_clock),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
