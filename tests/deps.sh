@@ -41,8 +41,7 @@ golang-go checkstyle'
 extra='libclang-rt-dev xz-utils curl openssl valgrind iproute2 libfaketime npm prometheus jq
 redis-server rclone git python3-pip python3-yaml python3-venv python3-setuptools python3-wheel python3-build
 nginx libnginx-mod-stream haproxy python3-gevent python3-eventlet python3-redis python3-boto3'
-# Release 0.1 is built with the first two.
-release='libinih-dev uthash-dev debhelper lintian debootstrap serf nftables lmdb-utils
+release='debhelper lintian debootstrap serf nftables lmdb-utils
 gcc-aarch64-linux-gnu libc6-dev-arm64-cross qemu-user
 golang-github-hashicorp-memberlist-dev python3-django-redis python3-flask-limiter
 php-cli php-redis default-jdk-headless maven prometheus-node-exporter'

@@ -50,10 +50,10 @@ nodes_found() {
     exit 1
 }
 
-# Waits until the nodes have finalized their older data. A healthy status means that every member has
+# Waits until the nodes have raised the format of their topology. A healthy status means that every member has
 # the new epoch.
 nodes_finalized() {
-    SOON_HAS='"finalized":true' soon 0 cluster status --format json
+    SOON_HAS='"finalized":true,"format":7' soon 0 cluster status --format json
 }
 
 # node_stop NUMBER...: SIGTERM; each must end with 0.
@@ -76,17 +76,6 @@ nodes_restart() {
         node_start "$n" "$1"
     done
     node_ready "${@:2}" || exit 1
-}
-
-# node_refuses_data NUMBER PROGRAM: an older release does not start on the data of this stopped node.
-node_refuses_data() {
-    node_start "$1" "$2"
-    if (node_ready "$1") >/dev/null; then
-        fail "$2 accepts the data of n$1"
-        return
-    fi
-    node_pids[$1]=
-    grep -q 'created by a newer version' "$TMPDIR/n$1.log" || fail "no refusal: $(tail -n 1 "$TMPDIR/n$1.log")"
 }
 
 nodes_end() {

@@ -89,21 +89,19 @@ still_there() {
     ! grep -vxFf - "$1"
 }
 
-# programs_run HEADERS: the folder with the C headers of the release.
 programs_run() {
     local headers
+    tar xJf "$release/headers.tar.xz" -C "$TMPDIR" || exit 1
     ln -sf "$QUORATE_BIN/../lib/libquorate.so" "$TMPDIR/libquorate.so.0"
-    for headers in "$1" client; do
+    for headers in "$TMPDIR/headers" client; do
         { cc -Wall -Wextra -Werror "$release/program.c" -I"$headers" "$TMPDIR/libquorate.so.0" \
-            -Wl,-rpath,"$TMPDIR" -o "$TMPDIR/program" && "$TMPDIR/program" "$QUORATE_ENDPOINTS"; } ||
+            -Wl,-rpath,"$TMPDIR" -luv -o "$TMPDIR/program" && "$TMPDIR/program" "$QUORATE_ENDPOINTS"; } ||
             fail "program.c with the headers in $headers"
     done
     PYTHONDONTWRITEBYTECODE=1 PYTHONPATH=client/python python3 "$release/program.py" || fail program.py
     node "$release/program.js" || fail program.js
-    if [ -e "$release/program.go" ]; then
-        need go
-        (cd client/go && go run "$release/program.go" "127.0.0.1:$http") || fail program.go
-    fi
+    need go
+    (cd client/go && go run "$release/program.go" "127.0.0.1:$http") || fail program.go
     metric_names | still_there "$release/metrics.txt" || fail 'these metrics are gone'
     setting_names | still_there "$release/settings.txt" || fail 'these settings are gone'
 }

@@ -17,10 +17,13 @@ KINDS = 40  # keys of each kind, so that most shards have every kind
 class CatchUpDrill(Drill):
     """The node `source` is killed while the node `receiver` is catching up on `shard`."""
 
-    def __init__(self, cluster, count, replicas, shards):
+    def __init__(self, cluster, *shape):
+        """Forms a cluster with so many nodes, replicas and shards, unless a saved one will start."""
         super().__init__(cluster)
+        if not shape:
+            return
         cluster.settings = ["--sync-log-max=64K", "--memory=128M"]
-        cluster.form(count, replicas, shards)
+        cluster.form(*shape)
         self.survey()
         self.shard, self.old_count = self.topology.shard(b"$tables", b"tables"), 1000
 
@@ -160,15 +163,6 @@ class CatchUpDrill(Drill):
         until("the links", lambda: all(self.status(name)["links_down"] <= 1
                                        for name in cluster.nodes))
         cluster.plan(f"commit --inline 'remove {self.source} --dead'")
-
-    def await_stall(self):
-        """Returns the node that cannot copy the receiver's replica."""
-        def stalled():
-            for name in self.cluster.nodes:
-                why = self.status(name)["stalled_why"]
-                if f"from {self.receiver}: " in why and "known bugs" in why:
-                    return name
-        return until("a stall that names the known bug", stalled)
 
     def await_idle_move(self):
         """Waits for longer than the ten seconds after which release 1.1.0 abandoned a transfer."""

@@ -1,16 +1,13 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# Data of release 0.3 is finalized at its first start with this build. It is then compressed in
-# place, through repeated kills, and 0.3 refuses it. There is one node, so no replica can hide a loss.
+# Data of release 0.3 is compressed in place, through repeated kills.
+# There is one node, so no replica can hide a loss.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/says.sh
 . tests/lib/says.sh
-# shellcheck source=tests/lib/released.sh
-. tests/lib/released.sh
-released_build 7f95ae4d quorate-node quorate
-old=$PWD/build/released/7f95ae4d new=${QUORATE_BIN:?} file=$TMPDIR/n1/tree/data.mdb
+new=${QUORATE_BIN:?} file=$TMPDIR/n1/tree/data.mdb
 # shellcheck source=tests/lib/nodes.sh
 . tests/lib/nodes.sh
 export LC_ALL=C QUORATE_ENDPOINTS=${QUORATE_ENDPOINTS%%,*}
@@ -25,7 +22,6 @@ crash() {
     wait "${node_pids[1]}" 2>/dev/null
 }
 
-load() { says 0 bench write --load-only -b default --keys "$1" --values-from "$TMPDIR/documents" --timeout 30s; }
 contents() { "$new/quorate" dump -b default --format tsv 2>/dev/null | cut -f 2 | sort | cksum; }
 
 is_whole() {
@@ -42,17 +38,8 @@ await() {
     done
 }
 
-awk 'BEGIN { for (i = 0; i < 11000; i++) {
-    printf "order %d:", i
-    for (j = 0; j < 20; j++) printf " article %d was shipped from warehouse %d;", j * 7919, rand() * 10
-    print "" } }' >"$TMPDIR/documents"
-wanted=$(sort "$TMPDIR/documents" | cksum)
-
-start "$old"
-soon 0 cluster init --nodes 1 --replicas 1 --shards 8
-load 11000
-node_stop 1
-
+tar xJf tests/released/7f95ae4d/documents.tar.xz -C "$TMPDIR" || exit 1
+wanted=$(cat "$TMPDIR/cksum")
 before=$(stat -c %s "$file")
 start "$new"
 SOON_HAS='"finalized":true' soon 0 cluster status --format json
@@ -66,14 +53,9 @@ for _ in 1 2 3 4 5; do
     ((size >= before)) || break
 done
 is_whole 'after kills during the conversion'
-is_small() { (($(stat -c %s "$file") < $(stat -c %s "$TMPDIR/documents") / 2)); }
+is_small() { (($(stat -c %s "$file") < ${wanted#* } / 2)); }
 await 'the data file does not shrink' is_small
 crash
-
-node_start 1 "$old/quorate-node"
-wait "${node_pids[1]}" && fail 'release 0.3 accepted a converted directory'
-out=$(tail -n 1 "$TMPDIR/n1.log")
-has 'created by a newer version'
 
 # The first copy of the dictionary gets a wrong bit, and the key index is rebuilt from compressed records.
 at=$(grep -obUaP '\x37\xa4\x30\xec' "$file" | head -n 1 | cut -d : -f 1)

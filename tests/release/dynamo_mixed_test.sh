@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Transactions, updates and snapshots compete for three items through all nodes, at each stage of an
-# upgrade from release 0.9. Halfway, a node of each release is killed and restarted.
+# upgrade from release 1.2. Halfway, a node of each release is killed and restarted.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/says.sh
@@ -12,16 +12,14 @@ cd "$(dirname "$0")/../.." || exit 1
 need python3
 # shellcheck source=tests/lib/released.sh
 . tests/lib/released.sh
-released_build c6872007 quorate-node quorate
-old=$PWD/build/released/c6872007
 # shellcheck source=tests/lib/nodes.sh
 . tests/lib/nodes.sh
 
-# Every node must continue the same feed, for a client of release 0.9.
+# Every node must continue the same feed, for a client of release 1.2.
 follow() {
     local port
     for port in "${node_clients[@]}"; do
-        "$old/quorate" watch -b "\$table.hot" --from snapshot --once --cursor "$TMPDIR/cursor" \
+        "$released/quorate" watch -b "\$table.hot" --from snapshot --once --cursor "$TMPDIR/cursor" \
             -e "127.0.0.1:$port" >>"$TMPDIR/events" || fail "the feed at port $port"
     done
 }
@@ -59,7 +57,7 @@ survive() {
     python3 tests/lib/contend.py survive 6 3 "${http[@]}" <>"$TMPDIR/stop" >>"$TMPDIR/progress" &
     node_pids[4]=$!
     progresses
-    crash 3 "$old"
+    crash 3 "$released"
     crash 1 "$QUORATE_BIN"
     echo 1<>"$TMPDIR/stop"
     wait "${node_pids[4]}" || exit 1
@@ -70,7 +68,7 @@ survive() {
 http=() commits=0
 for n in 1 2 3; do
     http[n]=127.0.0.1:$("$QUORATE_BIN/../tests/system/free_port_main")
-    node_start $n "$old/quorate-node" --http "${http[n]}"
+    node_start $n "$released/quorate-node" --http "${http[n]}"
 done
 nodes_found 16
 for n in 1 2 3; do

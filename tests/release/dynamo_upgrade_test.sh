@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# Competing DynamoDB calls stay linearizable while three nodes of release 0.9 are upgraded, downgraded
-# and upgraded again. Some nodes are killed, so that the other release recovers their open proposals.
+# Competing DynamoDB calls stay linearizable while three nodes of release 1.2 are upgraded.
+# They are killed, so that this build recovers their open proposals.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/says.sh
@@ -12,8 +12,6 @@ cd "$(dirname "$0")/../.." || exit 1
 need python3
 # shellcheck source=tests/lib/released.sh
 . tests/lib/released.sh
-released_build c6872007 quorate-node
-old=$PWD/build/released/c6872007
 # shellcheck source=tests/lib/nodes.sh
 . tests/lib/nodes.sh
 
@@ -51,7 +49,7 @@ set_ttl() {
 http=()
 for n in 1 2 3; do
     http[n]=127.0.0.1:$("$QUORATE_BIN/../tests/system/free_port_main")
-    node_start $n "$old/quorate-node" --http "${http[n]}"
+    node_start $n "$released/quorate-node" --http "${http[n]}"
 done
 nodes_found 16
 python3 tests/lib/contend.py check 3 1 "${http[@]}" || exit 1 # creates the table
@@ -60,9 +58,7 @@ mkfifo "$TMPDIR/stop"
 python3 tests/lib/histories.py "${http[@]}" <>"$TMPDIR/stop" >>"$TMPDIR/progress" &
 node_pids[4]=$!
 progresses
-roll TERM "$QUORATE_BIN"
 set_ttl true
-roll KILL "$old"
 roll KILL "$QUORATE_BIN"
 SOON_HAS='Lease*held' soon 0 dump -b "\$tables" --format json
 progresses

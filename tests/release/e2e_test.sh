@@ -5,7 +5,7 @@
 # downgrades, and through maintenance alone. Takes about 35 minutes, and needs a quiet machine.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
-release=${RELEASE:-7def3bfb} previous=${TMPDIR:?}/previous bad=0
+release=${RELEASE:-989d423a} previous=${TMPDIR:?}/previous bad=0
 git cat-file -e "$release^{commit}" || exit 77
 mkdir "$previous" && git archive "$release" | tar x -C "$previous" &&
     make -C "$previous" -j"$(nproc)" LTO= WERROR= || exit 1

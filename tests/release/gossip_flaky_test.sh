@@ -9,8 +9,6 @@ cd "$(dirname "$0")/../.." || exit 1
 . tests/lib/netns.sh
 # shellcheck source=tests/lib/says.sh
 . tests/lib/says.sh
-# shellcheck source=tests/lib/released.sh
-. tests/lib/released.sh
 need script nft unshare
 export PATH=${QUORATE_BIN:?}:$PATH NO_COLOR=1 QUORATE_ENDPOINTS=10.77.0.1:7400
 
@@ -146,14 +144,6 @@ case_loopback() {
     has 'this node has connected to itself'
 }
 
-case_old_release() {
-    released_build 63d01e6e quorate-node
-    QUORATE_BIN=$PWD/build/released/63d01e6e start_all
-    kill "${net_pids[5]}" && wait "${net_pids[5]}"
-    net_node 5 --memory 32M --log-segment 1M
-    named 'upgrade needed: n1, n2, n3, n4 run a release that is too old'
-}
-
 # Clean faults leave no warning about the network. Run it with another QUORATE_BIN to compare.
 case_recovery() {
     start_all
@@ -177,7 +167,7 @@ case_endpoints() {
 }
 
 net_begin 5 a
-for case in ${CASES:-loss mtu gossip_port peer_port loopback old_release recovery endpoints}; do
+for case in ${CASES:-loss mtu gossip_port peer_port loopback recovery endpoints}; do
     "case_$case"
 done
 [ "$failures" -eq 0 ]

@@ -1,15 +1,12 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# Redis keys that release 0.3 wrote keep their expiry times through an upgrade and its finalization.
-# After that they can be renewed, and they expire as a whole.
+# Redis keys that release 0.3 wrote keep their expiry times through an upgrade. They can then be renewed,
+# and they expire as a whole. The saved cluster has a set and a hash of 100 entries, a string and a counter.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/says.sh
 . tests/lib/says.sh
-# shellcheck source=tests/lib/released.sh
-. tests/lib/released.sh
-released_build 7f95ae4d quorate-node
 # shellcheck source=tests/lib/nodes.sh
 . tests/lib/nodes.sh
 # shellcheck source=tests/lib/redis.sh
@@ -19,9 +16,8 @@ released_build 7f95ae4d quorate-node
 bucket='$redis.0' keys=(set hash string counter) ports=()
 first=9000000000000 later=9000000005000
 
-restart_as_new() {
+start() {
     local n
-    node_stop "$@"
     for n in "$@"; do
         node_start "$n" "$QUORATE_BIN/quorate-node" --redis "127.0.0.1:${ports[n]}"
     done
@@ -42,20 +38,9 @@ expire_at() {
     [ "$count" = "$2" ] || fail "$count records expire at $1, not $2"
 }
 
-for n in 1 2 3; do
-    ports[n]=$("$QUORATE_BIN/../tests/system/free_port_main")
-    node_start $n build/released/7f95ae4d/quorate-node --redis "127.0.0.1:${ports[n]}"
-done
-nodes_found 4
-soon 0 verify --wait 1m
-redis_says "${ports[1]}" "SADD set $(echo {1..100})" 100
-redis_says "${ports[2]}" "HSET hash $(echo {1..200})" 100
-redis_says "${ports[3]}" 'SET string v' OK
-redis_says "${ports[1]}" 'INCR counter' 1
-for key in "${keys[@]}"; do redis_says "${ports[2]}" "PEXPIREAT $key $first" 1; done
-redis_says "${ports[3]}" 'HINCRBY hash 1 5' 7
-
-restart_as_new 1 2 3
+for n in 1 2 3; do ports[n]=$("$QUORATE_BIN/../tests/system/free_port_main"); done
+tar xJf tests/released/7f95ae4d/expiring.tar.xz -C "$TMPDIR" || exit 1
+start 1 2 3
 nodes_finalized
 expire_at $first 202
 redis_says "${ports[1]}" 'SADD set new' 1
@@ -63,7 +48,8 @@ expire_at $first 203
 
 for key in "${keys[@]}"; do redis_says "${ports[3]}" "PEXPIREAT $key $later" 1; done
 redis_says "${ports[2]}" 'HINCRBY hash 1 1' 8
-restart_as_new 1
+node_stop 1
+start 1
 expire_at $later 203
 
 for key in "${keys[@]}"; do redis_says "${ports[1]}" "PEXPIRE $key 100" 1; done
@@ -73,5 +59,6 @@ redis_says "${ports[1]}" "EXISTS ${keys[*]}" 0
 redis_says "${ports[1]}" 'SADD set again' 1
 redis_says "${ports[1]}" "PEXPIREAT set $later" 1
 redis_says "${ports[1]}" 'SCARD set' 1
+says 0 cluster plan partners 4 --dry-run # needs a recent format
 node_stop 1 2 3
 [ "$failures" = 0 ]

@@ -1,13 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """Sizes and repetitions at which a shard clock or a causal context can get too many gaps."""
-import os
 from contextlib import suppress
 from functools import partial
-from pathlib import Path
 
 import quorate
 from catch_up_drill import CatchUpDrill
-from real_cluster import BIN, run_cases, until
+from real_cluster import run_cases, until
+from saved_cluster import start_saved
 
 GROWTH_MAX = 64 << 20  # a compaction and new log segments need some space
 
@@ -22,22 +21,9 @@ def disk_bytes(folder):
     return total
 
 
-def unfinalized_drill(cluster, *shape):
-    """An upgraded cluster keeps format 6, in which a transfer can still stall."""
-    cluster.programs = Path(os.environ["OLD_BIN"])
-    drill = CatchUpDrill(cluster, *shape)
-    running = list(cluster.nodes)
-    cluster.stop(*running)
-    cluster.programs = BIN
-    for name in running:
-        cluster.start(name)
-    cluster.await_health()
-    return drill
-
-
-def survivor_stays_intact(is_finalized, cluster):
+def survivor_stays_intact(cluster):
     """The copied keys would add about 70,000 runs to the shard clock, which cannot be decoded."""
-    drill = (CatchUpDrill if is_finalized else unfinalized_drill)(cluster, 3, 2, 1)
+    drill = CatchUpDrill(cluster, 3, 2, 1)
     drill.interrupt_owner(400000, 92000)
     before = drill.dump(1)
     copied, folder = drill.copied_in(before), cluster.folder / drill.receiver
@@ -49,9 +35,8 @@ def survivor_stays_intact(is_finalized, cluster):
 
     drill.remove_source()
     (pending,) = set(cluster.nodes) - {drill.receiver}
-    outcome = "shards_born" if is_finalized else "shards_stalled"
-    until(f"{outcome} on the pending replica",
-          lambda: check_size() or drill.status(pending)[outcome])
+    until("a complete pending replica",
+          lambda: check_size() or drill.status(pending)["shards_born"])
     cluster.kill(drill.receiver)
     cluster.start(drill.receiver)
     cluster.await_status(rf"(?m)^{drill.receiver} +alive .* MiB")
@@ -95,7 +80,7 @@ def lose_source(drill, step):
 
 
 def survivor_is_copied(step, cluster):
-    """At format 7, the new owner copies a replica whose own transfer was interrupted."""
+    """The new owner copies a replica whose own transfer was interrupted."""
     drill = CatchUpDrill(cluster, 3, 2, 16)
     lose_source(drill, step)
     until("the end of all transfers", lambda: 2 * 16 == sum(
@@ -108,33 +93,6 @@ def survivor_is_copied(step, cluster):
 
 
 # ---- the workarounds in docs/reference/known-bugs.md
-
-def stalled_copy(step, cluster):
-    drill = unfinalized_drill(cluster, 3, 2, 16)
-    lose_source(drill, step)
-    rebuilt = [drill.receiver, drill.await_stall()]
-    if step == "remove":  # without two other voters, the rebuilt nodes would never vote again
-        for name in ("n8", "n9"):
-            cluster.start(name)
-            cluster.await_status(rf"(?m)^{name} .*alive")
-        cluster.plan("commit --inline 'join n8;weight n8 0;join n9;weight n9 0'")
-
-    before = drill.dump(1)
-    cluster.stop(*rebuilt)
-    for name in rebuilt:
-        cluster.start(name, "--rebuild")
-    listed = drill.list_loss()
-    assert " 1 of 16 shards" not in listed, "the rebuilt nodes share no other shard"
-    accepted = drill.follow(listed, "to give up")
-    cluster.run("load dump.json --timeout 30s")
-    drill.finish(accepted)
-    cluster.run("verify --wait 1m --timeout 30s")
-    assert drill.dump("all") == before, "the data differs from the dump"
-
-    assert all(any((cluster.folder / name).glob("aside-*")) for name in rebuilt)
-    drill.check_kinds()
-    drill.check_copied()
-
 
 def endless_move(cluster, missed, copied):
     drill = CatchUpDrill(cluster, 4, 1, 8)
@@ -177,41 +135,24 @@ def redirected_move(cluster):
 
 # ---- data of release 1.1.0
 
-def upgrade_after_abandonment(cluster, replicas, missed, copied, is_finished=False):
-    """Kills all nodes after or during an abandonment, and starts this build on their data."""
-    cluster.programs = Path(os.environ["OLD_BIN"])
-    drill = CatchUpDrill(cluster, 5 - replicas, replicas, 1)
-    drill.old_count = 1000 if is_finished else 15000  # an abandonment passes 2,048 keys at a time
-    (drill.interrupt_move if replicas == 1 else drill.interrupt_owner)(missed, copied)
-    log, before = cluster.folder / f"{drill.receiver}.log", drill.status(drill.receiver)
-    drill.remove_source()
-    if is_finished:
-        until("the abandonment", lambda: "was abandoned" in log.read_text())
-        cluster.await_health()
-    else:
-        with suppress(quorate.NetworkError):  # a step can block 1.1.0 for seconds
-            drill.await_receiver("the first step", lambda status: status["dots"] > before["dots"])
-    running = [drill.receiver, *set(cluster.nodes) - {drill.receiver}]
-    cluster.kill(*running)
-    assert is_finished == ("was abandoned" in log.read_text())
-
-    cluster.programs = BIN
-    for name in running:
-        cluster.start(name)
+def upgrade_after_abandonment(cluster, name, is_finished=False):
+    """Starts this build on a cluster that was killed after or during an abandonment."""
+    drill = CatchUpDrill(cluster)
+    state = start_saved(drill, f"f0333423/{name}")
     after = drill.status(drill.receiver)
-    assert (after["keys"], after["shards_filling"]) == (before["keys"], int(not is_finished)), after
+    assert (after["keys"], after["shards_filling"]) == (state["keys"], int(not is_finished)), after
     return drill
 
 
 def abandoned(cluster):
-    drill = upgrade_after_abandonment(cluster, 1, 8000, 2000, is_finished=True)
+    drill = upgrade_after_abandonment(cluster, "abandoned", is_finished=True)
     cluster.await_health()
     drill.check_copied()
 
 
 def abandoning_at_one(cluster):
     """The transfer with the empty clock stays open, so the move needs the workaround."""
-    drill = upgrade_after_abandonment(cluster, 1, 10000, 5000)
+    drill = upgrade_after_abandonment(cluster, "abandoning_1")
     drill.await_idle_move()
     cluster.await_status("1 replica is moving")
     redirect(drill)
@@ -222,7 +163,7 @@ def abandoning_at_one(cluster):
 def abandoning_at_two(cluster):
     """With fewer keys, the pending replica would copy the shard before the abandonment.
     Copying the fragmented clock can stall it, so it needs that known bug's workaround."""
-    drill = upgrade_after_abandonment(cluster, 2, 60000, 15000)
+    drill = upgrade_after_abandonment(cluster, "abandoning_2")
     drill.await_idle_move()
     cluster.await_status("1 replica is moving")
     (pending,) = set(cluster.nodes) - {drill.receiver}
@@ -243,12 +184,9 @@ def reused_context(cluster):
 
 
 run_cases({
-    "the survivor stays intact": partial(survivor_stays_intact, True),
-    "the survivor stays intact at format 6": partial(survivor_stays_intact, False),
+    "the survivor stays intact": survivor_stays_intact,
     "a replacement copies the survivor": partial(survivor_is_copied, "replace"),
     "a pending replica copies the survivor": partial(survivor_is_copied, "remove"),
-    "a replacement stalls at format 6": partial(stalled_copy, "replace"),
-    "a pending replica stalls at format 6": partial(stalled_copy, "remove"),
     "a move is redirected": redirected_move,
     "the source of a move returns": source_returns,
     "1.1.0 abandoned a transfer": abandoned,

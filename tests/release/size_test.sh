@@ -9,8 +9,4 @@ cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/need.sh
 . tests/lib/need.sh
 need python3
-# shellcheck source=tests/lib/released.sh
-. tests/lib/released.sh
-released_build f0333423 quorate-node quorate
-OLD_BIN=$PWD/build/released/f0333423 PYTHONPATH=tests/lib:tests/system/repair:client/python \
-    exec python3 -uB tests/release/size.py
+PYTHONPATH=tests/lib:tests/system/repair:client/python exec python3 -uB tests/release/size.py

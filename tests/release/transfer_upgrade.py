@@ -1,17 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Transfers that release 1.1.1 has begun or stalled."""
-import shutil
+"""Transfers that an earlier release has begun or stalled."""
+import os
 from functools import partial
+from pathlib import Path
 
-from loss_drill import names
 from real_cluster import BIN, run_cases, until
-from stall_drill import OLD_BIN, lock_during_outage, move_under_new_keys, stopped_twice
+from saved_cluster import start_saved
 from transfer_drill import TransferDrill
-from transfer_writers import hot_counter, increments, lock_uses, mixed, new_keys
+from transfer_writers import Redis, hot_counter, increments, lock_uses, mixed, new_keys
 
+OLD_BIN = Path(os.environ["OLD_BIN"])
 KEYS = 60000
-# Before the finalization, each incremented key leaves a gap in a replacement's clock. With tens of
-# thousands, the node stops answering under writes. The cases of ways_out cover such clocks.
+# At format 6, each incremented key leaves a gap in a replacement's clock. With tens of thousands,
+# the old node stops answering under writes.
 COUNTERS = 4000
 
 
@@ -22,10 +23,11 @@ def await_links(drill):
         cluster.await_status(rf"(?m)^{name} +alive .* \d+ +[\d.]+ (B|KiB|MiB)")
 
 
-# ---- the ways out of a stall, as the manual describes them
+# ---- saved clusters
 
-def check_healed(drill):
-    cluster = drill.cluster
+def heals(name, cluster):
+    drill = TransferDrill(cluster)
+    counters = start_saved(drill, name).get("counters", {})
     until("a healthy cluster", drill.is_healthy)
     cluster.run("verify --wait 2m --timeout 30s")
     assert drill.runs() < 20, f"a clock still has {drill.runs()} runs"
@@ -33,88 +35,31 @@ def check_healed(drill):
     found = dict(line.partition("\t")[::2] for line in lines.splitlines())
     wrong = [key for key, value in drill.values.items() if found.get(key) != value]
     assert not wrong, f"{len(wrong)} of {len(drill.values)} keys are wrong, such as {wrong[:3]}"
+    link = Redis(drill, drill.receiver)
+    assert link.read([f"GET {key}" for key in counters]) == list(counters.values())
+    link.close()
     drill.check_service()
     cluster.plan("commit --inline 'label n1 --host other' --wait")  # the members can still vote
 
 
-def upgrade_and_finalize(drill):
-    cluster = drill.cluster
-    cluster.programs = BIN
-    for name in [drill.receiver, *set(cluster.nodes) - {drill.receiver}]:
-        cluster.stop(name)
-        cluster.start(name)
-        await_links(drill)
-    until("the finalization",
-          lambda: cluster.run("cluster finalize --timeout 30s", code=None).returncode == 0)
-    check_healed(drill)
+# ---- a rolling upgrade during a transfer
 
-
-def write_to_receiver_alone(drill):
-    """Afterwards, only the stalled node has some writes, and the others fetch them slowly."""
-    cluster, value = drill.cluster, "v" * 8000
-    others = set(cluster.nodes) - {drill.receiver}
-    cluster.limit_repair("64K")
-    cluster.stop(*others)
-    for name in others:
-        cluster.await_status(rf"(?m)^{name} +(?!alive|suspect)\w")
-    written = drill.put(names("alone", 400), value, w=1, timeout=10)
-    assert len(written) > 200, f"only {len(written)} writes have succeeded"
-    if len(others) >= 3:  # some shards have other owners
-        until("hinted writes", lambda: drill.status(drill.receiver)["guest_keys"])
-    drill.values |= dict.fromkeys(written, value)
-    for name in others:
-        cluster.start(name)
-    await_links(drill)
-
-
-def rebuild(drill):
-    """can-stop must refuse while a rebuild would lose writes."""
-    cluster, stalled = drill.cluster, drill.receiver
-    write_to_receiver_alone(drill)
-    until("a refusal because of missing writes", lambda: "lacks" in
-          cluster.run(f"cluster can-stop {stalled}", code=3).stdout)
-    cluster.limit_repair(None)
-    cluster.run(f"cluster can-stop {stalled} --wait 2m")
-    cluster.stop(stalled)
-    cluster.start(stalled, "--rebuild")
-    check_healed(drill)
-    assert any((cluster.folder / stalled).glob("aside-*"))
-
-
-def ways_out(stall, cluster):
-    """Each way starts from a copy of the same stalled cluster."""
-    drill = stall(cluster)
-    nodes, values = list(cluster.nodes), drill.values
-    for name in nodes:  # an ordinary rolling upgrade cannot get past the stalled node
-        cluster.run(f"cluster can-stop {name} --timeout 30s", 0 if name == drill.receiver else 3)
-    cluster.stop(*nodes)
-    for name in nodes:
-        drill.move_disk(name, f"{name}.stalled")
-
-    for programs, way in (OLD_BIN, upgrade_and_finalize), (OLD_BIN, rebuild), (BIN, rebuild):
-        cluster.programs, drill.values = programs, dict(values)
-        for name in nodes:
-            shutil.copytree(cluster.folder / f"{name}.stalled", cluster.folder / name)
-            cluster.start(name)
-        await_links(drill)
-        assert drill.runs() > 16000, "the restart has ended the stall"
-        way(drill)
-        cluster.stop(*nodes)
-        for name in nodes:
-            shutil.rmtree(cluster.folder / name)
-
-
-# ---- an upgrade and a downgrade during a transfer
-
-def form_secure(drill, count):
+def form_secure(drill, count, is_finalized):
     cluster, nodes = drill.cluster, [f"n{number + 1}" for number in range(count)]
     cluster.execute(["secrets", "secrets", *(f"{name}=127.0.0.1" for name in nodes)])
     cluster.credentials = ["--secrets", "secrets/admin"]
     drill.secrets = cluster.folder / "secrets/admin"
     for name in nodes:
         cluster.own_settings[name] = [f"--secrets=secrets/{name}"]
-        cluster.start(name, f"--bootstrap={','.join(nodes)}", "--bootstrap-shards=1")
+        cluster.start(name, f"--bootstrap={','.join(nodes)}", "--bootstrap-shards=1",
+                      programs=None if is_finalized else OLD_BIN / "outdated")
     cluster.await_health()
+    if not is_finalized:
+        cluster.stop(*nodes)
+        for name in nodes:
+            cluster.start(name)
+        cluster.await_health()
+    assert cluster.json("cluster status")["format"] == (7 if is_finalized else 6)
     drill.choose_roles("lock")
 
 
@@ -153,10 +98,10 @@ def change_release(drill, programs):
     drill.start_writers()
 
 
-def round_trip(event, cluster):
+def upgrade(event, is_finalized, cluster):
     drill = TransferDrill(cluster)
     cluster.programs, drill.runs_max = OLD_BIN, None
-    form_secure(drill, 4 if event == "move" else 3)
+    form_secure(drill, 4 if event == "move" else 3, is_finalized)
     drill.write_old_keys(KEYS)
     counters = KEYS if event == "move" else COUNTERS
     drill.add_writer(mixed(increments(counters), new_keys(), hot_counter("hot")))
@@ -169,19 +114,18 @@ def round_trip(event, cluster):
         drill.replace_leaver()
     drill.start_writers()
     drill.await_copies(2000)
-    for programs in BIN, OLD_BIN, BIN:
-        change_release(drill, programs)
+    change_release(drill, BIN)
     assert drill.status(drill.receiver)["shards_filling"], "the transfer has ended too early"
-    drill.watch("the finalization",
-                lambda _: cluster.run("cluster finalize --timeout 30s", code=None).returncode == 0)
+    drill.watch("format 7", lambda _: cluster.json("cluster status").get("format") == 7)
     cluster.limit_repair("2M")
     drill.finish(may_fail=True)
 
 
 run_cases({
-    "a stall after a lock": partial(ways_out, lock_during_outage),
-    "a stall after two stops": partial(ways_out, stopped_twice),
-    "a stall under new keys": partial(ways_out, move_under_new_keys),
-    "a secure round trip during a move": partial(round_trip, "move"),
-    "a secure round trip during a replacement": partial(round_trip, "replacement"),
+    "1.1.1 stalled a pending replica": partial(heals, "7def3bfb/stall_lock"),
+    "1.2.0 was killed during a move": partial(heals, "989d423a/transfer"),
+    "a secure upgrade during a move": partial(upgrade, "move", True),
+    "a secure upgrade during a move, from format 6": partial(upgrade, "move", False),
+    "a secure upgrade during a replacement": partial(upgrade, "replacement", True),
+    "a secure upgrade during a replacement, from format 6": partial(upgrade, "replacement", False),
 }, 1)

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# Four nodes are upgraded from release 0.9, one at a time, under a session store, a rate limiter, a
+# Four nodes are upgraded from release 1.2, one at a time, under a session store, a rate limiter, a
 # leaderboard and transfers. No result is wrong, and only the restarting node returns errors.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
@@ -10,7 +10,6 @@ cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/released.sh
 . tests/lib/released.sh
 need python3
-released_build c6872007 quorate-node
 node_count=4
 # shellcheck source=tests/lib/nodes.sh
 . tests/lib/nodes.sh
@@ -18,7 +17,7 @@ node_count=4
 ports=()
 for n in 1 2 3 4; do
     ports[n]=$("$QUORATE_BIN/../tests/system/free_port_main")
-    node_start "$n" build/released/c6872007/quorate-node --redis "127.0.0.1:${ports[n]}"
+    node_start "$n" "$released/quorate-node" --redis "127.0.0.1:${ports[n]}"
 done
 node_ready 1 2 3 4 || exit 1
 soon 0 cluster init --nodes 4 --shards 16 --if-absent

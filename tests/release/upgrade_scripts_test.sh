@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# Regional and oversized scripts during a rolling upgrade from release 0.9. n1 and n2
+# Regional and oversized scripts during a rolling upgrade from release 1.2. n1 and n2
 # are in eu, n3 is in us, and n4 is an upgraded node that owns nothing.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
@@ -10,7 +10,6 @@ cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/released.sh
 . tests/lib/released.sh
 need redis-cli
-released_build c6872007 quorate-node
 node_count=4
 # shellcheck source=tests/lib/nodes.sh
 . tests/lib/nodes.sh
@@ -46,7 +45,7 @@ expect() {
 
 for n in 1 2 3 4; do
     ports[n]=$("$QUORATE_BIN/../tests/system/free_port_main")
-    start "$n" build/released/c6872007
+    start "$n" "$released"
 done
 node_ready 1 2 3 4 || exit 1
 soon 0 cluster init --nodes 4 --shards 4 --replicas eu=2,us=1 --if-absent

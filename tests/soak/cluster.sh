@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Five real nodes serve all APIs, three feed consumers and a continuous backup for MINUTES (60), with
-# RATE (50) native requests per second. They start on release 0.9 and are upgraded. One is then down
+# RATE (50) native requests per second. They start on release 1.2 and are upgraded. One is then down
 # for OUTAGE (300) seconds. Then they are killed, restarted, slowed, paused and balanced and their disks hang,
 # while a sixth node joins and leaves. n1 never exits after its upgrade, so that a leak can show. The
 # load includes a session store, a rate limiter, a leaderboard and tagged transfers. It takes about ten
@@ -23,8 +23,7 @@ export TMPDIR
 # shellcheck source=tests/lib/released.sh
 . tests/lib/released.sh
 need python3 curl
-released_build c6872007 quorate quorate-node
-mkdir "$TMPDIR"/{old,new} && cp build/released/c6872007/quorate{,-node} "$TMPDIR/old" &&
+mkdir "$TMPDIR"/{old,new} && cp "$released"/quorate{,-node} "$TMPDIR/old" &&
     cp "$QUORATE_BIN"/quorate{,-node} "$TMPDIR/new" && cp tests/soak/load.py "$TMPDIR" &&
     "${CC:-cc}" -D_GNU_SOURCE -shared -fPIC -o "$TMPDIR/slow_disk.so" tests/bench/slow_disk.c &&
     cd "$TMPDIR" || exit 1

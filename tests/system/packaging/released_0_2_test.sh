@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # What release 0.2 (b1c87e17) left behind still works: its data directories, closed cleanly and
-# killed; its dump; the names of its settings and metrics; and its C, Python and Node.js programs.
+# killed, and its dump.
 #
 # Four nodes wrote the data, through a join, a doubling of the shards and a clock compaction. It
 # has plain keys, siblings, a conditional write, Redis types, a DynamoDB table with an index, and a
@@ -15,7 +15,9 @@ release=$PWD/tests/released/b1c87e17
 
 for state in clean killed; do
     directories_open
-    [ "$state" = killed ] || programs_run "$release"
+    QUORATE_PASSWORD='a long password' says 0 ping --user ada
+    says 7 access check
+    has 'ada: the password was hashed at a lower scrypt cost'
     cluster_delete 1 2 3 4
 done
 

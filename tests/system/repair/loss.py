@@ -67,19 +67,7 @@ def first_step(drill, victims, step):
         drill.commit(f"remove {first} --dead", f"replace {first} n9")
 
 
-def upgrade_stuck(drill):
-    """The previous release waits for a transfer that cannot come, so all nodes restart at once."""
-    cluster = drill.cluster
-    cluster.await_status("copying shards")
-    assert cluster.run("cluster can-stop n1", code=None).returncode
-    running = list(cluster.nodes)
-    cluster.stop(*running)
-    cluster.programs = BIN
-    for name in running:
-        cluster.start(name)
-
-
-def cell(replicas, count, lost, step, cluster, drill=None, when_stuck=None):
+def cell(replicas, count, lost, step, cluster, drill=None):
     drill = drill or Drill(cluster)
     if not cluster.nodes:
         cluster.form(int(count), replicas, 16)
@@ -101,8 +89,6 @@ def cell(replicas, count, lost, step, cluster, drill=None, when_stuck=None):
     drill.call(lambda client: client.delete_many(deleted, w="all"))
 
     first_step(drill, victims, step)
-    if when_stuck:
-        when_stuck(drill)
     listed = drill.list_loss()
     assert bool(listed) == is_lost, f"wrong verdict: {listed}"
     assert drill.used_inline or not lost.startswith("plan-") or step == "replace"
@@ -165,11 +151,6 @@ def redis_counters(cluster):
     assert set(drill.redis(*(f"INCR {key}" for key in keys))) == {":11"}
     assert set(drill.redis(*(f"GET {key}" for key in keys))) == {"11"}
     drill.check_service()
-
-
-def stuck_before_upgrade(cluster):
-    cluster.programs = Path(os.environ["OLD_BIN"])
-    cell(2, 3, "all", "replace", cluster, when_stuck=upgrade_stuck)
 
 
 # ---- what an acceptance must not do
@@ -378,28 +359,6 @@ def pause_during_acceptance(cluster):
     drill.check_service()
 
 
-def member_is_old(cluster):
-    drill = Drill(cluster)
-    current, cluster.programs = cluster.programs, Path(os.environ["OLD_BIN"])
-    cluster.form(3, 1, 16)
-    cluster.programs = current
-    for name in "n1", "n2":
-        cluster.stop(name)
-        cluster.start(name)
-    cluster.await_health()
-    drill.lose(["n2"])
-    for command in ["commit --inline 'remove n2 --dead'", "commit --inline fold --dry-run"]:
-        assert "upgrade n3" in cluster.run(f"cluster plan {command} --timeout 30s", code=7).stdout
-    drill.replace(["n2"])
-    until("a refusal that names n3", lambda: "n3 runs a release before 1.1" in
-          cluster.run("cluster accept-loss", code=None).stdout)
-    cluster.stop("n3")
-    cluster.start("n3")
-    drill.recover()
-    assert drill.lost_list
-    drill.check_service()
-
-
 CASES = {
     "hints survive": hints_survive,
     "a cancelled transfer": cancelled_transfer,
@@ -411,15 +370,13 @@ CASES = {
     "table definitions": table_definitions,
     "one ID per loss": one_id_per_loss,
     "a member is paused": member_is_paused,
-    "a member is old": member_is_old,
     "two processes": two_processes,
     "regions": regions,
     "secure": secure,
     "Redis counters": redis_counters,
     "clients keep writing, 1 replica": partial(clients_keep_writing, 1),
     "clients keep writing, 2 replicas": partial(clients_keep_writing, 2),
-    "stuck before the upgrade": stuck_before_upgrade,
 } | {row: partial(cell, *row.split()) for row in re.findall(r"\d \d \S+ \S+", TABLE)}
 
-chosen = CASES if "OLD_BIN" in os.environ else IN_CI if os.environ.get("CI") == "true" else PLAIN
+chosen = CASES if "ALL_CASES" in os.environ else IN_CI if os.environ.get("CI") == "true" else PLAIN
 run_cases({name: CASES[name] for name in chosen}, 5)

@@ -1,5 +1,0 @@
-#!/usr/bin/env bash
-# SPDX-License-Identifier: Apache-2.0
-#
-# The data, names and client programs of release 0.8 still work.
-RELEASE=1633c14e WHOLE_COMMITS=yes SPOOLED=yes exec "$(dirname "$0")/../system/packaging/released_0_4_test.sh"
