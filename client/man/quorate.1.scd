@@ -415,7 +415,7 @@ If you set *QUORATE_ENDPOINTS* for one command only, set it for the pasted one t
 	*weight* step first.
 
 	Both forms need admin permission for all buckets. They fail with 3 while a member that is not removed is down or has a stalled
-	disk, and with 7 while a member runs a release before 1.1 or a removed member still answers.
+	disk, and with 7 while a removed member still answers.
 
 *cluster plan* STEP [*--dry-run*]
 	Changes the membership and the assignment of shards. Steps are staged one at a time, are visible to
@@ -447,8 +447,8 @@ If you set *QUORATE_ENDPOINTS* for one command only, set it for the pasted one t
 	the command does not stop rebalancing, and *show --wait* resumes waiting. *--plan* refuses any other
 	plan. Without it, a commit on a terminal asks before it lowers the replication factor.++
 *commit --inline* 'STEP;STEP' [*--dry-run*]: apply these steps, each with one node, instead of the staged steps, which stay staged.
-	This works even if the staged plan has lost its replicas. It needs a majority of the members, and release 1.1 on all
-	that are up. *--dry-run* previews the steps, and prints an ID for *--plan*. A line break also ends a step. Outside double
+	This works even if the staged plan has lost its replicas. It needs a majority of the members.
+	*--dry-run* previews the steps, and prints an ID for *--plan*. A line break also ends a step. Outside double
 	quotes, tabs and CR count as blanks.++
 *abort*: discard the staged steps. If nothing is staged, cancel the unfinished moves, except those from a
 	dead owner. If those belong to a *copies* step, nothing is cancelled.
