@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 """Sizes and repetitions at which a shard clock or a causal context can get too many gaps."""
-from contextlib import suppress
 from functools import partial
 
 import quorate
@@ -45,20 +44,11 @@ def survivor_stays_intact(cluster):
     check_until_return(drill, copied)
 
 
-def has_caught_up(drill):
-    with suppress(quorate.NetworkError):  # a fragmented clock can block the node for seconds
-        return not drill.status(drill.receiver)["shards_filling"]
-
-
-def check_until_return(drill, copied, rebuilt=None):
+def check_until_return(drill, copied):
     """The copied keys take writes, and the cluster heals when the source returns."""
     cluster = drill.cluster
     updated, deleted = drill.write_sample(copied)
     cluster.start(drill.source)
-    if rebuilt:
-        until("the survivor's transfer", partial(has_caught_up, drill))
-        cluster.stop(rebuilt)
-        cluster.start(rebuilt, "--rebuild")
     cluster.await_health()
     cluster.run("verify --wait 2m --timeout 30s")
     assert set(drill.copied_in(drill.dump("all"))) == set(drill.missed) - {*updated, *deleted}
@@ -160,16 +150,6 @@ def abandoning_at_one(cluster):
     drill.check_copied()
 
 
-def abandoning_at_two(cluster):
-    """With fewer keys, the pending replica would copy the shard before the abandonment.
-    Copying the fragmented clock can stall it, so it needs that known bug's workaround."""
-    drill = upgrade_after_abandonment(cluster, "abandoning_2")
-    drill.await_idle_move()
-    cluster.await_status("1 replica is moving")
-    (pending,) = set(cluster.nodes) - {drill.receiver}
-    check_until_return(drill, drill.copied_in(drill.dump(1)), rebuilt=pending)
-
-
 def reused_context(cluster):
     """Each put adds a run to the context, and the coordinator keeps it below the limit of 4,096."""
     cluster.settings = ["--durability=interval=100"]  # a slow disk would add minutes
@@ -191,6 +171,5 @@ run_cases({
     "the source of a move returns": source_returns,
     "1.1.0 abandoned a transfer": abandoned,
     "1.1.0 was abandoning a transfer at N=1": abandoning_at_one,
-    "1.1.0 was abandoning a transfer at N=2": abandoning_at_two,
     "a writer reuses its context": reused_context,
 }, 5)

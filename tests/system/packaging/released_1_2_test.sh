@@ -80,7 +80,6 @@ for state in clean killed; do
         says 0 backup "$TMPDIR/backup" # continues the release's backup
         [[ $out != *'may be partial'* ]] || fail "the new point is not whole: $out"
         says 0 backup verify "$TMPDIR/backup"
-        [ -n "${RELEASE:-}" ] || programs_run
         if [ -e "$TMPDIR/board.payload" ]; then
             redis_says "$redis" "restore board-copy 0 $(cat "$TMPDIR/board.payload")" OK
             redis_says "$redis" 'zscore board-copy bob' -1.5
@@ -102,6 +101,7 @@ for state in backup dump; do
     says 0 verify --wait 50s
     values_are_there
     new_values_are_there
+    [[ $state != dump || -n ${RELEASE:-} ]] || programs_run
     cluster_delete 1 2 3
 done
 [ "$failures" = 0 ]
