@@ -12,7 +12,7 @@ from pathlib import Path
 from loss_drill import PATIENT, Drill, names
 from loss_writers import clients_keep_writing
 from quorate._types import record_of
-from real_cluster import BIN, PATIENCE, free_port, printed, run_cases, until
+from real_cluster import PATIENCE, free_port, printed, run_cases, until
 
 # replicas, nodes, how many owners of one shard are lost, and the operator's first step.
 # "plan" takes the shard of the staged plan; other cells spare as many of its owners as they can.
