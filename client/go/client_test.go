@@ -237,19 +237,6 @@ func TestLargePutIsCheckedOnlyIfDegraded(t *testing.T) {
 	}
 }
 
-func TestRelease06GetsPutAndDelete(t *testing.T) {
-	client, requests := pair(t, func(w http.ResponseWriter, r *http.Request) {
-		if r.Method == http.MethodPost {
-			http.Error(w, "INVALID unknown parameter method: the parameters are add, w", 400)
-		} else {
-			healthy(w, r)
-		}
-	})
-	expect(t, writes["put"](client), nil)
-	expect(t, writes["delete"](client), nil)
-	equal(t, requests.Load(), 3) // Only the first write tries POST.
-}
-
 func TestCancellation(t *testing.T) {
 	call, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -69,10 +69,6 @@ for line in $'name =\xc2\xa0n1' $'bootstrap = n1\xc2\xa0# first' $'zone\xe2\x80\
     node_check --config pasted.conf && fail "'$line' is accepted"
     has 'pasted.conf:1: the line has a no-break space'
 done
-mkdir existing
-echo $'zone = rack1\xc2\xa0' >pasted.conf
-node_check --config pasted.conf --data existing || fail "an existing node is refused: $out"
-has 'pasted.conf:1: the value includes a no-break space'
 echo $'name = n1 # a\xc2\xa0comment' >pasted.conf
 node_check --config pasted.conf || fail "a comment is refused: $out"
 

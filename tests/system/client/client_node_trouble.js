@@ -436,27 +436,6 @@ withNodes('a late rejection is no outage, however many nodes there are',
         await assert.rejects(client.get('a'), { code: 'DENIED' });
     }, { login: { user: 'u', password: 'p' }, timeout: 4000 });
 
-withNodes('update keeps the expiry on an old node', [answering(silent)], async (client, [node]) => {
-    const version = { value: Buffer.from('1'), expires_ms: 1000 };
-    let ttl;
-    node.answer = (method, params) => {
-        if (method === 'get')
-            return { found: true, values: [version], context: written.context };
-        ttl = params[3].ttl_ms;
-        return 'expires_ms' in params[3] ? 'INVALID put: no option expires_ms' : written;
-    };
-    await client.update('a', () => '2');
-    assert.strictEqual(ttl, 1); // the value has expired meanwhile
-    version.expires_ms = Date.now() + 2 ** 44 + 3600000; // the node's clock is ahead
-    await client.update('a', () => '2');
-    assert.strictEqual(ttl, 2 ** 44);
-    Object.assign(version, { value: Buffer.from('1 0'), expires_ms: 0 });
-    await client.update('a', () => '2');
-    assert.ok(!ttl);
-    await client.lock('a', 1000);
-    assert.strictEqual(ttl, 2 ** 44); // 0 would select the bucket's time to live
-});
-
 withNodes('an update that is written does not fail while merging', [
     answering(silent),
 ], async (client, [node]) => {

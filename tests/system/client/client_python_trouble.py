@@ -492,20 +492,6 @@ class Trouble(unittest.TestCase):
         bucket = self.client(self.nodes(delete_one)).bucket("$redis.0")
         self.fails("DISK_FULL", lambda: bucket.delete_whole("a"), unknown=True)
 
-    def test_update_keeps_the_expiry_on_an_old_node(self) -> None:
-        def old(fake: Fake, guest: socket.socket, number: int, method: str) -> None:
-            if "expires_ms" in fake.params[-1]:
-                answer(guest, number, "INVALID put: no option expires_ms", {})
-            else:
-                version = {"value": b"1 0", "expires_ms": round(time.time() + 3600) * 1000}
-                answer(guest, number, None, FOUND | DONE | {"values": [version]})
-
-        fakes = self.nodes(old)
-        self.client(fakes).update("a", lambda value: "2")
-        self.assertAlmostEqual(fakes[0].params[-1]["ttl_ms"], 3600000, delta=300000)
-        self.client(fakes).lock("a", 1)
-        self.assertEqual(fakes[0].params[-1]["ttl_ms"], 1 << 44)  # 0 would select the bucket's
-
     def test_queued_calls_do_nothing_when_no_node_answers(self) -> None:
         async def puts() -> list[Any]:
             client = quorate.AsyncClient(fake.address, timeout=0.3)

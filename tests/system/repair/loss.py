@@ -7,7 +7,6 @@ import shutil
 import signal
 import time
 from functools import partial
-from pathlib import Path
 
 from loss_drill import PATIENT, Drill, names
 from loss_writers import clients_keep_writing
