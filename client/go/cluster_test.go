@@ -101,11 +101,18 @@ func TestUpdateMergesAndKeepsTheExpiry(t *testing.T) {
 	equal(t, time.Until(expires).Round(time.Hour), 2*time.Hour)
 	_, err := bucket.Update(ctx, "k", nil, appendX)
 	expect(t, err, ErrConflict)
+	forget := func([][]byte) ([]byte, error) { return nil, nil }
+	_, err = bucket.Update(ctx, "k", &UpdateOptions{Merge: forget}, appendX)
+	expect(t, err, ErrInvalid)
 	join := func(siblings [][]byte) ([]byte, error) { return bytes.Join(siblings, nil), nil }
 	_, err = bucket.Update(ctx, "k", &UpdateOptions{Merge: join}, appendX)
 	expect(t, err, nil)
 	_, err = bucket.Update(ctx, "k", nil, func([]byte) ([]byte, error) { return nil, os.ErrExist })
 	expect(t, err, os.ErrExist)
+	_, err = bucket.Update(ctx, "k", nil, func([]byte) ([]byte, error) { return nil, nil })
+	expect(t, err, ErrInvalid)
+	_, err = bucket.Put(ctx, "k", nil, &WriteOptions{TTL: 600})
+	expect(t, err, ErrInvalid)
 	equal(t, holds(t, bucket, "k", "abx").Expires, expires)
 }
 

@@ -49,7 +49,7 @@ type WriteOptions struct {
 	Strict  bool          // use no fallback nodes
 	Context CausalContext // the values to replace; without it, a put adds a sibling
 	If      Condition     // if it is false, the write fails with ErrPrecondition
-	TTL     time.Duration // of a put; 0 selects the bucket's default
+	TTL     time.Duration // of a put, at least 1 ms; 0 selects the bucket's default
 	// Overwrite makes a put without a context replace the values that its coordinator has.
 	Overwrite bool
 	// Answered, unless it is nil, receives the counts of a successful write.
@@ -87,8 +87,8 @@ func (o *WriteOptions) request(method, path string, value []byte) (request, erro
 		o = &WriteOptions{}
 	}
 	query, header := levelQuery("w", o.W, o.PW, o.Strict), http.Header{}
-	if o.TTL < 0 {
-		return request{}, invalid("the TTL %v is negative", o.TTL)
+	if o.TTL != 0 && o.TTL < time.Millisecond {
+		return request{}, invalid("the TTL %v is below 1ms; give a unit, as in 600*time.Second", o.TTL)
 	}
 	if o.TTL > 0 {
 		query.Set("ttl", milliseconds(o.TTL))

@@ -35,7 +35,8 @@ type UpdateOptions struct {
 // which it also returns. The old value is nil if the key is missing.
 //
 // If other writers get ahead, Update calls change again, up to 100 times. An error from change or
-// Merge ends the update without a write, and is returned as it is.
+// Merge ends the update without a write, and is returned as it is. If either returns nil for a key
+// that has a value, Update fails with [ErrInvalid]; an empty value is []byte{}.
 func (b *Bucket) Update(ctx context.Context, key string, options *UpdateOptions,
 	change func(old []byte) ([]byte, error)) ([]byte, error) {
 	if options == nil {
@@ -55,6 +56,9 @@ func (b *Bucket) Update(ctx context.Context, key string, options *UpdateOptions,
 			return nil, err
 		}
 		value, err := change(old)
+		if err == nil {
+			err = refuseNil("change", value, len(old) > 0)
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -94,12 +98,25 @@ func (b *Bucket) checkFallback(ctx context.Context, source *node, options *Updat
 	return nil
 }
 
+// refuseNil catches a callback that means "no change" by nil, which would erase the value.
+func refuseNil(callback string, result []byte, hasValue bool) error {
+	if result == nil && hasValue {
+		return invalid("%s returned nil; return []byte{} for an empty value, or an error to write nothing",
+			callback)
+	}
+	return nil
+}
+
 func (o *UpdateOptions) resolve(entry *Entry) ([]byte, error) {
 	switch {
 	case len(entry.Values) == 0:
 		return nil, nil
 	case len(entry.Values) > 1 && o.Merge != nil:
-		return o.Merge(entry.Values)
+		merged, err := o.Merge(entry.Values)
+		if err == nil {
+			err = refuseNil("Merge", merged, true)
+		}
+		return merged, err
 	}
 	return entry.Value()
 }

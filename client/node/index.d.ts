@@ -366,8 +366,9 @@ export class Bucket {
     /**
      * Like `update`, but `change` works on decoded JSON values. `merge` still works on bytes.
      * `change` sees integers beyond 2^53 rounded, but they keep their stored digits, even if they
-     * move or are copied. Two cases are written rounded, with a warning: integers that round to the
-     * same Number, and a copy that could be a new, exact number such as 1e18.
+     * move or are copied. The call fails with INVALID rather than round a stored number: integers
+     * that round to the same Number, a copy that could be a new, exact number such as 1e18, or a
+     * long fraction. It also fails if `change` modifies its argument and returns only a part of it.
      */
     updateJson<T>(
         key: Bytes,

@@ -5,9 +5,10 @@
 //     index -> cluster: a request, its repetitions, its one result -> link: a connection -> wire
 'use strict';
 
-const { isDeepStrictEqual } = require('util');
 const { Cluster } = require('./cluster');
+const { changeJson, fromJson, toJson } = require('./json');
 const { listKeys } = require('./keys');
+const { bytesOf } = require('./record');
 const {
     Counter, Members, Hash, Whole, askRecord, isTyped, listTyped, shownResult,
 } = require('./types');
@@ -15,7 +16,7 @@ const { tlsOfSecrets } = require('./link');
 const { Lease } = require('./lock');
 const { Update } = require('./update');
 const { watch } = require('./watch');
-const { QuorateError, checkBucket, warnOnce } = require('./wire');
+const { QuorateError, checkBucket, given } = require('./wire');
 
 const MANY = 256; // requests under way for one batch
 
@@ -46,6 +47,9 @@ const OPTIONS = {
 function optionsOf(method, options, defaults = {}) {
     const known = OPTIONS[method];
     const all = {};
+    if (options && typeof options !== 'object' && known.includes('ttl'))
+        throw new QuorateError('INVALID', `the options of ${method} must be an object, such as ` +
+            `{ ttl: MILLISECONDS }, not a ${typeof options}`);
     for (const name in options) {
         if (!known.includes(name))
             throw new QuorateError('INVALID',
@@ -63,101 +67,6 @@ function optionsOf(method, options, defaults = {}) {
 function distinct(values) {
     const sorted = [...values].sort(Buffer.compare);
     return sorted.filter((value, i) => i === 0 || !value.equals(sorted[i - 1]));
-}
-
-// Buffer.from makes one byte of each element of an array, which destroys strings and objects.
-function mergedBytes(merged) {
-    const isNoByte = (item) =>
-        (typeof item === 'string' ? Number(item) !== (item & 0xff) : Object(item) === item);
-    if (Array.isArray(merged) && merged.some(isNoByte))
-        throw new QuorateError('INVALID', 'merge must return a string or a Buffer, not a list');
-    return Buffer.from(merged);
-}
-
-function isHiddenFromJson(value) {
-    const tag = Object.prototype.toString.call(value);
-    const hasEntries = / (Map|Set)]$/.test(tag) && value.size > 0;
-    return (hasEntries || /(Promise|Iterator|Generator)]$/.test(tag)) && !value.toJSON;
-}
-
-function toJson(value) {
-    let text;
-    try {
-        text = JSON.stringify(value);
-    } catch (error) {
-        throw new QuorateError('INVALID', `the value cannot be encoded as JSON: ${error.message}`);
-    }
-    if (text === undefined)
-        throw new QuorateError('INVALID', `the value cannot be encoded as JSON: ${typeof value}`);
-    if (text === '{}' && isHiddenFromJson(value))
-        throw new QuorateError('INVALID', 'the value cannot be encoded as JSON: a promise, ' +
-            'iterator, Map or Set would become {}; await it, or convert it to an array or object');
-    return text;
-}
-
-function fromJson(bytes) {
-    try {
-        return bytes === undefined ? undefined : JSON.parse(bytes);
-    } catch (error) {
-        throw new QuorateError('INVALID', `the stored value is not JSON: ${error.message}`);
-    }
-}
-
-// Replaces the numbers of a JSON text that are too large for a Number to hold every digit.
-// `replace` gets each one's digits, and a string that identifies its place in the document.
-function mapUnsafeNumbers(text, replace) {
-    const path = []; // indexes and quoted keys; '' until an object's next key is known
-    let stringStart = -1;
-    return text.replace(/\\.|["[\]{},]|-?\d[\d.eE+-]*/g, (token, at) => {
-        const last = path.length - 1;
-        if (token === '"' && stringStart >= 0 && path[last] === '')
-            path[last] = text.slice(stringStart, at + 1);
-        if (token === '"')
-            stringStart = stringStart < 0 ? at : -1;
-        else if (stringStart >= 0)
-            return token;
-        else if (token === '[' || token === '{')
-            path.push(token === '[' ? 0 : '');
-        else if (token === ']' || token === '}')
-            path.pop();
-        else if (token === ',')
-            path[last] = typeof path[last] === 'number' ? path[last] + 1 : '';
-        return Math.abs(token) > Number.MAX_SAFE_INTEGER ? replace(token, String(path)) : token;
-    });
-}
-
-// Gives the integers that JSON.parse has rounded the digits that they have in the stored value.
-// An equal Number in another place is a move or a copy, unless the stored integer has kept its
-// place and JSON gives the Number's exact value, as for 2 ** 53 or 1e18.
-function restoreIntegers(text, stored) {
-    const originals = new Map();
-    if (!/\d{16}/.test(stored))
-        return text;
-    mapUnsafeNumbers(String(stored), (token, place) => {
-        const old = originals.get(Number(token)) ||
-            { digits: new Set(), places: new Set(), kept: 0 };
-        old.digits.add(token);
-        old.places.add(place);
-        originals.set(Number(token), old);
-    });
-    mapUnsafeNumbers(text, (token, place) => {
-        const old = originals.get(Number(token));
-        if (old && old.places.has(place))
-            old.kept += 1;
-    });
-    return mapUnsafeNumbers(text, (token, place) => {
-        const old = originals.get(Number(token));
-        const [original, other] = old ? old.digits : [token];
-        const isNew = original !== token && !old.places.has(place) && old.kept >= old.places.size &&
-            (token.includes('e') || BigInt(token) === BigInt(Number(token)));
-        if (!other && !isNew)
-            return original;
-        const what =
-            other ? `${original} and ${other} are both` : `a possible copy of ${original} is`;
-        process.emitWarning(`updateJson: ${what} written as ${token}; ` +
-            'store such integers as strings, or use update()');
-        return token;
-    });
 }
 
 // Rejects a single key, which JavaScript would iterate character by character.
@@ -224,7 +133,7 @@ class Entry {
             throw new QuorateError('CONFLICT', `the key has ${values.length} siblings, because a ` +
                 'put without a context adds a value: set a merge function, or read `values` and ' +
                 "put one value with this entry's context");
-        return values.length > 1 ? mergedBytes(this.merge(values)) : values[0];
+        return values.length > 1 ? bytesOf(this.merge(values), 'result of merge') : values[0];
     }
 
     get text() {
@@ -239,9 +148,6 @@ class Entry {
 // The functions that updateJson passes to `update`. A subclass can override that method with its
 // own parameters and default options, so neither can say that the values are JSON.
 const jsonChanges = new WeakSet();
-
-// Tells `put` that putJson got an array's index. A subclass may give a fourth argument a meaning.
-let isArrayCallback = false;
 
 class Bucket {
     constructor(cluster, name, options) {
@@ -297,19 +203,11 @@ class Bucket {
 
     // As the callback of an array's `map` or `forEach`, it gets an index and the array.
     async put(key, value, options, array = null) {
-        if (typeof options === 'number' && options > 0 && !Array.isArray(array) && !isArrayCallback)
-            warnOnce('put ignores a number as its options; pass { ttl: MILLISECONDS }');
-        return this.ask('put', [key, value], options);
+        return this.ask('put', [key, value], Array.isArray(array) ? undefined : options);
     }
 
     async putJson(key, value, options, array = null) {
-        const text = toJson(value);
-        isArrayCallback = Array.isArray(array);
-        try {
-            return this.put(key, text, options);
-        } finally {
-            isArrayCallback = false;
-        }
+        return this.put(key, toJson(value), Array.isArray(array) ? undefined : options);
     }
 
     async delete(key, options) {
@@ -333,23 +231,24 @@ class Bucket {
     }
 
     async expire(key, ttl, options) {
-        return this.ask('expire', [key], { ...options, ttl });
+        return this.ask('expire', [key], { ...options, ttl: given(ttl, 'ttl') });
     }
 
     async update(key, change, options) {
         const all = this.optionsOf('update', options);
-        return new Update(this, key, { ...all, isJson: jsonChanges.has(change) }).apply(change);
+        const checked = async (old) => {
+            const before = old && Buffer.from(old);
+            const value = await change(old);
+            if (value === undefined && old && !old.equals(before))
+                throw new QuorateError('INVALID', 'update: the function changed its argument but ' +
+                    'did not return it, so nothing was written; return the new value');
+            return value;
+        };
+        return new Update(this, key, { ...all, isJson: jsonChanges.has(change) }).apply(checked);
     }
 
     async updateJson(key, change, options) {
-        const changeBytes = async (bytes) => {
-            const decoded = fromJson(bytes);
-            const changed = await change(decoded);
-            if (changed === undefined && !isDeepStrictEqual(decoded, fromJson(bytes)))
-                process.emitWarning('updateJson: the function changed its argument but returned ' +
-                    'undefined, so nothing was written; return the new value');
-            return changed === undefined ? undefined : restoreIntegers(toJson(changed), bytes);
-        };
+        const changeBytes = (bytes) => changeJson(change, bytes);
         jsonChanges.add(changeBytes);
         return fromJson(await this.update(key, changeBytes, options));
     }
@@ -386,7 +285,7 @@ class Bucket {
     }
 
     async expireWhole(key, ttl, options) {
-        const all = { ...this.optionsOf('expireWhole', options), ttl };
+        const all = { ...this.optionsOf('expireWhole', options), ttl: given(ttl, 'ttl') };
         return new Whole(this.types, key).change('expire', all);
     }
 
@@ -394,9 +293,9 @@ class Bucket {
         return new Counter(this.types, key);
     }
 
-    set(key, value = null) {
-        if (typeof value === 'string' || value instanceof Uint8Array)
-            warnOnce('set(key) names a set and writes nothing; use put to write a value');
+    set(key, value = undefined, array = null) {
+        if (value !== undefined && !Array.isArray(array))
+            throw new QuorateError('INVALID', 'set(key) names a set; use put to write a value');
         return new Members(this.types, key);
     }
 
@@ -415,7 +314,7 @@ class Client extends Bucket {
     }
 
     bucket(name, options) {
-        return new Bucket(this.cluster, name, { ...this.options, ...options });
+        return new Bucket(this.cluster, name, this.optionsOf('bucket', options));
     }
 
     get types() {

@@ -3,7 +3,7 @@
 // The keys of the records in typed buckets; see docs/reference/protocol.md.
 'use strict';
 
-const { QuorateError } = require('./wire');
+const { QuorateError, checkText } = require('./wire');
 
 const SIZE_MAX = 2040;
 
@@ -15,7 +15,10 @@ function isTyped(name) {
 function bytesOf(data, what) {
     if (typeof data !== 'string' && !(data instanceof Uint8Array))
         throw new QuorateError('INVALID', `the ${what} must be a string or a Buffer`);
-    return Buffer.from(data);
+    const bytes = Buffer.from(data);
+    if (typeof data === 'string')
+        checkText(data, bytes.length, what);
+    return bytes;
 }
 
 function boundOf(kind, name, what) {

@@ -4,7 +4,7 @@
 // records that it is made of. docs/reference/protocol.md describes those ("Buckets of types").
 'use strict';
 
-const { QuorateError, warnOnce } = require('./wire');
+const { QuorateError, given } = require('./wire');
 const { readPage } = require('./keys');
 const { boundOf, bytesOf, isTyped, partsOf, recordOf } = require('./record');
 
@@ -68,9 +68,8 @@ function shownResult(result) {
 
 // Of a record: params are those of the method, behind the bucket.
 async function askRecord(bucket, method, [key, value], options, [kind, field] = []) {
-    if (method === 'put' && kind && field === undefined)
-        warnOnce('the field or member is undefined, so the one with the empty name is written');
-    const params = [bucket.name, recordOf(key, kind, field)];
+    const name = kind && given(field, 'field or member');
+    const params = [bucket.name, recordOf(key, kind, name)];
     if (method === 'put')
         params.push(Buffer.concat([Buffer.from([TEXT]), bytesOf(value, 'value')]));
     return shownResult(await bucket.cluster.ask(method, params, { ...options, title: key }));
@@ -189,6 +188,7 @@ class Whole extends Typed {
 
 class Counter extends Typed {
     async add(amount = 1, options) {
+        given(amount, 'amount');
         return (await this.ask('add', [], { ...options, amount })).number;
     }
 
@@ -203,8 +203,10 @@ class Counter extends Typed {
 }
 
 class Members extends Typed {
-    async add(member, options) {
-        return !(await this.ask('put', ['s', member], options, '')).replaced;
+    // As the callback of an array's `map` or `forEach`, it gets an index and the array.
+    async add(member, options, array = null) {
+        const own = Array.isArray(array) ? undefined : options;
+        return !(await this.ask('put', ['s', member], own, '')).replaced;
     }
 
     async delete(member, options) {
@@ -237,6 +239,7 @@ class Hash extends Typed {
     }
 
     async add(field, amount = 1, options) {
+        given(amount, 'amount');
         return (await this.ask('add', ['h', field], { ...options, amount })).number;
     }
 

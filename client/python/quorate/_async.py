@@ -259,7 +259,7 @@ class AsyncClient:
                             on_fallback=on_fallback).apply(change)
 
     async def update_json(self, key: Bytes, change: JsonChange, **options: Any) -> Any:
-        return json_load(await self.update(key, json_change(change, 5), **options))
+        return json_load(await self.update(key, json_change(change), **options))
 
     async def lock(self, key: Bytes, ttl: Duration, *, wait: Duration | None = None,
                    renew: bool = False, on_lost: Callable[[], object] | None = None,

@@ -6,9 +6,9 @@ import inspect
 import json
 import os
 import reprlib
-import warnings
 from collections.abc import Callable, Iterable, Mapping
 from datetime import timedelta
+from decimal import Decimal
 from typing import Any, NamedTuple, Union
 
 from quorate._errors import Error
@@ -105,30 +105,78 @@ def options_of(**given: Any) -> dict[str, Any]:
     return options
 
 
+def distinct_members(pairs: list[tuple[str, Any]]) -> None:
+    if len(dict(pairs)) < len(pairs):
+        raise ValueError('two keys of a dict become the same name, as 1 and "1" do; use str keys')
+
+
 def json_dump(value: Any) -> bytes:
     try:
-        return json.dumps(value, separators=(",", ":"), allow_nan=False).encode()
+        text = json.dumps(value, separators=(",", ":"), allow_nan=False)
+        json.loads(text, object_pairs_hook=distinct_members)
     except (TypeError, ValueError) as error:
         raise Error("INVALID", f"the value cannot be encoded as JSON: {error}") from error
+    return text.encode()
 
 
-def json_load(value: bytes | None) -> Any:
+def json_load(value: bytes | None, parse_float: Callable[[str], float] | None = None) -> Any:
     try:
-        return None if value is None else json.loads(value)
+        return None if value is None else json.loads(value, parse_float=parse_float)
     except ValueError as error:
         raise Error("INVALID", f"the stored value is not JSON: {error}") from error
 
 
-def json_change(change: JsonChange, stacklevel: int) -> Change:
-    """`stacklevel` locates the application's call, for the warning."""
-    def on_bytes(value: bytes | None) -> bytes | None:
-        decoded = json_load(value)
-        changed = change(decoded)
-        if changed is None and decoded != json_load(value):
-            warnings.warn("update_json: the function changed its argument but returned None, so "
-                          "nothing was written; return the new value", RuntimeWarning, stacklevel)
-        return None if changed is None else json_dump(changed)
+def is_rounded(text: str) -> bool:
+    """Whether a number has digits that a float does not hold, as opposed to being a printed one."""
+    exact, number = Decimal(text), float(text)
+    digits = len(bytes(exact.as_tuple().digits).rstrip(b"\0"))
+    return digits > 15 and exact not in (Decimal(repr(number)), Decimal(f"{number:.{digits}g}"))
 
+
+def parts_of(value: Any) -> dict[int, Any]:
+    """The dicts and lists inside a value, by their identity."""
+    parts, left = {}, [value]
+    while left:
+        part = left.pop()
+        if isinstance(part, (dict, list)) and id(part) not in parts:
+            parts[id(part)] = part
+            left.extend(part.values() if isinstance(part, dict) else part)
+    return parts
+
+
+def json_change(change: JsonChange) -> Change:
+    """If `change` modifies its argument, it must not return what append, pop or setdefault gives:
+    None, a scalar, or a part of the value."""
+    def on_bytes(value: bytes | None) -> bytes | None:
+        rounded: dict[float, str] = {}
+
+        def read_float(text: str) -> float:
+            if len(text) > 16 and is_rounded(text):
+                rounded[float(text)] = text
+            return float(text)
+
+        def refuse_rounded(text: str) -> float:
+            if float(text) in rounded:
+                raise Error("INVALID", f"update_json: {rounded[float(text)]} would be written as "
+                                       f"{text}, so nothing was written; store such numbers as "
+                                       "strings, or use update()")
+            return 0
+
+        decoded = json_load(value, read_float)
+        parts = parts_of(decoded)
+        changed = change(decoded)
+        whole = (dict, list) if isinstance(decoded, dict) else (dict, list, tuple)  # see popitem
+        is_part = changed is not decoded and (not isinstance(changed, whole)
+                                              or id(changed) in parts | parts_of(decoded))
+        if is_part and decoded != json_load(value):
+            raise Error("INVALID", "update_json: the function changed its argument but did not "
+                                   "return it, so nothing was written; return the whole new value")
+        written = None if changed is None else json_dump(changed)
+        if rounded:
+            json_load(written, refuse_rounded)
+        return written
+
+    on_bytes.is_json = True  # type: ignore[attr-defined]  # so `merge` must return JSON
     return on_bytes
 
 

@@ -446,9 +446,8 @@ withNodes('an update that is written does not fail while merging', [
 withNodes('update explains why it writes nothing', [
     answering(() => found('[]')),
 ], async (client, [node]) => {
-    const warned = new Promise((resolve) => { process.once('warning', resolve); });
-    await client.updateJson('a', (list) => { list.push(1); });
-    assert.match((await warned).message, /nothing was written/);
+    await assert.rejects(client.updateJson('a', (list) => { list.push(1); }),
+        /nothing was written/);
     node.answer = () => ({ found: true, values: [...found('1').values, ...found('2').values] });
     await assert.rejects(client.update('a', () => '3'), /CONFLICT .* needs a merge function/);
 });
@@ -462,13 +461,12 @@ withNodes('updateJson keeps large integers', [answering(silent)], async (client,
     };
     await client.updateJson('a', (list) => list.reverse());
     assert.strictEqual(stored, `[${items.reverse()}]`);
-    const warned = new Promise((resolve) => { process.once('warning', resolve); });
     stored = '[1318796827993409899,1318796827993409898]';
-    await client.updateJson('a', (list) => list);
-    assert.match((await warned).message, /both written as 1318796827993409800/);
+    await assert.rejects(client.updateJson('a', (list) => list), /written as 1318796827993409800/);
     stored = '{"a": [0, {"b,]": 9007199254740993}], "c": 0}';
-    await client.updateJson('a', ({ a }) => ({ c: 2 ** 53, a: [2 ** 53, a[1]] }));
-    assert.strictEqual(stored, `{"c":${2 ** 53},"a":[${2 ** 53},{"b,]":9007199254740993}]}`);
+    await assert.rejects(client.updateJson('a', ({ a }) => ({ a: [2 ** 53, a[1]] })), /a copy of/);
+    await client.updateJson('a', ({ a }) => ({ c: 1, a }));
+    assert.strictEqual(stored, '{"c":1,"a":[0,{"b,]":9007199254740993}]}');
     stored = '[1318796827993409899]';
     await client.updateJson('a', ([id]) => [id, id]);
     assert.strictEqual(stored, '[1318796827993409899,1318796827993409899]');

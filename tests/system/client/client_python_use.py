@@ -48,9 +48,6 @@ class Use(unittest.TestCase):
         self.assertEqual((acks, repr(entry)), (3, "<Entry value=b'[]'>"))
         self.assertAlmostEqual(entry.versions[0]["expires_ms"] - entry.versions[0]["stamp_ms"],
                                3600000, delta=60000)
-        with self.assertWarnsRegex(RuntimeWarning, "nothing was written") as warned:
-            bucket.update_json("k", lambda old: old.append(1))
-        self.assertEqual(warned.filename, __file__)
         bucket.put_many({"k": "sibling"})
         with self.assertRaisesRegex(quorate.ConflictError, "needs a merge function") as caught:
             bucket.update("k", lambda old: "new")
@@ -58,6 +55,29 @@ class Use(unittest.TestCase):
         with bucket.lock("lock", timedelta(hours=1), wait=timedelta(0)) as lease:
             self.assertEqual(repr(lease), "<Lease 'lock' fence=1 held=True>")
         self.assertRegex(quorate.__version__, r"^\d+\.\d+\.\d+")
+
+    def test_update_json_loses_nothing(self) -> None:
+        bucket = self.client.bucket("mistakes")
+        stored = b'{"cart":[{"id":1}],"7":1,"price":0.10000000000000001}'
+        bucket.put("k", stored)
+        for change in (lambda old: old["cart"].append(1), lambda old: old["cart"].pop(),
+                       lambda old: old.pop("7"), lambda old: old.popitem(),
+                       lambda old: old.setdefault("tags", []), lambda old: old | {7: 2}):
+            self.assertRaises(quorate.InvalidError, bucket.update_json, "k", change)
+        self.assertEqual(bucket.get("k").values, [stored])
+        self.assertEqual(bucket.update_json("k", lambda old: {8: (old.pop("price"), old["7"])}),
+                         {"8": [0.1, 1]})
+        self.assertEqual(bucket.update_json("k", lambda old: old["8"]), [0.1, 1])
+        bucket.put("long", "[99999999999999.99]")
+        self.assertRaises(quorate.InvalidError, bucket.update_json, "long", lambda old: [*old, 1])
+        self.assertEqual(bucket.update_json("long", lambda old: [1]), [1])
+
+        def meets_another_write(_: object) -> list[int]:
+            bucket.put("merged", "[2]")
+            return [1]
+
+        self.client.bucket("mistakes", merge=str).update_json("merged", meets_another_write)
+        self.assertEqual(sorted(bucket.get("merged").values), [b"[1]", b"[2]"])
 
     def test_update(self) -> None:
         bucket = self.client.bucket("update", merge=union)
