@@ -8,6 +8,7 @@
 'use strict';
 
 const PERIOD_MS = 1000, PATIENCE_MS = 4000, WINDOW_MS = 300000, GAP_MS = 4000, DEBT_MS = 2000;
+const HIDDEN_PERIOD_MS = 5000;
 // To be told apart with any colour vision, by day and by night, and from a missing quorum.
 const COLOURS = [
     '#5d83d4', '#ed905e', '#624bbc', '#f2cf24', '#36baeb', '#963f70', '#b2dccb', '#b36f84'];
@@ -18,6 +19,7 @@ const $ = (id) => document.getElementById(id);
 let cluster = null;                  // the last answer
 let table = {owners: [], heirs: []}; // by shard: an answer has them when they have changed
 let answeredAt = 0, lostAt = 0;
+let isOld = false;                   // the page has paused since the last answer
 let samples = [];                    // {at, rate, get, put, owed}
 let chosen = '';                     // the member whose copies stand out
 const slots = new Map();             // member -> its colour, as long as the page is open
@@ -82,6 +84,10 @@ function sampleOf(members) {
 }
 
 function take(answer) {
+    const follows = Date.now() - answeredAt < 2 * HIDDEN_PERIOD_MS;
+
+    if (!follows) // nothing is known about the time in between
+        loads.clear();
     answeredAt = Date.now();
     lostAt = 0;
     cluster = answer;
@@ -91,7 +97,7 @@ function take(answer) {
         if (!slots.has(id))
             slots.set(id, slots.size);
         if (troubles.get(id)?.trouble !== trouble)
-            troubles.set(id, {trouble, at: troubles.has(id) ? answeredAt : 0});
+            troubles.set(id, {trouble, at: troubles.has(id) && follows ? answeredAt : 0});
     });
     samples = samples.filter((one) => one.at > answeredAt - WINDOW_MS);
     samples.push(sampleOf(answer.members));
@@ -191,15 +197,20 @@ function judgeLost() {
         [`No answer since ${clock(answeredAt)}. The data below is from that time.`]];
 }
 
+function judgeOld() {
+    return ['warn', 'Waiting for an answer', [`The data below is from ${clock(answeredAt)}.`]];
+}
+
 function showVerdict() {
-    const [level, title, notes] = lostAt ? judgeLost() : withWarnings(withSecurity(judge()));
+    const [level, title, notes] =
+        lostAt ? judgeLost() : isOld ? judgeOld() : withWarnings(withSecurity(judge()));
     const silence = Math.round((Date.now() - (answeredAt || lostAt)) / 1000);
 
     mark($('verdict'), 'class', level);
     say($('title'), title);
     list($('notes'), notes);
-    mark(document.body, 'class', lostAt ? 'lost' : '');
-    say($('live'), lostAt ? `no answer for ${silence} s` : 'live');
+    mark(document.body, 'class', lostAt || isOld ? 'lost' : '');
+    say($('live'), lostAt || isOld ? `no answer for ${silence} s` : 'live');
     if (document.title !== `${title} – quorate`)
         document.title = `${title} – quorate`;
 }
@@ -612,23 +623,35 @@ async function askHistory() {
 
 let timer = 0, asking = false, historyAt = 0;
 
-// Nobody looks at a hidden page: it asks for nothing.
+function markOld() {
+    isOld = answeredAt > 0;
+    if (isOld)
+        showVerdict();
+}
+
+// A hidden page asks only for the cluster, and less often, because its tab still shows the verdict.
+// Browsers may delay its timers for a minute, or freeze it.
 async function turn() {
     const begun = Date.now();
 
     clearTimeout(timer);
-    if (asking || document.hidden)
+    if (begun - answeredAt > (document.hidden ? 2 * HIDDEN_PERIOD_MS : 2 * PERIOD_MS))
+        markOld();
+    if (asking)
         return;
     asking = true;
     await ask().catch(() => { lostAt = lostAt || Date.now(); });
-    asking = false;
-    timer = setTimeout(turn, Math.max(100, PERIOD_MS - (Date.now() - begun)));
+    asking = isOld = false;
+    timer = setTimeout(turn,
+        document.hidden ? HIDDEN_PERIOD_MS : Math.max(100, PERIOD_MS - (Date.now() - begun)));
     show();
-    showTables().catch(() => {}); // what is wrong stands above
+    if (document.hidden)
+        return;
+    showTables().catch(() => { $('tables').hidden = true; }); // the verdict gives the cause
     if (lostAt || !cluster.epoch)
         return;
-    showLoad().catch(() => {});
-    showRefused().catch(() => {});
+    showLoad().catch(() => { $('load').hidden = true; });
+    showRefused().catch(() => { $('refused').hidden = true; });
     if (answeredAt - historyAt > 2 * GAP_MS)
         askHistory().catch(() => { historyAt = 0; });
     historyAt = answeredAt;
@@ -638,4 +661,5 @@ $('red').style.backgroundColor = MISSING;
 $('shard').addEventListener('input', () => cluster && tellShard());
 addEventListener('resize', () => cluster && show());
 document.addEventListener('visibilitychange', turn);
+document.addEventListener('freeze', markOld);
 turn();

@@ -24,6 +24,10 @@ function measure() {
         if (width > 1 && (left < 0 || right > page.clientWidth + 0.5))
             wrong.push(`"${element.textContent.slice(0, 40)}" stands out of the page`);
     });
+    document.querySelectorAll('#bands button').forEach((button) => {
+        if (button.textContent.length < 20 && button.scrollWidth > button.clientWidth)
+            wrong.push(`the label "${button.textContent}" is cut`);
+    });
     if (document.images.length || document.querySelector('main b:not(.plot b)'))
         wrong.push('a name was taken for markup');
     return wrong;
@@ -136,6 +140,29 @@ async function checkLarge(browser) {
     await until(browser, 'the real one', 'cluster.shards === 16');
 }
 
+// Headless Chromium shows every tab. Returns the title directly after the change.
+function setHidden(browser, hidden) {
+    return browser.evaluate(`
+        Object.defineProperty(document, 'hidden', {value: ${hidden}, configurable: true});
+        document.dispatchEvent(new Event('visibilitychange'));
+        document.title`);
+}
+
+// The serving node hangs while the tab is hidden or frozen.
+async function checkReturn(browser, server) {
+    const frozen = await browser.evaluate(
+        'document.dispatchEvent(new Event("freeze")); document.title');
+
+    await until(browser, 'a thaw', '!isOld');
+    await setHidden(browser, true);
+    process.kill(server, 'SIGSTOP');
+    await until(browser, 'an old answer', 'Date.now() - answeredAt > 2500');
+    for (const title of [frozen, await setHidden(browser, false)]) {
+        if (!/^Waiting|cannot be reached/.test(title))
+            faults.push(`an old verdict passes for the present one: ${title}`);
+    }
+}
+
 async function main() {
     const [program, picture, url, ...pids] = process.argv.slice(2);
     const server = pids.pop();
@@ -174,11 +201,14 @@ async function main() {
     await write(url, 30);
     await until(browser, 'the backlog', '$("owed").textContent === "30"');
     await lookAt(browser, 'one is away');
+    await setHidden(browser, true);
     process.kill(pids.shift(), 'SIGKILL');
-    await until(browser, 'no quorum', '$("title").textContent.includes("16 of 16 shards")');
+    await until(browser, 'no quorum in a hidden tab', 'document.title.includes("16 of 16 shards")');
+    await setHidden(browser, false);
     await lookAt(browser, 'no quorum');
     await browser.takePicture(picture);
     browser.listeners.splice(browser.listeners.indexOf(listener), 1); // it may complain now
+    await checkReturn(browser, server);
     process.kill(server, 'SIGKILL');
     await until(browser, 'no answer', '$("title").textContent.endsWith("cannot be reached")');
     await browser.close();
