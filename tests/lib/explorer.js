@@ -81,13 +81,17 @@ class Explorer extends Browser {
         await this.idle();
     }
 
+    overflow() {
+        return this.run(findOverflow);
+    }
+
     // Checks the layout in a narrow window and on a laptop.
     async look(name) {
         const sizes = [[1920, 970, 'dark'], [683, 700, 'light'], [1366, 660, 'light']];
 
         for (const [width, height, colors] of sizes.slice(this.pictures ? 0 : 1)) {
             await this.setSize(width, height);
-            for (const problem of await this.run(findOverflow))
+            for (const problem of await this.overflow())
                 this.problems.push(`${name}, ${width} wide: ${problem}`);
             if (!this.pictures)
                 continue;

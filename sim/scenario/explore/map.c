@@ -15,7 +15,8 @@ enum {
     KEYS_MAX = STORED_KEYS + 1,
     ROWS_MAX = MAP_NODES_MAX * MAP_VNODES_MAX,
     BITS_SHOWN = 8,
-    RING_SEED = 1,
+    RING_SEED =
+        119, // a typical ring: a join moves about a fifth of the keys, and no labels overlap
     CHANGES_MAX = 16,
     SAMPLE_REQUESTS = 100000
 };

@@ -110,10 +110,10 @@ function scrub(...ids) {
 
 async function conflictsChartMatchesCommand() {
     await page.click('next');
-    await page.evaluate('$("drawing").firstChild.decode()');
+    await page.evaluate('$("chart").firstChild.decode()');
     await page.look('conflicts-chart');
     const [command] = await page.texts('#drawing code');
-    const source = await page.evaluate('$("drawing").firstChild.src');
+    const source = await page.evaluate('$("chart").firstChild.src');
 
     execFileSync(simulator, [...command.split(' ').slice(1), '--charts', folder]);
     assert.strictEqual(decodeURIComponent(source.split(',')[1]),
@@ -347,6 +347,74 @@ async function runsSurviveNavigation() {
     assert.match(await page.text('error'), /no lesson "absent"/);
 }
 
+async function requestsKeepTheirFields() {
+    await page.load(`${page.url}#lesson=free`);
+    await page.click('as-bob');
+    for (const [key, value] of [['a', 1], ['b', 1], ['b', 'oops']])
+        await perform('put', {key, value});
+    await page.back();
+    await page.reload();
+    await perform('put', {value: 2});
+    assert.match(await page.evaluate('state.scenario'), /key=b value=2 .*save=bob2\n$/);
+    const {result} = await page.call('Runtime.evaluate', {expression: '$("file")'});
+    const run = await page.evaluate('address.run');
+
+    fs.writeFileSync(path.join(folder, 'empty.txt'), '');
+    await page.call('DOM.setFileInputFiles',
+        {files: [path.join(folder, 'empty.txt')], objectId: result.objectId});
+    while (!await page.text('error'))
+        await page.idle();
+    assert.strictEqual(await page.evaluate('address.run'), run);
+}
+
+async function faultsGetTheirTime() {
+    await page.load(`${page.url}#lesson=free`);
+    await page.choose('speed', '0.5');
+    await page.click('partition');
+    await page.click('put');
+    assert.match(await page.evaluate('state.scenario'), /\npass 5s\n.*put /s);
+    assert.strictEqual(await page.evaluate('describeWait({words: ["pass", "3563225us"]})'),
+        'Time passes: 3.56 s.');
+    await page.load(page.url);
+}
+
+// Runs in the page. Text in a picture is scaled with the picture.
+function findUnreadable() {
+    const found = [], walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
+    const narrowest = (selector) => Math.min(...[...document.querySelectorAll(selector)].map(
+        (one) => one.getBoundingClientRect().width || Infinity));
+
+    while (walker.nextNode()) {
+        const {parentElement: parent, data} = walker.currentNode;
+        const size = parseFloat(getComputedStyle(parent).fontSize) *
+            (parent.closest('svg')?.getScreenCTM().a ?? 1);
+
+        if (data.trim() && size > 0 && size < 9.5 && parent.getBoundingClientRect().width)
+            found.push(`"${data}" has ${size.toFixed(1)} px`);
+    }
+    for (const [selector, width] of [['#position', 100], ['.seconds', 250], ['#chart img', 650]]) {
+        if (narrowest(selector) < width)
+            found.push(`${selector} is ${narrowest(selector)} px wide`);
+    }
+    return found;
+}
+
+async function lessonsFitPhones() {
+    await page.setSize(390, 844);
+    await page.load(page.url);
+    for (let step = 1; await page.evaluate('address.lesson') !== 'free'; step++) {
+        const name = `phone-${step}-${await page.evaluate('address.lesson')}`;
+        const overflow = await page.overflow();
+
+        assert.deepStrictEqual([...await page.run(findUnreadable),
+            ...overflow.filter((text) => !text.includes('fold'))], [], name);
+        if (page.pictures)
+            await page.takePicture(path.join(folder, `${name}.png`));
+        await page.click('next');
+    }
+    await page.setSize(1366, 660);
+}
+
 // Goes through every lesson, and returns what each step shows.
 async function tour() {
     const steps = [], seen = () => page.texts('#prose, #error, .column:not([hidden], #guide) ' +
@@ -473,6 +541,7 @@ async function main() {
         lessonsMatchStory, playbackIsAnimated, keyboardSuffices,
         actionsInterruptRequests, freePlayMatchesStory, twoClientsMakeSiblings, textStaysAsTyped,
         messagesOpen, runsSurviveNavigation, releasedScenariosOpen, savedRunsReplay,
+        requestsKeepTheirFields, faultsGetTheirTime, lessonsFitPhones,
         freePlayRunsGossip, exportNeedsNoServer, serverLimitsRuns];
 
     try {

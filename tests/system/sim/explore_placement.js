@@ -126,6 +126,30 @@ async function typedKeysAreFollowed(page, simulator) {
     assert.strictEqual(await page.evaluate('document.images.length'), 0);
 }
 
+async function viewsShowTheirKey(page) {
+    const long = 'session:550e8400-e29b-41d4-a716-446655440000';
+    const chosen = () => page.evaluate('[$("map-key").value, shownMap.keys[shownMap.chosen].name]');
+
+    await page.load(page.url);
+    await page.click('map-join');
+    assert.ok(Math.abs((await page.texts('#map-ring .movement b'))[0] - 12) <= 4); // a fifth of 60
+    await page.evaluate('$("map-key").select()');
+    await page.call('Input.insertText', {text: long});
+    await page.idle();
+    assert.deepStrictEqual(await chosen(), [long, long]);
+    await page.back();
+    assert.deepStrictEqual(await chosen(), ['user:1', 'user:1']);
+    await page.choose('map-key', 'k'.repeat(3000));
+    assert.ok(await page.text('error') && await page.evaluate('$("map").matches(".stale")'));
+
+    await page.load(`${page.url}#step=3&key=apple`);
+    assert.match((await page.texts('#map-modulo .route'))[0], /was n/);
+    assert.strictEqual((await page.texts('#map-modulo .key.chosen.moved')).length, 1);
+    await page.load(`${page.url}#view=comparison&sliders=nodes%3D2%26replicas%3Dx`);
+    assert.strictEqual(await page.text('shown-replicas'), '2, as there are only 2 nodes');
+    await page.load(page.url);
+}
+
 async function compareWithPlacement(page, simulator, options) {
     const placement = (more) => execFileSync(simulator,
         `placement balance --keys 10k --repetitions 10 ${options} ${more}`.split(' '),
@@ -166,4 +190,5 @@ async function comparisonMatchesPlacement(page, simulator) {
         '--nodes 11 --shards 32 --vnodes 4 --replicas 2 --theta 1.2');
 }
 
-exports.placementTests = [shardingLessonHolds, typedKeysAreFollowed, comparisonMatchesPlacement];
+exports.placementTests =
+    [shardingLessonHolds, typedKeysAreFollowed, viewsShowTheirKey, comparisonMatchesPlacement];

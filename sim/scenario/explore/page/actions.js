@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The controls of the Cluster view. Each action is a few commands of a scenario.
-/* global $, element, update, enable, state, act, go, contextOf */
+/* global $, element, update, enable, state, act, go, contextOf, amend, firstKey */
 /* eslint no-unused-vars: ["error", {"varsIgnorePattern": "^(connectActions)"}] */
 'use strict';
 
@@ -71,6 +71,8 @@ function drawControls() {
     for (const client of ['Alice', 'Bob'])
         $(`as-${client.toLowerCase()}`).setAttribute('aria-pressed', client === state.client);
     drawSide(names);
+    amend({field: $('key').value === firstKey() ? undefined : $('key').value,
+        client: state.client === 'Alice' ? undefined : state.client});
     enable('partition', sideOf(true).length && sideOf(false).length);
     enable('pause', node.state !== 'down');
     enable('heal', nodes.some((one) => one.cut.length));

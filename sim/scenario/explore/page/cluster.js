@@ -19,11 +19,16 @@ const state = {
     beat: 0, // the position of playback: at the frame's beat, or on the way to the next
     goal: null, // the index of the frame at which playback stops; null: it is paused
     playback: null, // identifies the animation that is in charge
+    isSettling: false, // playback is at a fault and the time in which the nodes notice it
     key: null, // whose replicas are shown
     client: 'Alice', // who sends the next request
 };
 
 // ---- runs
+
+function firstKey() {
+    return state.run.keys[0] ?? 'cart';
+}
 
 async function showCluster() {
     const scenario = address.run ?? (address.lesson === 'free' ? freePlay()
@@ -34,10 +39,11 @@ async function showCluster() {
     if (scenario !== state.scenario) {
         state.run = readRun(SAVED ?? await ask('run', scenario));
         state.scenario = scenario;
-        state.key = state.run.keys[0];
-        $('key').value = state.key ?? 'cart';
+        state.key = state.run.keys.includes(address.field) ? address.field : state.run.keys[0];
         document.body.classList.toggle('pool', state.run.isGossip);
     }
+    $('key').value = address.field ?? firstKey();
+    state.client = address.client === 'Bob' ? 'Bob' : 'Alice';
     $('setup').hidden = address.lesson !== 'free';
     if (address.lesson === 'free') {
         amend({run: scenario});
@@ -68,9 +74,18 @@ async function extend(commands) {
 // `commandsOf` is called when earlier actions have finished, and may throw.
 function act(commandsOf) {
     return attempt(async () => {
+        const finishes = state.goal !== null && state.isSettling;
+
+        if (document.body.classList.contains('outdated'))
+            throw new Error('This address shows no run. Choose a lesson from the list.');
         stop();
-        moveTo(await extend(commandsOf()));
+        if (finishes)
+            moveTo(lastIndex());
+        const commands = commandsOf();
+
+        moveTo(await extend(commands));
         playTo(lastIndex());
+        state.isSettling = commands.length > 1 && commands.at(-1) === 'pass 5s';
     });
 }
 
@@ -125,6 +140,7 @@ function playTo(goal) {
     };
 
     state.goal = goal;
+    state.isSettling = false;
     update('play', 'Pause');
     drawLesson();
     advance();

@@ -77,19 +77,21 @@ function sliderValues(name) {
     return offered('comparison', name, SLIDERS.find((slider) => slider[0] === name)[2]);
 }
 
-// Moves the sliders to the values in the address, and returns those.
+// Moves the sliders to the values in the address, or else to their defaults, and returns those.
 function drawSliders() {
     const given = new URLSearchParams(address.sliders);
+    const isOffered = (name) => sliderValues(name).map(String).includes(given.get(name));
     const settings = new URLSearchParams(
-        SLIDERS.map(([name, , , initial]) => [name, given.get(name) ?? initial]));
+        SLIDERS.map(([name, , , initial]) => [name, isOffered(name) ? given.get(name) : initial]));
+    const replicas = Number(settings.get('replicas')), nodes = Number(settings.get('nodes'));
 
-    // A key cannot have more replicas than there are nodes.
-    settings.set('replicas', Math.min(settings.get('replicas'), settings.get('nodes')));
     for (const [name, value] of settings) {
         $(`slider-${name}`).value = sliderValues(name).indexOf(Number(value));
         $(`slider-${name}`).setAttribute('aria-valuetext', value);
-        update(`shown-${name}`, value);
+        update(`shown-${name}`, name === 'replicas' && replicas > nodes
+            ? `${nodes}, as there are only ${nodes} nodes` : value);
     }
+    settings.set('replicas', Math.min(replicas, nodes));
     return settings;
 }
 

@@ -17,7 +17,9 @@ const CONFLICTS_FIGURE = {name: 'conflicts', draw: drawConflicts, steps: [
 ]};
 
 function drawConflicts({command, sentence, 'conflicts-outcomes.svg': chart}) {
-    return [element('img', {alt: sentence, src: `data:image/svg+xml,${encodeURIComponent(chart)}`}),
+    const src = `data:image/svg+xml,${encodeURIComponent(chart)}`;
+
+    return [element('div', {id: 'chart'}, element('img', {alt: sentence, src})),
         element('p', {class: 'soft'}, 'The same figures in a terminal: ',
             element('code', {}, command))];
 }

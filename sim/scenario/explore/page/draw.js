@@ -6,8 +6,9 @@
 /* eslint no-unused-vars: ["error", {"varsIgnorePattern": "^(draw|enable)"}] */
 'use strict';
 
-const STAGE = {width: 700, height: 470};
-const CARD = {width: 160, height: 86};
+const PHONE = matchMedia('(max-width: 600px)'); // as in page.css
+const STAGE = {}; // placesOf sets its width and height
+const CARD = {width: 160, phoneWidth: 132, height: 86, phoneRow: 110};
 const CLIENT = {width: 150, height: 38, gap: 14};
 const HUES = [205, 35, 140, 300, 0, 60, 255, 175];
 
@@ -73,26 +74,40 @@ function sidesOf({nodes}) {
     return sides.map((side) => side.sort()).sort();
 }
 
-// The cards stand on an ellipse, side after side, with the clients at the top. Messages use a port
-// that faces the centre. Returns the places by node number and by client name.
-function placesOf(frame, run) {
-    const numbers = sidesOf(frame).flat(), slots = numbers.length + !run.isGossip;
-    const angleOf = (slot) => 2 * Math.PI * slot / slots, middle = STAGE.width / 2;
+// A slot's offset from the centre. The slots go round an ellipse, or on a phone two columns.
+function offsetOf(slot, slots, {width, height}) {
+    const angleOf = (one) => 2 * Math.PI * one / slots, down = -Math.cos(angleOf(slot));
     const widest = Math.max(0.5, Math.sin(angleOf(Math.round(slots / 4))));
     const lowest = Math.max(0.5, -Math.cos(angleOf(slots >> 1)));
-    const {width} = CARD, height = run.isGossip ? 50 : CARD.height;
+    const right = (STAGE.width - width - 4) / 2, bottom = (STAGE.height - height - 4) / 2;
+
+    if (PHONE.matches) {
+        return [slot && Math.sign(2 * slot - slots) * right,
+            bottom - ((slots >> 1) - Math.min(slot, slots - slot)) * CARD.phoneRow];
+    }
+    return [-Math.sin(angleOf(slot)) / widest * right, (down > 0 ? down / lowest : down) * bottom];
+}
+
+// The cards stand side after side, with the clients at the top. Messages use a port that faces the
+// centre. Returns the places by node number and by client name.
+function placesOf(frame, run) {
+    const numbers = sidesOf(frame).flat(), slots = numbers.length + !run.isGossip;
+    const width = PHONE.matches ? CARD.phoneWidth : CARD.width;
+    const height = run.isGossip ? 50 : CARD.height, middle = PHONE.matches ? 185 : 350;
     const clientAt = (x) => ({...CLIENT, x, y: 0, port: [x + CLIENT.width / 2, CLIENT.height]});
     const places = {Alice: clientAt(middle - CLIENT.gap - CLIENT.width),
         Bob: clientAt(middle + CLIENT.gap), 0: {port: [middle, 0]}};
 
+    STAGE.width = 2 * middle;
+    STAGE.height = PHONE.matches ? 54 + (slots >> 1) * CARD.phoneRow : 470;
     numbers.forEach((number, i) => {
-        const angle = angleOf(i + !run.isGossip), down = -Math.cos(angle);
-        const x = -Math.sin(angle) / widest * (STAGE.width - width - 4) / 2;
-        const y = (down > 0 ? down / lowest : down) * (STAGE.height - height - 4) / 2;
+        const [x, y] = offsetOf(i + !run.isGossip, slots, {width, height});
         const inward = 1 - Math.min(width / 2 / Math.abs(x), height / 2 / Math.abs(y));
+        const port = PHONE.matches && x ? [x - Math.sign(x) * width / 2, y]
+            : [x * inward, y * inward];
 
         places[number] = {x: middle + x - width / 2, y: STAGE.height / 2 + y - height / 2, width,
-            height, offset: [x, y], port: [middle + x * inward, STAGE.height / 2 + y * inward]};
+            height, offset: [x, y], port: [middle + port[0], STAGE.height / 2 + port[1]]};
     });
     return places;
 }
@@ -198,6 +213,7 @@ function drawNodes(frame, run, keyIndex, choose) {
             element('code', {title: `${name}'s causal context: ${clock}`}, clock)]);
     });
 
+    $('stage').setAttribute('viewBox', `0 0 ${STAGE.width} ${STAGE.height}`);
     update('cards', ...clients, ...frame.nodes.filter((node) => places[node.node]).map(
         (node) => placed(node.node, node.state, card(node, frame, run, keyIndex))));
     update('cuts', ...wallsOf(sides, places, run),

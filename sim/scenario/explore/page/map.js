@@ -78,9 +78,10 @@ function nodeChips(numbers) {
 
 // The attributes and the radius of a key's dot. A typed key has no requests.
 function keyDot(map, scheme, i) {
-    const {name, share} = map.keys[i], {row, moved} = scheme.keys[i];
+    const {name, share} = map.keys[i], {row, before} = scheme.keys[i];
+    const moved = before.some((node) => !scheme.rows[row].owners.includes(node));
     const style = [`key n${scheme.rows[row].owners[0]}`, i === map.chosen && 'chosen',
-        mayMove(map) && (moved && share ? 'moved' : 'stayed')];
+        mayMove(map) && (moved ? 'moved' : 'stayed')];
 
     return [{class: style.filter(Boolean).join(' '), 'data-key': name},
         share ? Math.min(2 + 20 * Math.sqrt(share), 13) : 4.5];
@@ -247,7 +248,11 @@ function withKey(map, name) {
         modulo: locate(map.modulo), ring: locate(map.ring), static: locate(map.static)};
 }
 
-async function showMap() {
+// While the user types, the key field is ahead of the address.
+async function showMap(isTyping) {
+    $('map').classList.add('stale');
+    if (!isTyping)
+        $('map-key').value = address.key ?? '';
     const settings = mapSettings(), key = address.key ?? '';
     const form = String(new URLSearchParams({...settings, key: ANSWERS ? '' : key}));
     const answer = !ANSWERS && shownMap?.form === form ? shownMap : await ask('map', form);
@@ -258,7 +263,7 @@ async function showMap() {
 
     shownMap = {...map, form, keys, change: settings.changes.at(-1), chosen: Math.max(found, 0),
         isSkewed: settings.theta > 0};
-    if (document.activeElement !== $('map-key'))
+    if (!isTyping)
         $('map-key').value = key || keys[0].name;
     drawMap(shownMap);
     drawMapControls(shownMap, settings);
@@ -272,7 +277,7 @@ function changeMap(changes) {
 function followKey(key) {
     $('map-key').value = key;
     amend({key});
-    attempt(showMap);
+    attempt(() => showMap(true));
 }
 
 // Opens the same cluster in the Cluster view, with the chosen key and the same changes.
@@ -281,6 +286,7 @@ function watchMap() {
     const key = shownMap.keys[shownMap.chosen].name;
 
     go({...address, view: 'cluster', lesson: 'file', at: undefined, left: undefined,
+        field: undefined,
         run: [cluster, '# This is the cluster of the Placement view, with only your key in it.',
             `put ${typedOptions({key, value: 'hello'})} save=alice1`, ...changes].join('\n')});
 }

@@ -7,9 +7,11 @@
 //   lesson          its name, "free" or "file"
 //   run, at, left   a scenario that differs from the lesson, the frame on display, and the frame at
 //                   which the user left the lesson
+//   field, client   the key and the client of the next request
 //   step, map, key  the Placement view; a lesson with a figure also has a step
 //   sliders         the Comparison view
 /* global $, element, update, capitalized, state, connectPlayback, connectActions, connectMap */
+/* global readRun, PHONE */
 /* global LESSONS, ANSWERS, MAP_LESSON, mapView, clusterView, comparisonView */
 /* global RANGES_LESSON, STORAGE_LESSON, TAIL_LESSON, figureLesson, figureView */
 /* eslint no-unused-vars: ["error", {"varsIgnorePattern": "^(ask|amend|offered|draw|next)"}] */
@@ -28,18 +30,22 @@ let address = {}, amendment = null;
 
 // ---- the server
 
-async function ask(path, body) {
-    if (ANSWERS && !Object.hasOwn(ANSWERS[path], body))
-        throw new Error('This exported page cannot compute that. Run quorate-sim explore.');
-    if (ANSWERS)
-        return ANSWERS[path][body];
-    const response = await fetch(path, {method: 'POST', body}).catch(() => {
+async function fetched(path, options) {
+    const response = await fetch(path, options).catch(() => {
         throw new Error('quorate-sim explore does not answer. Is it still running?');
     });
 
     if (!response.ok)
         throw new Error(await response.text());
-    return response.json();
+    return response;
+}
+
+async function ask(path, body) {
+    if (ANSWERS && !Object.hasOwn(ANSWERS[path], body))
+        throw new Error('This exported page cannot compute that. Run quorate-sim explore.');
+    if (ANSWERS)
+        return ANSWERS[path][body];
+    return (await fetched(path, {method: 'POST', body})).json();
 }
 
 // Those values of a form's field that can be answered.
@@ -98,7 +104,9 @@ async function show() {
         $(`show-${view}`).setAttribute('aria-pressed', view === name);
     $('lesson').value = name === 'placement' ? MAP_LESSON.name : address.lesson;
     $('setup').hidden = true;
+    document.body.classList.add('outdated'); // which remains if the view fails
     await VIEWS[name].show();
+    document.body.classList.remove('outdated');
 }
 
 function go(next) {
@@ -172,7 +180,7 @@ function download(name, type, text) {
 
 // The page with its style, scripts and recording inside.
 async function savePage() {
-    const textOf = async (path) => (await fetch(path)).text();
+    const textOf = async (path) => (await fetched(path)).text();
     const parts = (await textOf('.')).split(/<(?:link rel="stylesheet" href|script src)="(.*)">.*/);
     const inlined = await Promise.all(parts.map(async (part, i) => {
         const tag = part.endsWith('.css') ? 'style' : 'script';
@@ -189,7 +197,7 @@ async function openFile() {
     const run = (await $('file').files[0].text()).replace(/[ \t\r]+$/gm, '');
 
     $('file').value = '';
-    await ask('run', run); // an invalid file must not replace the run on display
+    readRun(await ask('run', run)); // an invalid file must not replace the run on display
     remember({lesson: 'file', run});
     await show();
 }
@@ -227,6 +235,7 @@ function connectPage() {
     }, {capture: true});
     document.onkeydown = keyPressed;
     window.onpopstate = followAddress;
+    PHONE.onchange = () => attempt(show);
 }
 
 document.body.classList.add(SAVED ? 'saved' : ANSWERS ? 'exported' : 'served');

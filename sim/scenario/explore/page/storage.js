@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The lesson on storage. It draws the pages that the server has read from LMDB (../storage.h).
-/* global element, shape */
+/* global PHONE, element, shape */
 /* eslint no-unused-vars: ["error", {"varsIgnorePattern": "^STORAGE_LESSON"}] */
 'use strict';
 
@@ -66,7 +66,8 @@ const STORAGE_LESSON = {name: 'storage', title: 'What is inside a node?', draw: 
         'acknowledged write was lost.'],
 ]};
 
-const TREE = {width: 860, height: 390, box: 150, line: 17, levels: [2, 74, 146, 290]};
+const TREE = {width: 860, phoneWidth: 360, height: 390, box: 150, line: 17,
+    levels: [2, 74, 146, 290]};
 
 // The pages of a commit, from the top down.
 function pagesOf({transaction, tables, root, leaves}) {
@@ -121,18 +122,31 @@ function filePicture({pages: length, pointer: {page, offset}}, marked, role) {
 
 function treePicture(marked) {
     const sorted = [...marked].sort((a, b) => a.order.localeCompare(b.order));
-    const pages = sorted.map((page) => {
-        const row = sorted.filter(({level}) => level === page.level);
+    const width = PHONE.matches ? TREE.phoneWidth : TREE.width, rows = [];
+    const heightOf = ({lines}) => TREE.line * (lines.length + 1.5);
+    let bottom = 0;
 
-        return {...page, x: TREE.width * (row.indexOf(page) + 0.5) / row.length - TREE.box / 2,
-            y: TREE.levels[page.level], height: TREE.line * (page.lines.length + 1.5)};
+    // On a phone, a level continues in further rows of two pages.
+    for (const level of TREE.levels.keys()) {
+        const left = sorted.filter((page) => page.level === level);
+
+        while (left.length)
+            rows.push(left.splice(0, PHONE.matches ? 2 : left.length));
+    }
+    const pages = rows.flatMap((row) => {
+        const y = PHONE.matches ? bottom + 2 : TREE.levels[row[0].level];
+
+        bottom = y + Math.max(...row.map(heightOf)) + TREE.line;
+        return row.map((page, i) => ({...page, y, height: heightOf(page),
+            x: width * (i + 0.5) / row.length - TREE.box / 2}));
     });
     const links = pages.flatMap((from) => pages.filter(({page}) => from.to.includes(page)).map(
         (to) => shape('line', {class: from.role === 'path' ? to.role : from.role,
             x1: from.x + TREE.box / 2, y1: from.y + from.height,
             x2: to.x + TREE.box / 2, y2: to.y})));
 
-    return shape('svg', {id: 'tree', viewBox: `0 0 ${TREE.width} ${TREE.height}`, role: 'group',
+    return shape('svg', {id: 'tree', role: 'group',
+        viewBox: `0 0 ${width} ${PHONE.matches ? bottom : TREE.height}`,
         'aria-label': 'The pages of the LMDB file'}, ...links, ...pages.map(pageBox));
 }
 

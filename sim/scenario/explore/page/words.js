@@ -127,7 +127,11 @@ function describeWait({verb, words}) {
 
     if (verb === 'until')
         return goal ? `Time passes until ${goal}.` : 'Time passes.';
-    return `Time passes: ${words[1].replace(/^\d+/, '$& ').replace('us', 'µs')}.`;
+    const us = words[1].endsWith('us') && parseInt(words[1]);
+    const [size, unit] = us >= 1e6 ? [1e6, 's'] : us >= 1e3 ? [1e3, 'ms'] : [1, 'µs'];
+
+    return `Time passes: ${us ? `${Number((us / size).toPrecision(3))} ${unit}`
+        : words[1].replace(/^\d+/, '$& ')}.`;
 }
 
 function describeCommand({verb, words, options, text, client}, run) {
