@@ -13,27 +13,23 @@ static const struct foreign foreigns[] = {
     {"SQLite format 3\0", 16, "this is an SQLite database: export a table as CSV", NULL},
     {"PAR1\x15", 5, "this is a Parquet file: export it as CSV or JSON lines", NULL},
     {"Obj\x01", 4, "this is an Avro file: export it as CSV or JSON lines", NULL},
-    {"\xff\xfe\0\0", 4, "this is text in UTF-32", "iconv -f UTF-32 -t UTF-8"},
-    {"\xff\xfe", 2, "this is text in UTF-16", "iconv -f UTF-16 -t UTF-8"},
-    {"\xfe\xff", 2, "this is text in UTF-16", "iconv -f UTF-16 -t UTF-8"},
 };
 
-// Without a mark UTF-16 shows by zeros at every other place.
-static const struct foreign *unmarked(struct slice start)
-{
-    static const struct foreign orders[] = {
-        {NULL, 0, "this is text in UTF-16", "iconv -f UTF-16BE -t UTF-8"},
-        {NULL, 0, "this is text in UTF-16", "iconv -f UTF-16LE -t UTF-8"}};
-    size_t size = start.size < 64 ? start.size & ~(size_t)1 : 64;
-    size_t zeros[2] = {0};
+// The longer mark comes first, because it begins like another.
+static const struct mark marks[] = {{"\xef\xbb\xbf", 3, "UTF-8"},
+                                    {"\xff\xfe\0\0", 4, "UTF-32LE"},
+                                    {"\xff\xfe", 2, "UTF-16LE"},
+                                    {"\xfe\xff", 2, "UTF-16BE"},
+                                    {"", 0, "UTF-8"}};
 
-    for (size_t i = 0; i < size; i++)
-        zeros[i & 1] += start.data[i] == 0;
-    for (size_t i = 0; i < 2; i++) {
-        if (size >= 8 && zeros[i] == size / 2 && zeros[1 - i] == 0)
-            return &orders[i];
-    }
-    return NULL;
+const struct mark *foreign_mark(struct slice start)
+{
+    const struct mark *mark = marks;
+
+    while (mark->size &&
+           (start.size < mark->size || memcmp(start.data, mark->bytes, mark->size) != 0))
+        mark++;
+    return mark;
 }
 
 // "REDIS0011" or "VALKEY080", then an opcode.
@@ -59,7 +55,14 @@ const struct foreign *foreign_find(struct slice start)
         "this is a Redis RDB file, which quorate cannot read: start redis-server on it, and use "
         "quorate load --from-redis HOST:PORT",
         NULL};
+    static const struct foreign utf16 = {NULL, 0, "this is text in UTF-16",
+                                         "iconv -f UTF-16 -t UTF-8"};
+    static const struct foreign utf32 = {NULL, 0, "this is text in UTF-32",
+                                         "iconv -f UTF-32 -t UTF-8"};
+    size_t mark_size = foreign_mark(start)->size;
 
+    if (mark_size == 2 || mark_size == 4)
+        return mark_size == 2 ? &utf16 : &utf32;
     if (is_rdb(start))
         return &rdb;
     if (foreign_is_zstd(start))
@@ -69,5 +72,5 @@ const struct foreign *foreign_find(struct slice start)
             memcmp(start.data, foreigns[i].start, foreigns[i].size) == 0)
             return &foreigns[i];
     }
-    return unmarked(start);
+    return NULL;
 }

@@ -36,7 +36,7 @@ int lines_open(const char *path, size_t line_max, struct lines *out, struct buff
 
 void lines_close(struct lines *lines)
 {
-    if (lines->file > STDIN_FILENO)
+    if (lines->file > STDIN_FILENO && !lines->is_preview)
         (void)close(lines->file);
     buffer_done(&lines->bytes);
     buffer_done(&lines->packed);
@@ -53,11 +53,11 @@ static int fail(struct lines *lines, int err, const char *problem)
 
 static int chunk_read(struct lines *lines, struct buffer *out)
 {
-    ssize_t size;
+    void *to = buffer_reserve(out, CHUNK);
+    off_t at = lines->is_preview ? lseek(lines->file, 0, SEEK_CUR) + (off_t)lines->bytes_read : 0;
+    ssize_t size = TEMP_FAILURE_RETRY(lines->is_preview ? pread(lines->file, to, CHUNK, at)
+                                                        : read(lines->file, to, CHUNK));
 
-    do
-        size = read(lines->file, buffer_reserve(out, CHUNK), CHUNK);
-    while (size < 0 && errno == EINTR);
     if (size < 0)
         return fail(lines, ERR_IO, strerror(errno));
     out->size += (size_t)size;
@@ -107,6 +107,27 @@ static int fill(struct lines *lines)
     return got;
 }
 
+bool lines_preview(struct lines *lines, struct lines *out)
+{
+    enum { SIZE_MAX_OF_PIPE = 4 << 20, PAUSE_MS = 500 };
+    struct pollfd pipe = {.fd = lines->file, .events = POLLIN};
+    int got = 1;
+
+    *out = *lines;
+    out->is_preview = true;
+    if (lines->file_size)
+        return true;
+    while (got > 0 && lines->bytes.size < SIZE_MAX_OF_PIPE &&
+           poll(&pipe, 1, lines->bytes.size ? PAUSE_MS : -1) > 0)
+        got = chunk_read(lines, &lines->bytes);
+    lines->has_ended = got == 0; // after an error, the next read repeats it
+    out->has_ended = true;
+    buffer_add_slice(&out->bytes, buffer_slice(&lines->bytes));
+    while (got && out->bytes.size && out->bytes.data[out->bytes.size - 1] != '\n')
+        out->bytes.size--;
+    return got == 0;
+}
+
 // ---- lines --------------------------------------------------------------------------------------
 
 // Sets *out to the buffered part of the next line, and returns whether its end is buffered too.
@@ -117,8 +138,7 @@ static bool line_find(struct lines *lines, struct slice *out)
     *out = (struct slice){0};
     if (lines->at == lines->bytes.size)
         return false;
-    if (lines->number == 0 && lines->at == 0 && lines->bytes.size >= 3 &&
-        memcmp(lines->bytes.data, "\xef\xbb\xbf", 3) == 0)
+    if (lines->number == 0 && lines->at == 0 && foreign_mark(lines_head(lines))->size == 3)
         lines->at = 3;
     *out = slice_of(lines->bytes.data + lines->at, lines->bytes.size - lines->at);
     if (lines->separator)

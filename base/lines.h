@@ -20,6 +20,7 @@ struct lines {
     int file;
     size_t line_max;
     bool has_ended;
+    bool is_preview; // of another reader, which owns the file
     uint64_t bytes_read;
     struct buffer bytes;
     size_t last, at;      // in `bytes`: where the last line and the next one begin
@@ -34,6 +35,11 @@ struct lines {
 // "-" is standard input. `path` must outlive the reader. On ERR_IO, `why` gets a message.
 int lines_open(const char *path, size_t line_max, struct lines *out, struct buffer *why);
 void lines_close(struct lines *lines);
+
+// Makes `out` a second reader of a plain file, and consumes nothing. Call it before the first read.
+// Of a pipe, `out` sees the lines that arrive before it ends, pauses or has sent 4 MiB. Returns
+// whether that is the whole input.
+bool lines_preview(struct lines *lines, struct lines *out);
 
 // Takes the next line without its end; it is valid until the next call. Returns 1, or 0 at the end
 // of the file. ERR_AGAIN: a pipe has no line yet, and `may_wait` is false. ERR_IO, ERR_INVALID and

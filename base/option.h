@@ -39,8 +39,7 @@ typedef int option_reader(const struct option_row *row, void *at, const char *te
 enum option_repeat {
     OPTION_UNDECLARED,
     OPTION_LAST, // a setting, such as a timeout: the last value wins
-    OPTION_WARN, // selects the one thing to work on: the last value wins, with a warning
-    OPTION_ONCE, // a dropped value would omit data or do harm: a different second value is refused
+    OPTION_ONCE, // selects what to work on: a different second value is refused
     OPTION_EACH, // the reader adds each value to the earlier ones
 };
 
@@ -75,6 +74,8 @@ option_reader option_decimal; // double
 option_reader option_size;    // bytes: "64M", powers of 1024
 option_reader option_ms;      // milliseconds: "500ms", "10s"; a number alone is milliseconds
 option_reader option_seconds; // the same, but a number alone is seconds, if so many are allowed
+option_reader option_time;    // the same, but a number alone is refused, except 0
+option_reader option_bytes;   // as option_size, but a number below 65536 needs a unit
 option_reader option_word;    // which of `words`, from the min-th on; may be a bool
 
 // Puts a whole number into the row's field, whatever its size. Returns 0.

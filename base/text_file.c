@@ -3,66 +3,40 @@
 
 #include "base/err.h"
 #include "base/foreign.h"
-#include "base/text.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <iconv.h>
 #include <unistd.h>
 
-enum { FIRST_READ = 64 << 10, BYTE_ORDER_MARK = 0xfeff };
-enum encoding { BYTES, UTF16_LE, UTF16_BE };
+enum { FIRST_READ = 64 << 10 };
 
 // ---- decoding -----------------------------------------------------------------------------------
 
-static bool starts_with(struct slice raw, const char *prefix, size_t size)
+static bool is_utf16(struct slice raw)
 {
-    return raw.size >= size && memcmp(raw.data, prefix, size) == 0;
+    return foreign_mark(raw)->size == 2;
 }
 
-// Without a byte order mark, UTF-16 is recognized by the zero half of its first character.
-static enum encoding encoding_of(struct slice raw)
+// Appends what follows the byte order mark. `out` has room for it.
+static bool text_add(struct slice raw, struct buffer *out)
 {
-    if (raw.size < 2)
-        return BYTES;
-    if (starts_with(raw, "\xff\xfe", 2) || raw.data[1] == 0)
-        return UTF16_LE;
-    return starts_with(raw, "\xfe\xff", 2) || raw.data[0] == 0 ? UTF16_BE : BYTES;
-}
+    const struct mark *mark = foreign_mark(raw);
+    size_t left = raw.size - mark->size, room = out->capacity - out->size;
+    char *from = left ? (char *)raw.data + mark->size : NULL, *to = (char *)out->data + out->size;
+    iconv_t converter;
 
-static uint32_t unit_at(struct slice raw, size_t at)
-{
-    size_t high = encoding_of(raw) == UTF16_LE;
-
-    return (uint32_t)raw.data[at + high] << 8 | raw.data[at + 1 - high];
-}
-
-// Almost any bytes are valid UTF-16, so a file without a mark must keep to Latin-1 characters.
-static bool utf16_convert(struct slice raw, struct buffer *out)
-{
-    bool is_marked = unit_at(raw, 0) == BYTE_ORDER_MARK;
-
-    for (size_t at = is_marked ? 2 : 0; at + 2 <= raw.size; at += 2) {
-        uint32_t code = unit_at(raw, at), next = at + 4 <= raw.size ? unit_at(raw, at + 2) : 0;
-
-        if (!code || (!is_marked && code > 0xff))
-            return false;
-        if ((code & 0xfc00) == 0xd800 && (next & 0xfc00) == 0xdc00) {
-            code = 0x10000 + ((code & 0x3ff) << 10) + (next & 0x3ff);
-            at += 2;
-        } else if ((code & 0xf800) == 0xd800) {
-            return false;
-        }
-        buffer_end_at(out, text_write_utf8(buffer_reserve(out, 4), code));
+    if (!is_utf16(raw)) {
+        buffer_add(out, from, left);
+        return mark->size != 4;
     }
-    return raw.size % 2 == 0;
-}
-
-static bool bytes_copy(struct slice raw, struct buffer *out)
-{
-    if (starts_with(raw, "\xef\xbb\xbf", 3))
-        raw = slice_of(raw.data + 3, raw.size - 3);
-    buffer_add_slice(out, raw);
-    return !raw.size || !memchr(raw.data, 0, raw.size);
+    converter = iconv_open("UTF-8", mark->encoding);
+    if ((intptr_t)converter == -1)
+        return false;
+    (void)iconv(converter, &from, &left, &to, &room);
+    (void)iconv_close(converter);
+    buffer_end_at(out, (uint8_t *)to);
+    return left == 0;
 }
 
 static void line_ends_convert(struct buffer *text, size_t start)
@@ -84,12 +58,12 @@ static void cause_add(struct slice raw, struct buffer *why)
 {
     const struct foreign *foreign = foreign_find(raw);
 
-    if (foreign && strstr(foreign->what, "UTF-16"))
+    if (is_utf16(raw))
         buffer_add_format(why, "this is truncated or malformed UTF-16: save it as UTF-8");
     else if (foreign && foreign->program)
         buffer_add_format(why, "%s: convert it with %s", foreign->what, foreign->program);
     else
-        buffer_add_format(why, "this is not a text file: it contains a NUL byte");
+        buffer_add_format(why, "this is not a text file: it contains a NUL byte; save it as UTF-8");
 }
 
 int text_file_decode(struct slice raw, struct buffer *out, struct buffer *why)
@@ -97,7 +71,7 @@ int text_file_decode(struct slice raw, struct buffer *out, struct buffer *why)
     size_t start = out->size;
 
     (void)buffer_reserve(out, raw.size / 2 * 3 + 4); // growing later would leave a copy behind
-    if (encoding_of(raw) == BYTES ? bytes_copy(raw, out) : utf16_convert(raw, out)) {
+    if (text_add(raw, out) && !memchr(out->data + start, 0, out->size - start)) {
         line_ends_convert(out, start);
         return 0;
     }
@@ -119,9 +93,11 @@ static ssize_t read_some(int file, size_t size_max, struct buffer *raw)
 
 static bool ends_line(struct slice raw)
 {
-    if (encoding_of(raw) == BYTES)
+    const char *feed = strcmp(foreign_mark(raw)->encoding, "UTF-16BE") == 0 ? "\0\n" : "\n";
+
+    if (!is_utf16(raw))
         return raw.size && raw.data[raw.size - 1] == '\n';
-    return raw.size % 2 == 0 && unit_at(raw, raw.size - 2) == '\n';
+    return raw.size % 2 == 0 && memcmp(raw.data + raw.size - 2, feed, 2) == 0;
 }
 
 int text_file_first_line(int file, size_t size_max, struct buffer *raw)

@@ -51,7 +51,8 @@ static const struct command commands[] = {
     {"load", "FILE",
      "Import records from a file (- is standard input)\v"
      "The file contains key<TAB>value lines, JSON lines as dump writes them, or a CSV table whose "
-     "columns --key and --value select. --format tsv forces key<TAB>value. Loading a file again "
+     "columns --key and --value select. For a spreadsheet's TSV, give --separator tab; for a "
+     "dump's, --format tsv. Loading a file again "
      "writes only what has changed. To undo a delete without reverting newer data, use "
      "--if-absent; try --dry-run first. --from-redis copies from a running Redis server, with the "
      "password in REDISCLI_AUTH. --table imports the directory of a DynamoDB export.",
@@ -75,8 +76,9 @@ static const struct command commands[] = {
      OPTIONS_SHOW, 1, 1, command_backup_verify, &backup_verify_table,
      .examples = "quorate backup verify backups"},
     {"backup prune", "DIR",
-     "Remove old restore points\vA point is kept if any option selects it, and the newest point is "
-     "always kept. Days, weeks and months are in UTC. A backup may run at the same time.",
+     "Remove old restore points\vA point is kept if any option selects it, including the default "
+     "of --before. The newest point is always kept. Days, weeks and months are in UTC. A backup "
+     "may run at the same time.",
      OPTIONS_SHOW, 1, 1, command_backup_prune, &backup_prune_table,
      .examples = "quorate backup prune backups --before 2d --keep-daily 7 --keep-weekly 4"},
     {"backup", "DIR",

@@ -70,7 +70,7 @@ static int add_pids(const struct option_row *row, void *into, const char *text, 
 static const struct option_row rows[] = {
     {.text = "Workload:"},
     {"workload", "WORKLOAD", "Same as the argument after bench", option_text, AT(workload),
-     .repeat = OPTION_WARN},
+     .repeat = OPTION_ONCE},
     {"keys", "COUNT", "Number of keys", option_number, AT(keys), "100000", 1, WORKLOAD_KEYS_MAX,
      .repeat = OPTION_LAST},
     {"distribution", "NAME",
@@ -78,11 +78,11 @@ static const struct option_row rows[] = {
      option_word, AT(distribution), .words = distribution_words, .mark = GIVEN_DISTRIBUTION,
      .repeat = OPTION_LAST},
     {"theta", "NUMBER", "zipf, latest: skew, 0 to 2", option_decimal, AT(theta), "0.99", 0, 2,
-     .repeat = OPTION_LAST},
+     .mark = GIVEN_THETA, .repeat = OPTION_LAST},
     {"hot-operations", "SHARE", "hotspot: fraction of operations that go to hot keys",
-     option_decimal, AT(hot_operations), "0.9", 0, 1, .repeat = OPTION_LAST},
+     option_decimal, AT(hot_operations), "0.9", 0, 1, .mark = GIVEN_HOT, .repeat = OPTION_LAST},
     {"hot-keys", "SHARE", "hotspot: fraction of keys that are hot", option_decimal, AT(hot_keys),
-     "0.1", 0, 1, .repeat = OPTION_LAST},
+     "0.1", 0, 1, .mark = GIVEN_HOT, .repeat = OPTION_LAST},
     {"value-size", "BYTES", "Value size: N, or MIN-MAX for a uniformly chosen size per key",
      read_size, .fallback = "100", .repeat = OPTION_LAST},
     {"values-from", "FILE", "Use the lines of a text file as values, instead of random bytes",
@@ -153,6 +153,11 @@ static int finish_keys(struct bench_options *options)
 
     if (!(options->given & GIVEN_DISTRIBUTION))
         options->distribution = options->mix.keys;
+    if (options->given & GIVEN_HOT && options->distribution != WORKLOAD_HOTSPOT)
+        return refuse("--hot-operations and --hot-keys need --distribution hotspot");
+    if (options->given & GIVEN_THETA &&
+        (options->distribution == WORKLOAD_UNIFORM || options->distribution == WORKLOAD_HOTSPOT))
+        return refuse("--theta needs --distribution zipf, zipf-scrambled or latest");
     if (*other == OP_INSERT && options->distribution != WORKLOAD_LATEST)
         return refuse("workload d reads the latest keys: omit --distribution");
     if (options->distribution != WORKLOAD_LATEST || options->mix.read_share >= 1)

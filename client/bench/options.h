@@ -19,7 +19,9 @@ enum {
     GIVEN_SPREAD = 2,
     GIVEN_ARRIVALS = 4,
     GIVEN_DURATION = 8,
-    GIVEN_FLOOR = 16
+    GIVEN_FLOOR = 16,
+    GIVEN_THETA = 32,
+    GIVEN_HOT = 64
 };
 
 struct bench_options {

@@ -23,7 +23,8 @@ struct cli {
     struct output output;
     struct buffer endpoints; // terminated, once cli_read is through
     enum format format;
-    uint32_t timeout_ms; // 0: default
+    enum format input_format; // of load: tsv, csv or auto
+    uint32_t timeout_ms;      // 0: default
     bool tls;
     struct tls_files tls_files;
     const char *secrets;            // directory; NULL: not given

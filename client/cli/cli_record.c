@@ -312,6 +312,23 @@ static int document_read(struct json_reading *reading, const struct json *object
     return err || record->key_size ? err : complaint(reading, record->key_name, "is empty");
 }
 
+// Beside a value that --value has selected, only "ttl" itself is taken for a time to live.
+static bool has_foreign_ttl(const struct record *record, const struct json *object)
+{
+    static const char *const names[] = {"ttl",        "TTL",       "ttl_ms",     "ttl_seconds",
+                                        "pttl",       "expire",    "expires",    "expires_at",
+                                        "expires_in", "expiresAt", "expiration", "expiry"};
+
+    for (size_t i = 0; i < (record->value_name ? 1 : sizeof names / sizeof *names); i++) {
+        const struct json *ttl = json_find(object, names[i]);
+
+        if (ttl && (json_to_double(ttl) > 0 || (ttl->type == JSON_STRING && ttl->text.size)) &&
+            strcmp(names[i], value_name(record)) != 0 && strcmp(names[i], key_name(record)) != 0)
+            return !json_find(object, "expires_ms");
+    }
+    return false;
+}
+
 static int object_read(struct json_reading *reading, const struct json *object)
 {
     struct record *record = reading->record;
@@ -323,8 +340,7 @@ static int object_read(struct json_reading *reading, const struct json *object)
                                  : VALUE_IS_OBJECT;
     if (record->value_form == VALUE_IS_OBJECT)
         return document_read(reading, object);
-    record->has_ttl =
-        json_to_double(json_find(object, "ttl")) > 0 && !json_find(object, "expires_ms");
+    record->has_ttl = has_foreign_ttl(record, object);
     err = names_add(reading, object);
     if (!err && record->key_size == 0 && record->kind == GROUP_TEXT &&
         !bucket_is_redis(slice_of(record->bytes.data, record->bucket_size)))

@@ -44,7 +44,7 @@ struct record {
     const char *key_name, *value_name;
     // With key_name alone, the first object decides whether whole objects are the values.
     enum { VALUE_UNDECIDED, VALUE_IS_MEMBER, VALUE_IS_OBJECT } value_form;
-    bool has_ttl;       // a member "ttl", which is no "expires_ms", was passed over
+    bool has_ttl;       // a member such as "ttl", but no "expires_ms"
     struct arena arena; // of the JSON that is being read
 };
 

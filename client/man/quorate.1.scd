@@ -157,7 +157,7 @@ If you set *QUORATE_ENDPOINTS* for one command only, set it for the pasted one t
 	Copies the strings, hashes, sets and sorted sets of a Redis server or of all masters of its cluster, with their expiry times. Database _n_
 	goes to the bucket _$redis.n_. The password is taken from *REDISCLI_AUTH*. Keys of other types and
 	databases above 15 are counted as _unsupported_ and cause exit code 2, unless *--partial* is given.
-	So does a source that is incomplete, or that evicts or moves keys during the copy.
+	So does a source that is incomplete, that refuses a key, or that evicts or moves keys during the copy.
 
 	An ACL user needs _+@read +info +select_, and _+cluster|nodes_ in a cluster. For TLS, use a tunnel, with
 	*--partial* for each master of a cluster. For an RDB file, start a Redis server on it. A key that has
@@ -216,9 +216,9 @@ If you set *QUORATE_ENDPOINTS* for one command only, set it for the pasted one t
 	also compares the newest point with quorum reads.
 
 *backup prune* DIR [*--before* TIME] [*--keep-daily*|*--keep-weekly*|*--keep-monthly* COUNT] [*--dry-run*]
-	Keeps the newest restore point, everything since the last point before TIME, and the last point
+	Keeps the newest restore point, everything since the last point before TIME (2d), and the last point
 	of each of COUNT days, weeks or months. All other points are removed. TIME is
-	a time with its zone, such as _2027-01-05T10:00:00Z_, or an age, such as _12h_, _7d_, _2w_, _6mo_ or _1y_.
+	a time with its zone, such as _2027-01-05T10:00:00Z_, or an age, such as _5min_, _12h_, _7d_, _2w_, _6mo_ or _1y_.
 
 *restore* DIR [*--at* TIME] [*--overwrite*] [*--dry-run*] [*--continue-on-error*]
 	Restores the newest point, or the last one before TIME, into an empty cluster. The files are
@@ -455,7 +455,7 @@ If you set *QUORATE_ENDPOINTS* for one command only, set it for the pasted one t
 
 	*commit --wait* and *show --wait* exit with 7 if an abort or a later plan undoes a join, leave, replacement or
 	*copies* that was pending when they began. A superseded weight, move or balance gets a warning. A wait that begins after
-	the abort cannot know of the change, and *show --wait* takes a member's first replicas for a join. With *abort* or a step, *--wait* only waits until no replica moves.
+	the abort cannot know of the change, and *show --wait* takes a member's first replicas for a join. With *abort*, *--wait* only waits until no replica moves.
 
 	*balance* is refused while a member is down, steps are staged or replicas are moving. It never undoes a
 	*move*. *replace* works only within a region, and *label --region* only on a member that owns nothing.
@@ -585,9 +585,9 @@ If you set *QUORATE_ENDPOINTS* for one command only, set it for the pasted one t
 # OPTIONS
 
 An option may be abbreviated to any unique prefix. This prints a warning on standard error, and scripts
-should use full names. If a setting such as *--timeout* is repeated, the last value wins. The same applies,
-with a warning, to an option that selects one thing, such as *--bucket* of *get*. A second value is refused
-where dropping one would omit data, as with *--bucket* of *dump* and *restore*. The following options apply to all commands and may come before or after the command.
+should use full names. If a setting such as *--timeout* is repeated, the last value wins. An option that
+selects something, such as *--bucket*, refuses a second value. A TIME needs a unit, and so does a SIZE below 65536.
+The following options apply to all commands and may come before or after the command.
 
 *-e*, *--endpoint*=HOST:PORT
 	A node to connect to. Repeat the option or separate several nodes with commas. Any node forwards
@@ -663,8 +663,8 @@ In a cluster without regions, _local_ means _quorum_.
 	_overwrite_ replaces all values that the coordinator has seen.
 
 *--ttl*=TIME
-	The value expires after this time, such as _500ms_, _90s_, _5m_, _12h_ or _7d_. A bare number means
-	milliseconds and prints a warning. *expire* also accepts _never_.
+	The value expires after this time, such as _500ms_, _90s_, _5m_, _12h_ or _7d_.
+	*expire* also accepts _never_.
 
 *--literal*
 	Take VALUE literally.
@@ -696,32 +696,36 @@ Options of single commands:
 # FILES
 
 *load* detects the format from the first non-blank line. Lines are numbered from 1. Blank lines and
-Windows line endings are accepted.
+Windows line endings are accepted. A file that has two readings is refused before the first write. Of a pipe,
+*load* checks the first 4 MiB, or what arrives without a pause, and stops at a later such line.
 
 JSON lines
 	One object per line, as *dump* writes them, with _key_, _value_ and optionally _bucket_ and _expires_ms_
 	(milliseconds since 1970). A value that is not a string is stored as its JSON text. Instead of _key_
 	and _value_, a set member has _set_ and _member_, and a hash field has _hash_, _field_ and _value_.
-	*--key* and *--value* select other JSON members. A _ttl_ member is
-	ignored with a warning. With *--key* alone, whole objects are stored if the first has no _value_.
+	*--key* and *--value* select other JSON members, and need *--bucket* if there is a member _bucket_.
+	A member such as _ttl_ is refused without _expires_ms_ or *--ttl*. With *--key* alone, whole objects are stored if the first has no _value_.
 	The key may be a MongoDB _$oid_.
 
 Key, tab, value
-	_\\t_, _\\n_, _\\r_ and _\\\\_ stand for a tab, a line feed, a carriage return and a backslash. A third
-	column is an error, and so is a first line with the usual names of a heading, such as _key_ and
-	_value_. *--header yes* skips that line and keeps this format, unless the file's name ends in _.csv_.
-	*--format tsv* forces this format, also with *--header*. A last line without a line feed is loaded with
+	A line with a backslash or a quoted field needs an option. With *--format tsv*, as for a dump,
+	_\\t_, _\\n_, _\\r_ and _\\\\_ stand for a tab, a line feed, a carriage return and a backslash, and all
+	other bytes for themselves. *--separator tab* reads a spreadsheet's file as a table.
+
+	Without *--format tsv*, *--header* must decide about a first line that has only words, or that differs from the
+	next 100 in its use of digits or spaces. A third column is an error. A last line without a line feed is loaded with
 	a warning, because the file may be truncated.
 
 Tables
-	A file is read as CSV if its name says so, or with *--format csv*, *--key*, *--value*, *--separator* or,
-	except as described above, *--header*. Fields are separated by commas, semicolons, tabs or vertical bars, and may be quoted. If
+	A file is read as CSV if its name says so, or with *--format csv*, *--key*, *--value*, *--separator* or
+	*--header yes*. Fields are separated by commas, semicolons, tabs or vertical bars, and may be quoted. If
 	the first line leaves the separator in doubt, *--separator* is required. With two columns, the first
-	is the key. With more, select the columns by name or number with *--key* and *--value*:
+	is the key. With more, select the columns by name or number with *--key* and *--value*. If a
+	column is named 2, _position=2_ selects the second one:
 
 		quorate load --key id --value city cities.csv
 
-	The first line is a record if one of its fields is empty or begins like a number. It is a heading if
+	The first line is a record if one of its fields is empty or begins like a number, and the next rows are like it. It is a heading if
 	*--key* or *--value* names one of its fields, if it has the usual names (_key_, _id_ or _name_, and
 	_value_, _val_ or _data_), or if the keys in the next 100 rows are all numbers. One such row is enough
 	if the key column has a usual name. Otherwise *load* stops with exit code 2 and asks for *--header*.
@@ -731,8 +735,8 @@ Tables
 	with *--key* and *--value*.
 
 Except with *--table*, compressed files, UTF-16 and other encodings are refused, with a command that converts them. Redis RDB
-files and other binary files are refused too. Files of passwords, keys and cursors may be UTF-8 or UTF-16, with
-any line ending.
+files and other binary files are refused too. Files of passwords, keys and cursors may be UTF-8, or UTF-16 with
+a byte order mark, and have any line ending.
 
 # BACKUPS
 
@@ -990,9 +994,9 @@ or tabs separate.
 - In double quotes, a backslash before a letter or digit of any alphabet stays, so "\\n" is two characters.
   Outside quotes, it is refused. Before any other character, it stands for that character. It cannot end a line.
 - A word that begins with {, [, "{ or "[ is refused if it would lose a double quote inside its brackets.
-- _#_ at the start of a word begins a comment. After a command, one without a space, such as #general, gets a warning.
-- An unquoted ; or && in a word, a <, > or | at its start, or a lone & is refused on a terminal, and gets a warning in a script. Backslash commands are exempt.
-- Quotes inside a word, as in O'Brien D'Arcy, are removed with a warning. There is none for --option="a b", {tag}:"a b" or 'O'"'"'Brien'.
+- _#_ at the start of a word begins a comment. After a command, one without a space, such as #general, is refused.
+- An unquoted ; or && in a word, a <, > or | at its start, or a lone & is refused. Backslash commands are exempt.
+- Quotes inside a word, as in O'Brien D'Arcy, are refused, except as in --option="a b", {tag}:"a b" or 'O'"'"'Brien'.
 - As on the command line, an argument that begins with - must follow *--*, and a value that begins with @ needs *--literal*.
 
 On a terminal, an open quote continues on the next line. Ctrl-C discards the command, and Ctrl-D also exits the shell. A pasted tab is inserted, and does not complete.

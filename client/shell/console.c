@@ -41,7 +41,8 @@ static const char *line_read(struct console *console)
     if (got <= 0)
         return NULL;
     if (memchr(line.data, 0, line.size)) {
-        buffer_add_format(&console->failure, "line %llu contains a NUL byte",
+        buffer_add_format(&console->failure,
+                          "line %llu contains a NUL byte: save the script as UTF-8",
                           (unsigned long long)console->input.number);
         return NULL;
     }

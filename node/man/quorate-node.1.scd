@@ -59,8 +59,8 @@ Sizes are bytes, or have a suffix for a power of 1024: 64K, 8M, 1Gi. Times are
 milliseconds, or have a unit: 500ms, 10s, 5m. _true_ and _false_ stand for _yes_ and
 _no_. The allowed range is in brackets.
 
-Files of settings, keys and passwords may be UTF-8 or UTF-16, with or without a byte
-order mark, and with any line ending. PEM files cannot be UTF-16.
+Files of settings, keys and passwords may be UTF-8, or UTF-16 with a byte
+order mark, and have any line ending. PEM files cannot be UTF-16.
 
 ; <!-- made: settings -->
 *data* _DIR_
@@ -549,8 +549,8 @@ backtrace, and then dies of that signal. With the same build and its debug infor
 QUORATE\_NODE\_\*: any setting, or *--replace*, in capitals and with underscores, such as
 QUORATE_NODE_VALUE_MAX. A variable overrides the configuration file, and an option
 overrides the variable. An empty variable counts as unset. Separate the values of a
-repeatable setting with commas or spaces. Quotes, blanks and CR around a value are dropped. They stay,
-with a warning, in the path of an existing file. Quotes and blanks also stay in *name*,
+repeatable setting with commas or spaces. Quotes, blanks and CR around a value are dropped. They are
+refused in the path of an existing file, and quotes and blanks also in *name*,
 *zone*, *host* and *gossip-label*.
 
 NOTIFY_SOCKET: the socket of a service manager. The node sends READY=1 to it when it

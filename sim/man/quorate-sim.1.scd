@@ -282,7 +282,7 @@ n4 n1
 
 Nodes are numbers from 0 or 1, with or without an n, or else host names. Blanks, commas,
 semicolons, quotes and brackets separate them. A header such as shard,owner1,owner2,size
-allows a first column of consecutive shard numbers, and a last column of sizes. Notes on
+is required for a first column of consecutive shard numbers, and a last column of sizes. Notes on
 standard error say how the file was read, and warn of nodes that own nothing.
 
 The first table sets the defaults of *--nodes* and *--replicas*. *movement* needs a table
@@ -381,20 +381,21 @@ lines consistently. Fields may be quoted, and blanks outside the quotes are drop
 Blank lines, a spreadsheet's empty rows, leading comments, a title and
 Excel's sep= line are skipped. Binary data and bare carriage returns are refused. So
 is a table whose key column is unknown, because whole lines would look like uniform
-load. If the lines have several fields but are not clearly a table, each line is one key, and a warning says so. *--layout lines* turns these rules off.
+load. *--layout lines* turns these rules off.
 
 Keys over 2048 bytes are skipped and counted. The limits are 50 million keys, 4 GiB of
 key text, 2^32 - 1 requests and 1000 windows. For a longer trace, pipe in a prefix.
-A point in a count is a decimal point, and the fraction is dropped: 5.000 is read as 5, with a warning.
+Counts and sizes are whole numbers; 5.000 is refused. So is a line with more columns
+than the others, unless *--columns* ends with *-*.
 
 *--columns* _LIST_
-	The type of each column, in order: *key*; *time* (seconds, or a date with an optional time),
-	*time-ms* or *time-us*; *size* (of the value, in bytes); *op* (a common name for
+	The type of each column, in order: *key*; *time* (seconds, or a date with an optional time and zone),
+	*time-s*, *time-ms*, *time-us* or *time-days*; *size* (of the value, in bytes); *op* (a common name for
 	a read or a write); *count* (the number of requests that the line represents); or
 	*-* to ignore the column. Further columns are ignored. Several *key* columns are
 	joined to form the key. A header line is skipped, and its names may be used
 	instead of positions: key=url,time=ts. Names match regardless of case and blanks
-	around them. Time zones are ignored, the last non-zero size of a key applies, and
+	around them. *time* refuses numbers that look like milliseconds or a spreadsheet's dates. The last non-zero size of a key applies, and
 	*op* may be a SCSI opcode. The separator is guessed, and each blank of a run counts
 	as one, so check the first key that is printed.
 

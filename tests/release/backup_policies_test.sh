@@ -64,14 +64,14 @@ has Forbidden
 says 8 backup $vault
 has 'its cluster and key cannot be checked'
 says 0 backup $vault --full
-says 0 backup prune $vault --keep-daily 7
+says 0 backup prune $vault --keep-daily 7 --before 0s
 has 'keeping this file'
 has '0 files removed'
 rules 'archived 0000000001' locked
 says 8 backup prune $vault --before 0s
 has AccessDenied
 rules 'archived 0000000001' 'denied 0000000002'
-says 0 backup prune $vault --keep-daily 1
+says 0 backup prune $vault --keep-daily 1 --before 0s
 has '2 files removed'
 
 # ---- the store fails ----------------------------------------------------------------------------------

@@ -63,10 +63,10 @@ for key in right wrong; do
     head -c 32 /dev/urandom | base64 >$key.key
 done
 backup=('s3://vault/a b/c' --key-file right.key)
-background backup "${backup[@]}" --file-size 1
+background backup "${backup[@]}" --file-size 1B
 background_until has_objects 'a b/c' 2
 background_end KILL
-background backup "${backup[@]}" --file-size 1
+background backup "${backup[@]}" --file-size 1B
 background_until has_objects 'a b/c' 6
 kill -KILL "${node_pids[7]}"
 background_end && fail "success without a server: $(cat background.log)"
@@ -107,7 +107,7 @@ s3 copy --ignore-times damaged :s3:vault/many
 says 8 backup verify s3://vault/many
 says 0 backup s3://vault/many
 has 'new base'
-says 0 backup prune s3://vault/many --keep-daily 7
+says 0 backup prune s3://vault/many --keep-daily 7 --before 0s
 says 0 backup verify s3://vault/many
 restores_live s3://vault/many
 

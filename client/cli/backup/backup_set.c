@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client/cli/backup/backup_set.h"
 
+#include "base/date.h"
 #include "base/rng.h"
 #include "base/text.h"
 #include "client/cli/cli_json.h"
@@ -325,28 +326,14 @@ struct backup_time backup_time_of(uint64_t ms)
 }
 
 // RFC 3339. The zone is required, because a guess could restore the wrong hour.
-static bool date_read(const char *text, uint64_t *out_ms)
+static bool moment_read(const char *text, uint64_t *out_ms)
 {
-    struct tm parts = {0}, zone = {0};
-    const char *at = strptime(text, "%Y-%m-%d", &parts);
-    int day = parts.tm_mday;
-    uint64_t ms = 0;
-    time_t seconds;
+    struct date date;
 
-    at = at && (*at == 'T' || *at == ' ') ? strptime(at + 1, "%H:%M:%S", &parts) : NULL;
-    if (at && (*at == '.' || *at == ',')) {
-        size_t count = strspn(++at, digits);
-
-        for (size_t i = 0; i < 3; i++)
-            ms = ms * 10 + (i < count ? (uint64_t)(at[i] - '0') : 0);
-        at += count;
-    }
-    at = at ? strptime(at, "%z", &zone) : NULL;
-    if (!at || *at)
+    if (!date_read(text, &date) || !date.has_zone || date.seconds <= 0)
         return false;
-    seconds = timegm(&parts) - zone.tm_gmtoff;
-    *out_ms = (uint64_t)seconds * 1000 + ms;
-    return seconds > 0 && parts.tm_mday == day;
+    *out_ms = (uint64_t)date.seconds * 1000 + (uint64_t)(date.fraction * 1000 + 1e-9);
+    return true;
 }
 
 // Months and years have their greatest length, so that prune never keeps too little.
@@ -371,9 +358,11 @@ int backup_time_read(const struct option_row *row, void *at, const char *text, s
 {
     uint64_t ms, now_ms = cli_wall_ms();
 
+    if (age_read(text, &ms) && text[strlen(text) - 1] == 'm') // months in other backup tools
+        return option_refuse(why, "write %sin for minutes, or %so for months", text, text);
     if (age_read(text, &ms))
         return option_put(row, at, ms < now_ms ? now_ms - ms : 1);
-    if (date_read(text, &ms))
+    if (moment_read(text, &ms))
         return option_put(row, at, ms);
     return option_refuse(
         why, "give a time with its zone, like 2027-01-05T10:00:00Z or "

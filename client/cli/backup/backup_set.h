@@ -46,7 +46,7 @@ struct backup_set {
 #define BACKUP_KEY_OPTION(type)                                                                    \
     {                                                                                              \
         "key-file", "FILE", "The keys of an encrypted backup; the first one encrypts new files",   \
-            option_key_file, OPTION_AT(type, keys), .repeat = OPTION_WARN                          \
+            option_key_file, OPTION_AT(type, keys), .repeat = OPTION_ONCE                          \
     }
 
 // Lists the files. `job` is as in backup_store_open. backup_set_close follows even after a failure.

@@ -24,20 +24,9 @@ static struct prune_options {
 
 #define AT(field) OPTION_AT(struct prune_options, field)
 
-// In other backup tools, 6m means six months.
-static int before_read(const struct option_row *row, void *at, const char *text, struct buffer *why)
-{
-    int err = backup_time_read(row, at, text, why);
-
-    if (!err && text[strlen(text) - 1] == 'm')
-        complain("--before %s means minutes; write %sin for minutes, or %so for months", text, text,
-                 text);
-    return err;
-}
-
 static const struct option_row rows[] = {
-    {"before", "TIME", "Keep everything restorable since this time, or this long ago, such as 7d",
-     before_read, AT(before_ms), .repeat = OPTION_ONCE},
+    {"before", "TIME", "Keep everything restorable since this time, or this long ago (2d)",
+     backup_time_read, AT(before_ms), .repeat = OPTION_ONCE},
     {"keep-daily", "COUNT", "Keep the last point of each of the last COUNT days that have one",
      option_number, AT(keep[PERIOD_DAY]), NULL, 0, KEEP_MAX, .repeat = OPTION_LAST},
     {"keep-weekly", "COUNT", "The same for weeks, which begin on Monday", option_number,
@@ -132,8 +121,7 @@ static void plan_make(struct pruning *pruning)
     pruning->is_held = memory_new(set->count * sizeof(bool));
     for (size_t i = set->count; !pruning->end && i-- > 0;) {
         pruning->is_kept[i] = set->files[i].is_point;
-        if (pruning->is_kept[i] &&
-            (!options.before_ms || set->files[i].until_ms <= options.before_ms))
+        if (pruning->is_kept[i] && set->files[i].until_ms <= options.before_ms)
             pruning->end = i + 1;
     }
     for (enum period period = 0; period < PERIODS; period++)
@@ -311,6 +299,8 @@ int command_backup_prune(struct cli *cli)
         complain("backup prune: say what to keep, for example --before 7d or --keep-daily 30");
         return err_exit(ERR_INVALID);
     }
+    if (!options.before_ms) // a backup after a loss must not displace the last point before it
+        options.before_ms = cli_wall_ms() - 2ULL * DAY_MS;
     if (options.before_ms > cli_wall_ms() + CLOCK_SKEW_MS) {
         complain("backup prune: %s is in the future, so nothing was removed; --before 0s keeps "
                  "only the newest point",

@@ -35,7 +35,7 @@ static int add_zone(const struct option_row *row, void *into, const char *text, 
 static const struct option_row rows[] = {
     {"zone", "NAME", "Ask about all nodes of this zone; repeatable", .read = add_zone,
      .repeat = OPTION_EACH},
-    {"wait", "TIME", "Keep trying for this long", option_ms,
+    {"wait", "TIME", "Keep trying for this long", option_time,
      OPTION_AT(struct stop_options, wait_ms), NULL, 0, WAIT_MS_MAX, .repeat = OPTION_LAST},
     {0},
 };

@@ -52,7 +52,7 @@ static const struct option_row init_rows[] = {
     {"partners", "COUNT", "Let each node share shards with at most this many others (no limit)",
      option_number, AT(partners), NULL, 0, PARTNERS_MAX, .repeat = OPTION_LAST},
     {"admin", "NAME", "Create this user with full permissions, for when access control is on",
-     option_text, AT(admin), .repeat = OPTION_WARN},
+     option_text, AT(admin), .repeat = OPTION_ONCE},
     {"if-absent", NULL, "Succeed if the node already belongs to a cluster", option_on,
      AT(if_absent)},
     {0},

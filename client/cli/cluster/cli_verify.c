@@ -25,7 +25,7 @@ static struct verify_options {
 static const struct option_row rows[] = {
     {"shard", "NUMBER", "Verify only this shard", option_number,
      OPTION_AT(struct verify_options, shard), NULL, 0, SHARDS_MAX - 1, .repeat = OPTION_ONCE},
-    {"wait", "TIME", "How long to wait for replicas to converge", option_ms,
+    {"wait", "TIME", "How long to wait for replicas to converge", option_time,
      OPTION_AT(struct verify_options, wait_ms), "2s", 1, 24 * 3600 * 1000, .repeat = OPTION_LAST},
     {"keys", "COUNT", "Differing keys to show per shard", option_number,
      OPTION_AT(struct verify_options, keys_shown), "10", 0, UINT32_MAX, .repeat = OPTION_LAST},

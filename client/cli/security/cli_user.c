@@ -26,7 +26,7 @@ static const struct option_row rows[] = {
      option_on, AT(no_password)},
     {"all", NULL, "Instead of BUCKET: all buckets, and the cluster itself", option_on, AT(all)},
     {"prefix", "TEXT", "Only for keys with this prefix", option_text, AT(prefix),
-     .repeat = OPTION_WARN},
+     .repeat = OPTION_ONCE},
     {0},
 };
 

@@ -20,33 +20,12 @@ static bool has_returns_only(struct slice start)
     return false;
 }
 
-// A line with a control byte that is not a key and a value: dump writes such bytes, but each of its
-// lines has exactly one tab.
-static bool is_binary(struct slice start)
-{
-    enum { SAMPLE = 4096 };
-    bool has_control = false;
-    size_t tabs = 0;
-
-    for (size_t i = 0; i < start.size && i < SAMPLE; i++) {
-        has_control |= start.data[i] < '\t';
-        tabs += start.data[i] == '\t';
-        if (has_control && (tabs > 1 || (tabs == 0 && start.data[i] == '\n')))
-            return true;
-        if (start.data[i] == '\n') {
-            has_control = false;
-            tabs = 0;
-        }
-    }
-    return has_control && tabs == 0 && !memchr(start.data, '\n', start.size);
-}
-
 // A key in our own TSV can begin like a byte order mark. In UTF-16, a line feed comes with a NUL.
-static bool is_binary_key(const struct foreign *foreign, struct slice start)
+static bool is_binary_key(struct slice start)
 {
     const uint8_t *end = memchr(start.data, '\n', start.size);
 
-    return foreign && foreign->size == 2 && end &&
+    return foreign_mark(start)->size == 2 && end &&
            memchr(start.data, '\t', (size_t)(end - start.data)) &&
            !memmem(start.data, start.size, start.data[0] == 0xff ? "\n\0" : "\0\n", 2);
 }
@@ -55,7 +34,7 @@ void foreign_refuse(struct source *source, const char *what, const char *program
 {
     const struct cli *cli = source->cli;
     const char *name = source->input.name;
-    bool is_csv = cli->format == FORMAT_CSV || strstr(name, ".csv");
+    bool is_csv = cli->input_format == FORMAT_CSV || strstr(name, ".csv");
     struct buffer cure = {0};
 
     buffer_add_format(&cure, "%s", program);
@@ -69,25 +48,26 @@ void foreign_refuse(struct source *source, const char *what, const char *program
     buffer_done(&cure);
 }
 
+enum source_step foreign_refuse_binary(struct source *source)
+{
+    (void)snprintf(source->why, sizeof source->why,
+                   "this is a binary file, or UTF-16 without a byte order mark: save it as UTF-8 "
+                   "(--format tsv loads a dump that has NUL bytes)");
+    return SOURCE_WRONG;
+}
+
 bool foreign_is(struct source *source)
 {
     static const struct foreign returns = {NULL, 0, "the lines end with a bare carriage return",
                                            "tr '\\r' '\\n' <"};
-    static const struct foreign binary = {NULL, 0,
-                                          "this is a binary file; load reads JSON lines, TSV and "
-                                          "CSV (--format tsv or csv skips this check)",
-                                          NULL};
     static const struct foreign commands = {
         NULL, 0, "these are Redis commands: send them to a node's Redis port with redis-cli --pipe",
         NULL};
-    enum format format = source->cli->format;
     struct slice start = lines_head(&source->input);
     const struct foreign *foreign = foreign_find(start);
 
-    if (is_binary_key(foreign, start))
+    if (is_binary_key(start))
         return false;
-    if (!foreign && format != FORMAT_TSV && format != FORMAT_CSV && is_binary(start))
-        foreign = &binary;
     if (!foreign && start.size > 4 && start.data[0] == '*' &&
         memcmp(start.data + 2, "\r\n$", 3) == 0)
         foreign = &commands;

@@ -281,7 +281,6 @@ static void record_load(struct load *load)
         load_report_line(load);
         return;
     }
-    load->ttls += record->has_ttl;
     if (record->has_rules && load->writer.bucket && rules_are_for_all(bucket))
         return; // this load is about one bucket
     rules_meet(&load->rules, bucket);
@@ -376,47 +375,49 @@ static void load_run(struct load *load)
         load->code = err_exit(ERR_INVALID);
 }
 
-// A regular file is checked before anything is written. 0, or the exit code for what it reported.
-static int marks_check(const struct load *load)
-{
-    struct marks marks;
-    char why[160];
-
-    if (load_options.partial || load_options.go_on)
-        return 0;
-    source_read_marks(&load->source, &marks);
-    if (!marks_show_loss(&marks, why))
-        return 0;
-    complain("%s: %s; nothing was written; use --partial to load the records that are present",
-             load->source.input.name, why);
-    return err_exit(ERR_INVALID);
-}
-
-// The same for the buckets of its records. Other input fails at the first such record.
-static int buckets_check(const struct load *load)
+// Reads ahead of the first write; what a pipe sends later fails at its line. Returns 0, or the exit
+// code for what it has reported. A file with two readings still gets a summary, as a failed load.
+static int input_check(struct load *load)
 {
     const struct cli *cli = load->cli;
-    enum source_step step = SOURCE_ENDED;
-    struct source ahead = {0};
+    struct buffer first_bad = {0};
+    struct source ahead;
+    enum source_step step;
+    char why[160];
+    int code = err_exit(ERR_INVALID);
 
-    if (!session_has_bucket(cli) || cli->bucket || load_options.table)
-        return 0;
-    if (load->source.input.file_size && strcmp(cli->arguments[0], "-") != 0 &&
-        source_open(&ahead, cli) == 0) {
-        ahead.has_buckets = true; // the load itself reports that
-        do
-            step = source_take(&ahead, true);
-        while (step == SOURCE_BAD || (step == SOURCE_RECORD && !contradicts_prompt(&ahead)));
-    }
+    source_preview(&load->source, &ahead);
+    do {
+        step = source_take(&ahead, true);
+        if (step == SOURCE_BAD && !first_bad.size)
+            buffer_add_format(&first_bad, "%llu: %s", (unsigned long long)ahead.input.number,
+                              ahead.why);
+    } while (step == SOURCE_BAD || (step == SOURCE_RECORD && !contradicts_prompt(&ahead)));
     if (step == SOURCE_RECORD) {
         contradiction_explain(&ahead);
         complain("%s:%llu: %s; nothing was written", ahead.input.name,
                  (unsigned long long)ahead.input.number, ahead.why);
+    } else if (step == SOURCE_ENDED && ahead.input.file_size && !load_options.partial &&
+               !load_options.go_on && marks_show_loss(&ahead.marks, why)) {
+        complain("%s: %s; nothing was written; use --partial to load the records that are present",
+                 ahead.input.name, why);
     } else {
+        code = 0;
+    }
+    if (step == SOURCE_WRONG) {
+        if (first_bad.size) // which may be the cause
+            complain("%s:%.*s", ahead.input.name, (int)first_bad.size,
+                     (const char *)first_bad.data);
+        load_report_failure(load,
+                            ahead.may_have_title || !ahead.title_traits ? ahead.input.number : 0,
+                            ahead.err ? ahead.err : ERR_INVALID, ahead.why);
+        load->stop = true;
+    } else if (!code && session_has_bucket(cli) && !cli->bucket) {
         session_note_buckets(cli, "load", "the buckets that the records name");
     }
+    buffer_done(&first_bad);
     source_close(&ahead);
-    return step == SOURCE_RECORD ? err_exit(ERR_INVALID) : 0;
+    return code;
 }
 
 static void writer_prepare(struct load *load)
@@ -514,11 +515,11 @@ int command_load(struct cli *cli)
 
     load->cli = cli;
     code = err_exit(source_open(&load->source, cli));
-    if (!code)
-        code = marks_check(load);
-    if (!code)
-        code = buckets_check(load);
-    if (!code && !load_options.dry_run && !load_options.table)
+    if (!code && load->source.redis && session_has_bucket(cli))
+        session_note_buckets(cli, "load", "the buckets that the records name");
+    if (!code && !load->source.redis && !load_options.table)
+        code = input_check(load);
+    if (!code && !load->stop && !load_options.dry_run && !load_options.table)
         order_begin(&load->order, cli, &load->source.input);
     if (!code)
         code = load_all(load);

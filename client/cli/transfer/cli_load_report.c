@@ -303,15 +303,6 @@ static void failures_tell(const struct load *load)
     buffer_done(&lines);
 }
 
-static void ttls_tell(const struct load *load)
-{
-    if (load->ttls)
-        complain("%s: \"ttl\" is ignored: %s %s loaded without it; use \"expires_ms\" "
-                 "(milliseconds since 1970) for one record, or --ttl for all",
-                 load->source.input.name, count_of(load->ttls, "record").text,
-                 load->ttls == 1 ? "was" : "were");
-}
-
 static void tables_tell(const struct load *load)
 {
     if (load->restore.last_line && !load->is_second_pass)
@@ -424,7 +415,6 @@ void load_report_end(struct load *load)
                  load->writer.counts.replaced);
     if (load->ended && load->keys.count)
         repetitions_report(load);
-    ttls_tell(load);
     tables_tell(load);
     failures_tell(load);
     if (load->source.redis)

@@ -34,7 +34,6 @@ struct load {
     bool stop;
     int code;           // of the first failure
     uint64_t bad_lines; // that are no records
-    uint64_t ttls;      // members of this name, passed over
     uint64_t records;   // read from the file
     bool ended;         // the file was read to its end
     uint64_t complaints;

@@ -72,7 +72,7 @@ struct redis_source {
     int64_t elements;            // left in the reply that is being read
     // the result
     uint64_t unsupported[TYPES];
-    uint64_t beyond, vanished, sketches;
+    uint64_t beyond, vanished, sketches, refused;
 };
 
 // ---- batches ------------------------------------------------------------------------------------
@@ -98,18 +98,55 @@ static struct slice element_take(struct redis_source *redis)
     return redis_link_expect(&redis->link, resp_take(&redis->link.reply), '$').text;
 }
 
+// SCAN also lists a key that an interrupted migration has left in another master's slot, or that
+// the user may not read. Such an error concerns only that key, and counts as a loss.
+static bool is_key_refused(struct source *source, const struct pending_key *key,
+                           struct resp_token reply)
+{
+    static const char *const errors[] = {"MOVED ", "ASK ", "TRYAGAIN ", "CLUSTERDOWN Hash slot",
+                                         "NOPERM "};
+    enum { NAMED_MAX = 10 };
+    struct redis_source *redis = source->redis;
+    struct buffer name = {0};
+    bool is_refused = false;
+
+    for (size_t i = 0; reply.type == '-' && i < sizeof errors / sizeof *errors; i++)
+        is_refused |= reply.text.size >= strlen(errors[i]) &&
+                      memcmp(reply.text.data, errors[i], strlen(errors[i])) == 0;
+    if (!is_refused || memmem(reply.text.data, reply.text.size, "command", 7))
+        return false;
+    source->unsupported++;
+    text_add_shown(&name, key->name);
+    buffer_add_format(&name, " is not copied: Redis answers: ");
+    text_add_shown(&name, reply.text);
+    if (redis->refused++ < NAMED_MAX)
+        complain("%s: %.*s", source->input.name, (int)name.size, (const char *)name.data);
+    buffer_done(&name);
+    return true;
+}
+
 // A time to live is converted with the local clock, so the clock of the server does not matter.
 static void key_describe(struct source *source, struct pending_key *key)
 {
     struct redis_source *redis = source->redis;
     struct redis_link *link = &redis->link;
-    struct slice type = redis_link_expect(link, redis_link_reply(link), '+').text;
-    bool exists = type.size && !slice_is(type, "none");
+    struct resp_token reply = redis_link_reply(link);
+    struct slice type;
     int64_t ttl_ms;
+    bool exists;
 
+    if (is_key_refused(source, key, reply)) {
+        (void)redis_link_reply(link); // to PTTL
+        return;
+    }
+    type = redis_link_expect(link, reply, '+').text;
+    exists = type.size && !slice_is(type, "none");
     while (key->type < TYPE_OTHER && !slice_is(type, type_names[key->type]))
         key->type++;
-    ttl_ms = redis_link_expect(link, redis_link_reply(link), ':').number;
+    reply = redis_link_reply(link);
+    if (is_key_refused(source, key, reply))
+        return;
+    ttl_ms = redis_link_expect(link, reply, ':').number;
     key->expires_ms = ttl_ms >= 0 ? cli_wall_ms() + (uint64_t)ttl_ms : 0;
     if (!exists || ttl_ms == -2) {
         redis->vanished += !link->failure[0];
@@ -293,6 +330,8 @@ static enum source_step key_read(struct source *source)
     record_begin(source, key, (struct slice){0});
     first = is_read_piecewise(redis, key) ? string_read_piecewise(source, key)
                                           : redis_link_reply(&redis->link);
+    if (is_key_refused(source, key, first))
+        return SOURCE_LATER;
     if (first.type == '-' && text_is_printable(first.text))
         return key_refuse(source, key, first.text);
     if (key->type != TYPE_STRING) {
@@ -440,6 +479,9 @@ void redis_source_report(struct source *source)
                            "%" PRIu64 " strings are HyperLogLogs, and quorate has no "
                            "PFADD or PFCOUNT",
                            redis->sketches);
+    if (redis->refused)
+        source_report_loss(source, "%" PRIu64 " keys were not copied, because Redis refused them",
+                           redis->refused);
     if (redis->vanished)
         complain("%s: %" PRIu64 " keys expired or were deleted before they could be read",
                  redis->address, redis->vanished);

@@ -2,6 +2,8 @@
 #include "client/cli/transfer/cli_source.h"
 
 #include "base/err.h"
+#include "base/text.h"
+#include "client/cli/cli_session.h"
 #include "client/cli/transfer/cli_definition.h"
 #include "client/cli/transfer/cli_export.h"
 #include "client/cli/transfer/cli_redis.h"
@@ -34,7 +36,7 @@ static const struct option_row rows[] = {
     {"window", "COUNT", "Records in flight (64)", option_number, AT(window), NULL, 1, WINDOW_MAX,
      .repeat = OPTION_LAST},
     {"key", "COLUMN", "CSV or JSON lines: name or number of the key column", option_text,
-     AT(key_column), .repeat = OPTION_WARN},
+     AT(key_column), .repeat = OPTION_ONCE},
     {"value", "COLUMN", "CSV or JSON lines: name or number of the value column", option_text,
      AT(value_column), .repeat = OPTION_ONCE},
     {"header", "yes|no", "Whether the first line names the columns", option_word, AT(header),
@@ -49,7 +51,7 @@ static const struct option_row rows[] = {
      "Instead of FILE: copy the strings, hashes, sets and sorted sets of this Redis server",
      option_text, AT(from_redis), .repeat = OPTION_ONCE},
     {"table", "NAME", "FILE is an Amazon DynamoDB export; put its items into this table",
-     option_text, AT(table), .repeat = OPTION_WARN},
+     option_text, AT(table), .repeat = OPTION_ONCE},
     {"partial", NULL, "Accept a dump, export or copy that is incomplete", option_on, AT(partial)},
     {0},
 };
@@ -101,8 +103,7 @@ void source_report_loss(struct source *source, const char *format, ...)
 static const char *options_misplaced(const struct cli *cli)
 {
     bool is_for_files = cli->bucket || load_options.key_column || load_options.value_column ||
-                        load_options.header || load_options.separator ||
-                        cli->format == FORMAT_TSV || cli->format == FORMAT_CSV;
+                        load_options.header || load_options.separator || cli->input_format;
 
     if (!load_options.from_redis == !cli->argument_count)
         return "give either FILE or --from-redis: see quorate load --help";
@@ -175,29 +176,45 @@ static bool is_tsv_heading(struct slice line)
                                         slice_of(tab + 1, line.size - size - 1));
 }
 
+static enum source_step refuse(struct source *source, const char *why)
+{
+    (void)snprintf(source->why, sizeof source->why, "%s", why);
+    return SOURCE_WRONG;
+}
+
+// A line such as "{user1}:name TAB Ada" begins with a key, and not with a JSON object.
+static bool is_object(const struct source *source, struct slice line)
+{
+    bool has_columns = memchr(line.data, '\t', line.size) || is_named_csv(source->input.name);
+    size_t at = 0;
+
+    while (at < line.size && memchr("{ \t", line.data[at], 3))
+        at++;
+    return first_byte(line) == '{' && (!has_columns || at == line.size || line.data[at] == '"');
+}
+
 static bool wants_table(const struct source *source, struct slice line)
 {
-    const struct cli *cli = source->cli;
+    enum format format = source->cli->input_format;
     bool has_tab = memchr(line.data, '\t', line.size) != NULL;
     bool is_csv = is_named_csv(source->input.name);
 
-    if (cli->format == FORMAT_CSV || load_options.key_column || load_options.value_column ||
+    if (format == FORMAT_CSV || load_options.key_column || load_options.value_column ||
         load_options.separator)
         return true;
-    if (cli->format == FORMAT_TSV)
-        return load_options.header && !has_tab;
-    return load_options.header ? is_csv || !is_tsv_heading(line) : is_csv && !has_tab;
+    if (format == FORMAT_TSV || !load_options.header)
+        return !has_tab && (format ? load_options.header != HEADER_AUTO : is_csv);
+    return is_csv || !has_tab || (load_options.header == HEADER_YES && !is_tsv_heading(line));
 }
 
 // SOURCE_RECORD: go on with this line; SOURCE_LATER: with the next one, or with the same anew.
 static enum source_step lines_learn(struct source *source, struct slice line)
 {
-    enum format format = source->cli->format;
-    bool is_text = format == FORMAT_TSV || format == FORMAT_CSV;
+    bool is_given = source->cli->input_format != FORMAT_AUTO;
 
-    if (!is_text && first_byte(line) == '{') {
+    if (!is_given && is_object(source, line)) {
         source->kind = SOURCE_JSON;
-    } else if (!is_text && first_byte(line) == '[' && !memchr(line.data, '\t', line.size)) {
+    } else if (!is_given && first_byte(line) == '[' && !memchr(line.data, '\t', line.size)) {
         foreign_refuse(source, "this is a JSON array; load expects one object per line",
                        "jq -c '.[]'");
         return SOURCE_WRONG;
@@ -213,20 +230,18 @@ static enum source_step lines_learn(struct source *source, struct slice line)
         else
             source->input.separator = separator;
         return SOURCE_LATER;
-    } else if (load_options.header) {
+    } else if (is_given || load_options.header) {
         source->kind = SOURCE_TSV;
         return load_options.header == HEADER_YES ? SOURCE_LATER : SOURCE_RECORD;
-    } else if (format != FORMAT_TSV && is_tsv_heading(line)) {
-        (void)snprintf(source->why, sizeof source->why,
-                       "this line looks like a heading: use --header yes to skip it, or --format "
-                       "tsv to load it as a record");
-        return SOURCE_WRONG;
+    } else if (is_named_csv(source->input.name)) {
+        return refuse(source, "the file is named .csv but contains tabs: use --separator tab or "
+                              "--separator , for a table, or --format tsv for a dump");
+    } else if (is_tsv_heading(line)) {
+        return refuse(source, "this line looks like a heading: use --header yes to skip it, or "
+                              "--format tsv to load it as a record");
     } else {
         source->kind = SOURCE_TSV;
-        if (is_named_csv(source->input.name) && format != FORMAT_TSV)
-            complain("%s: the file contains tabs, so each line is read as a key and a value; use "
-                     "--format csv to read it as a table with column names",
-                     source->input.name);
+        source->may_have_title = true;
     }
     return SOURCE_RECORD;
 }
@@ -263,6 +278,9 @@ static enum source_step json_read(struct source *source, struct slice line)
 
     source->line = line;
     marks_read(&source->marks, line);
+    if (source->is_preview && source->marks.begins > source->marks.ends &&
+        !session_has_bucket(source->cli))
+        return SOURCE_LATER; // the lines of a dump have one reading
     if (record_read_json(line, &source->record, source->why)) {
         if (first_byte(line) == '{' && line.data[line.size - 1] == '{') {
             foreign_refuse(source,
@@ -272,13 +290,15 @@ static enum source_step json_read(struct source *source, struct slice line)
         }
         return SOURCE_BAD;
     }
-    if (source->record.bucket_size && !source->cli->bucket && !source->has_buckets &&
-        (load_options.key_column || load_options.value_column)) {
-        source->has_buckets = true;
-        complain("%s:%llu: each record goes to the bucket that its member \"bucket\" names; "
-                 "--bucket puts all records into one",
-                 source->input.name, (unsigned long long)source->input.number);
-    }
+    if (source->record.bucket_size && !source->cli->bucket && !source->marks.begins &&
+        (load_options.key_column || load_options.value_column))
+        return refuse(source, "the member \"bucket\" may be data or name the record's bucket: give "
+                              "--bucket, or name the members \"key\" and \"value\" to use it");
+    if (source->record.has_ttl && !source->cli->put.ttl_ms)
+        return refuse(source,
+                      "a member such as \"ttl\" or \"expires\" would be ignored, so the key "
+                      "would never expire: write \"expires_ms\" (milliseconds since 1970, "
+                      "or null for never), or give --ttl for all records");
     value = value_in_seconds(&source->record);
     if (!value)
         return SOURCE_RECORD;
@@ -290,37 +310,38 @@ static enum source_step json_read(struct source *source, struct slice line)
     return SOURCE_BAD;
 }
 
-static bool is_quoted(struct quorate_bytes bytes)
+// Spreadsheets quote fields and escape nothing; dump does the opposite.
+static bool has_two_readings(struct slice line)
 {
-    const char *text = bytes.data;
+    const uint8_t *tab = memchr(line.data, '\t', line.size);
 
-    return bytes.size >= 2 && text[0] == '"' && text[bytes.size - 1] == '"';
-}
-
-// Spreadsheets may put all in quotes, dump never does.
-static void quotes_tell(struct source *source)
-{
-    if (!source->has_quotes && is_quoted(record_key(&source->record).key) &&
-        is_quoted(record_value(&source->record, 0))) {
-        source->has_quotes = true;
-        complain("%s:%llu: the quotes become part of the key and value; --format csv removes them",
-                 source->input.name, (unsigned long long)source->input.number);
-    }
+    return tab && (memchr(line.data, '\\', line.size) || first_byte(line) == '"' ||
+                   first_byte(slice_of(tab + 1, line.size - (size_t)(tab + 1 - line.data))) == '"');
 }
 
 static enum source_step tsv_read(struct source *source, struct slice line)
 {
     size_t size;
 
-    if (source->input.lacks_feed)
+    if (!source->cli->input_format && !text_is_utf8(line)) {
+        foreign_refuse(source,
+                       "this is not UTF-8; --format tsv stores the bytes of a dump unchanged, but "
+                       "if the file comes from Windows",
+                       "iconv -f WINDOWS-1252 -t UTF-8");
+        return SOURCE_WRONG;
+    }
+    if (!source->cli->input_format && has_two_readings(line))
+        return refuse(source, "this line has quotes or backslashes: use --separator tab for a "
+                              "spreadsheet's file, which removes quotes and keeps backslashes, or "
+                              "--format tsv for a dump, which keeps quotes and decodes \\t, \\n, "
+                              "\\r and \\\\");
+    if (source->input.lacks_feed && !source->is_preview)
         complain("%s:%llu: the last line has no line feed, so the file may be truncated",
                  source->input.name, (unsigned long long)source->input.number);
-    if (!record_read_tsv(line, &source->record, source->why)) {
-        quotes_tell(source);
-        if (!load_options.header && source->cli->format != FORMAT_TSV)
-            table_title_note(source);
+    if (!record_read_tsv(line, &source->record, source->why))
         return SOURCE_RECORD;
-    }
+    if (memchr(line.data, 0, line.size))
+        return foreign_refuse_binary(source);
     size = strlen(source->why);
     if (!memchr(line.data, '\t', line.size) && table_separator(line))
         (void)snprintf(source->why + size, sizeof source->why - size,
@@ -337,22 +358,10 @@ static enum source_step line_read(struct source *source, struct slice line)
     return tsv_read(source, line);
 }
 
-void source_read_marks(const struct source *source, struct marks *out)
+void source_preview(struct source *source, struct source *out)
 {
-    struct source ahead = {0};
-    struct slice line;
-
-    *out = (struct marks){0};
-    if (!source->input.file_size || strcmp(source->cli->arguments[0], "-") == 0)
-        return;
-    if (source_open_file(&ahead, source->input.name) == 0) {
-        while (lines_read(&ahead.input, true, &line) > 0 &&
-               (out->lines || !first_byte(line) || first_byte(line) == '{')) {
-            if (!is_blank(source, line))
-                marks_read(out, line);
-        }
-    }
-    lines_close(&ahead.input);
+    *out = (struct source){.cli = source->cli, .record = source->record, .is_preview = true};
+    out->is_cut = !lines_preview(&source->input, &out->input);
 }
 
 enum source_step source_take(struct source *source, bool may_wait)
@@ -367,19 +376,20 @@ enum source_step source_take(struct source *source, bool may_wait)
         struct slice line;
         enum source_step taken = source_take_line(source, may_wait, &line);
 
-        if (taken == SOURCE_ENDED && source->kind == SOURCE_TSV)
-            table_title_report(source);
         if (taken == SOURCE_ENDED)
-            return source->kind == SOURCE_TABLE ? table_end(source) : SOURCE_ENDED;
+            return table_end(source);
         if (taken != SOURCE_RECORD)
             return taken;
         if (source->input.number == 1 && source->kind == SOURCE_NEW && foreign_is(source))
             return SOURCE_WRONG;
         if (is_blank(source, line))
             continue;
+        if (source->kind != SOURCE_JSON && source->cli->input_format != FORMAT_TSV &&
+            memchr(line.data, 0, line.size))
+            return foreign_refuse_binary(source);
         step = source->kind == SOURCE_NEW ? lines_learn(source, line) : SOURCE_RECORD;
         if (step == SOURCE_RECORD)
             step = line_read(source, line);
     }
-    return step;
+    return step == SOURCE_RECORD ? table_title_note(source) : step;
 }

@@ -3,7 +3,7 @@
 // tabs or semicolons) of which two columns are taken.
 //
 // The first line that is not blank decides. What cannot be read right is refused, with what to do
-// about it: packed files, UTF-16, a table whose columns nobody chose.
+// about it: packed files, UTF-16, a table whose columns nobody chose, a line with two readings.
 //
 // With --from-redis or --table, the records come from cli_redis.c or cli_export.c instead.
 #ifndef CLIENT_CLI_TRANSFER_CLI_SOURCE_H
@@ -41,12 +41,14 @@ struct source {
     struct record record;
     char why[SOURCE_WHY_SIZE];
     int err;            // with `why`; 0: ERR_INVALID
-    bool has_quotes;    // and has been told so
-    bool has_buckets;   // that a foreign record names, which has been reported
+    bool is_preview;    // see source_preview; it prints nothing
+    bool is_cut;        // a preview that does not reach the end
     struct marks marks; // of JSON lines
-    // the first records of a TSV file, see table_title_note
+    // the first records, see table_title_note
+    bool may_have_title;
     uint32_t sampled;
-    unsigned title_traits; // that set the first record apart; 0 once it has been reported
+    unsigned first_traits; // that the first record has, and none from the third on
+    unsigned title_traits; // those that set it apart so far
     // a table
     bool has_separator; // it was given, and is not guessed
     struct csv_fields fields;
@@ -72,8 +74,9 @@ static inline bool source_has_prefix(struct slice key)
     return key.size >= prefix.size && slice_equal(slice_of(key.data, prefix.size), prefix);
 }
 
-// Reads the marks of a regular file ahead of its records; other input has none afterwards.
-void source_read_marks(const struct source *source, struct marks *out);
+// Opens a second source for what lines_preview shows of a file, so that a file with two readings is
+// refused before the first write.
+void source_preview(struct source *source, struct source *out);
 
 enum source_step {
     SOURCE_RECORD, // in source->record
@@ -108,18 +111,19 @@ char table_separator(struct slice line);
 // Whether these two can hardly be anything but the names of a key column and a value column.
 bool table_are_usual_names(struct slice key, struct slice value);
 
-// Follows the first records of a TSV file, and warns if the very first looks like a title.
-// table_title_report ends the sample early.
-void table_title_note(struct source *source);
-void table_title_report(struct source *source);
+// Follows the first records, and refuses the file if the very first may be a title or a heading.
+enum source_step table_title_note(struct source *source);
 
-// Refuses a file whose columns or heading were still unclear at its end.
+// Refuses a file whose columns or heading were still unclear at its end, or at that of a preview.
 enum source_step table_end(struct source *source);
 
 // ---- cli_foreign.c ----
 
 // True when the file is packed or not written in UTF-8: source->why names it and the cure.
 bool foreign_is(struct source *source);
+
+// Refuses a line with a NUL byte.
+enum source_step foreign_refuse_binary(struct source *source);
 
 // source->why: what is wrong, and "PROGRAM FILE", whose output the user's own command can load.
 void foreign_refuse(struct source *source, const char *what, const char *program);

@@ -52,12 +52,13 @@ static int column_named(const struct source *source, const char *name)
     return COLUMN_NONE;
 }
 
-// "2" is the second column, where none is called so.
+// "2" and "position=2" are the second column.
 static int column_numbered(const struct source *source, const char *text)
 {
     uint64_t number;
 
-    if (text_read_u64(text, 1, csv_count(&source->fields), &number))
+    if (text_read_u64(text + (strncmp(text, "position=", 9) ? 0 : 9), 1, csv_count(&source->fields),
+                      &number))
         return COLUMN_NONE;
     return (int)number - 1;
 }
@@ -124,9 +125,16 @@ static enum source_step bad(struct source *source, const char *why)
     return SOURCE_BAD;
 }
 
-// ---- titles of TSV files ------------------------------------------------------------------------
+// ---- a first record that may be none ------------------------------------------------------------
 
-enum { KEY_HAS_SPACE = 1, KEY_IS_TEXT = 2, VALUE_IS_EMPTY = 4, ONLY_WORDS = 8, ABOVE_HEADING = 16 };
+enum {
+    KEY_HAS_SPACE = 1,
+    KEY_IS_TEXT = 2,
+    KEY_LACKS_DIGIT = 4,
+    VALUE_IS_EMPTY = 8,
+    VALUE_IS_TEXT = 16,
+    LIKE_HEADING = 32 // regardless of the other records
+};
 
 static unsigned traits_of(struct slice key, struct slice value)
 {
@@ -135,36 +143,59 @@ static unsigned traits_of(struct slice key, struct slice value)
     for (size_t i = 0; i < key.size; i++)
         has_digit |= key.data[i] >= '0' && key.data[i] <= '9';
     return (memchr(key.data, ' ', key.size) ? KEY_HAS_SPACE : 0U) |
-           (is_numeric(key) ? 0U : KEY_IS_TEXT) | (value.size ? 0U : VALUE_IS_EMPTY) |
-           (has_digit || is_numeric(value) ? 0U : ONLY_WORDS);
+           (is_numeric(key) ? 0U : KEY_IS_TEXT) | (has_digit ? 0U : KEY_LACKS_DIGIT) |
+           (value.size ? 0U : VALUE_IS_EMPTY) |
+           (value.size && memchr("0123456789+-{[", value.data[0], 14) ? 0U : VALUE_IS_TEXT);
 }
 
-void table_title_report(struct source *source)
+// Two words, or two names such as Column1 and Column2.
+static bool is_like_heading(struct slice key, struct slice value)
 {
-    if (source->title_traits && source->sampled > 2)
-        complain(
-            "%s: the first line looks like a title or a heading, but is read as a key and a "
-            "value; remove it from the file and delete its key, or confirm it with --format tsv",
-            source->input.name);
-    source->title_traits = 0;
+    unsigned traits = traits_of(key, value);
+
+    return traits & VALUE_IS_TEXT &&
+           (traits & KEY_LACKS_DIGIT || (key.size > 1 && key.size == value.size &&
+                                         memcmp(key.data, value.data, key.size - 1) == 0));
 }
 
-// Any line with one tab is a valid record, so this only warns. The second line may be a heading.
-void table_title_note(struct source *source)
+static enum source_step title_decide(struct source *source, enum source_step otherwise)
 {
-    struct slice key = slice_of_bytes(record_key(&source->record).key);
-    struct slice value = slice_of_bytes(record_value(&source->record, 0));
+    source->may_have_title = false;
+    if (!source->title_traits ||
+        (source->sampled < 2 && !(source->is_cut && source->title_traits & LIKE_HEADING)))
+        return otherwise;
+    (void)snprintf(
+        source->why, sizeof source->why, "%s",
+        load_options.header
+            ? "the line below the heading may be a second one: give its names to --key and "
+              "--value, or use --key 1 --value 2 to load it"
+            : "the first line may be a title or a heading: use --header yes to skip it, or "
+              "--header no to load every line");
+    return SOURCE_WRONG;
+}
 
-    if (source->sampled == SAMPLE_ROWS)
-        return;
-    if (++source->sampled == 1)
-        source->title_traits = traits_of(key, value);
+// The first record is doubtful if it has a trait that all others lack. The second one counts only
+// if there is no third, because it may be the heading below a title.
+enum source_step table_title_note(struct source *source)
+{
+    struct slice key, value;
+
+    if (!source->may_have_title)
+        return SOURCE_RECORD;
+    key = slice_of_bytes(record_key(&source->record).key);
+    value = slice_of_bytes(record_value(&source->record, 0));
+    if (++source->sampled == 1 && load_options.header) // the record below the heading
+        source->first_traits = is_like_heading(key, value) ? traits_of(key, value) : 0;
+    else if (source->sampled == 1)
+        source->first_traits =
+            traits_of(key, value) | (is_like_heading(key, value) ? LIKE_HEADING : 0U);
     else if (source->sampled <= TITLES_MAX && table_are_usual_names(key, value))
-        source->title_traits |= ABOVE_HEADING;
+        source->first_traits |= LIKE_HEADING;
     else if (source->sampled > 2)
-        source->title_traits &= ~traits_of(key, value);
-    if (source->sampled == SAMPLE_ROWS)
-        table_title_report(source);
+        source->first_traits &= ~traits_of(key, value);
+    source->title_traits =
+        source->first_traits & ~(source->sampled == 2 ? traits_of(key, value) : 0U);
+    return source->sampled == SAMPLE_ROWS ? title_decide(source, SOURCE_RECORD) : SOURCE_RECORD;
 }
 
 // ---- choosing -----------------------------------------------------------------------------------
@@ -211,6 +242,21 @@ static int column_chosen(const struct source *source, const char *text, bool *is
     return column;
 }
 
+// Whether the heading has another column that `text` names than the chosen one.
+static bool is_ambiguous(struct source *source, const char *text, uint32_t chosen)
+{
+    for (uint32_t i = 0; text && i < csv_count(&source->fields); i++) {
+        if (i == chosen || !is_name(csv_field(&source->fields, i), text))
+            continue;
+        (void)snprintf(source->why, sizeof source->why,
+                       "%s may mean column %u or column %u, which has that name: write position=%u "
+                       "or position=%u",
+                       text, chosen + 1, i + 1, chosen + 1, i + 1);
+        return true;
+    }
+    return false;
+}
+
 static enum source_step heading_unclear(struct source *source, uint64_t line)
 {
     (void)snprintf(source->why, sizeof source->why,
@@ -233,8 +279,9 @@ static enum source_step titles_unclear(struct source *source)
 // What was skipped on evidence is reported all the same.
 static void heading_tell(const struct source *source, uint64_t line)
 {
-    complain("%s:%" PRIu64 ": skipped as the heading%s (--header no loads every line)",
-             source->input.name, line, source->titles ? ", with the titles above it" : "");
+    if (!source->is_preview)
+        complain("%s:%" PRIu64 ": skipped as the heading%s (--header no loads every line)",
+                 source->input.name, line, source->titles ? ", with the titles above it" : "");
 }
 
 // Lines before the one that has the names chosen, or more than one column, may be titles.
@@ -275,11 +322,14 @@ static enum source_step heading_guess(struct source *source)
 
     if (load_options.header == HEADER_NO)
         return SOURCE_RECORD;
-    if (is_heading && !source->titles)
+    if (is_heading && !source->titles) {
+        source->may_have_title = !load_options.key_column && !load_options.value_column;
         return SOURCE_LATER;
+    }
     if (is_heading && is_numeric(key)) // then the heading is above
         return source->titles == 1 ? SOURCE_RECORD : titles_unclear(source);
     if (!is_heading && !are_names(source)) {
+        source->may_have_title = !source->titles;
         if (!source->titles)
             return SOURCE_RECORD;
         (void)bad(source, "the lines above this record lack a column, and there is no heading: "
@@ -314,6 +364,10 @@ static enum source_step columns_learn(struct source *source)
     source->columns = csv_count(&source->fields);
     source->key = (uint32_t)key;
     source->value = (uint32_t)value;
+    if ((is_heading || load_options.header == HEADER_YES) &&
+        (is_ambiguous(source, load_options.key_column, source->key) ||
+         is_ambiguous(source, load_options.value_column, source->value)))
+        return SOURCE_WRONG;
     if (!is_heading && (load_options.header == HEADER_NO ||
                         !table_are_usual_names(csv_field(&source->fields, source->key),
                                                csv_field(&source->fields, source->value))))
@@ -346,7 +400,7 @@ static char rival_separator(const struct source *source, struct slice line)
         csv_count(&source->fields) < 2 || trimmed(line).data[0] == '"')
         return 0;
     for (size_t i = 0; i < field.size; i++) {
-        if (field.data[i] && strchr(",;|", field.data[i]))
+        if (field.data[i] && strchr(",;|\t", field.data[i]))
             return (char)field.data[i];
     }
     return 0;
@@ -366,7 +420,10 @@ static enum source_step first_lines_read(struct source *source, struct slice lin
 
 enum source_step table_end(struct source *source)
 {
-
+    if (source->may_have_title)
+        return title_decide(source, SOURCE_ENDED);
+    if (source->is_cut)
+        return SOURCE_ENDED;
     if (source->maybe_heading && !source->numbers)
         return heading_unclear(source, source->maybe_heading);
     if (source->maybe_heading)

@@ -351,7 +351,7 @@ const struct option_row settings_table[] = {
      set_marked, AT(peer_proof), "no", .mark = GIVEN_PEER_PROOF, .words = switch_words,
      .repeat = OPTION_LAST},
     {"config", "FILE", "Read settings from FILE; the command line overrides them", set_path,
-     AT(config), .repeat = OPTION_WARN},
+     AT(config), .repeat = OPTION_ONCE},
     {"port-file", "FILE", "Write the addresses in use to FILE once ready", set_path, AT(port_file),
      .repeat = OPTION_LAST},
     {"advertise", "HOST[:PORT]",

@@ -57,7 +57,7 @@ static const struct option_row rows[] = {
     {"strategy", "NAMES",
      "lww: last-write-wins; union: vector clocks, merged by union; set: a replicated set; cas: "
      "compare-and-set",
-     strategies_read, AT(strategies), "lww,union,set,cas", .repeat = OPTION_WARN},
+     strategies_read, AT(strategies), "lww,union,set,cas", .repeat = OPTION_ONCE},
     {"think", "LIST", "Milliseconds from a shopper's read to the write", take_decimals,
      AT(think_ms), "100", 0, 600000, .words = in_ms, .repeat = OPTION_LAST},
     {"partition", "LIST", "Seconds for which a minority of the nodes and shoppers is cut off",

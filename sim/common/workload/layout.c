@@ -5,7 +5,6 @@
 #include "base/err.h"
 #include "base/option.h"
 #include "base/text.h"
-#include "sim/common/number/number.h"
 #include "sim/common/workload/record.h"
 
 #define WHOLE_LINES "lines"
@@ -60,7 +59,7 @@ static bool letter_takes(char letter, struct slice text)
 {
     switch (letter) {
     case 'n':
-        return column_takes(COLUMN_COUNT, text);
+        return field_is_number(text);
     case 't':
         return column_takes(COLUMN_TIME, text);
     case 'o':
@@ -231,11 +230,26 @@ static void column_put(struct layout *layout, unsigned index, enum column column
         layout->count = index + 1;
 }
 
-// By place, and whether the first line cannot be a request.
+// The fewest columns of any line. Blanks also stand inside the fields of logs, so they give 0.
+static unsigned width_of(const struct sample *sample, char separator)
+{
+    unsigned width = 0;
+
+    for (unsigned i = 0; i < sample->count && separator != ' '; i++) {
+        unsigned own = columns_of(&(struct sample){&sample->lines[i], 1}, separator);
+
+        width = i == 0 || own < width ? own : width;
+    }
+    return width;
+}
+
+// By place, and whether the first line cannot be a request. If any of its fields has the
+// column's type, it is a request, so that a mistake in another field is refused.
 static void columns_place(const char *columns, const struct sample *sample, struct layout *out)
 {
     struct slice rest = slice_of_text(columns), word, header;
     struct fields fields = {0};
+    bool has_value = false;
 
     for (unsigned i = 0; part_take(&rest, &word, &header); i++)
         column_put(out, i, (enum column)column_find(word));
@@ -246,8 +260,17 @@ static void columns_place(const char *columns, const struct sample *sample, stru
         out->separator = out->count > 1 ? ' ' : ',';
     if (sample->count > 1)
         fields_split(&fields, sample->lines[0], out->separator);
-    for (unsigned i = 0; i < out->count && i < fields.count; i++)
-        out->header = out->header || !column_takes(out->columns[i], fields.list[i]);
+    for (unsigned i = 0; i < out->count && i < fields.count; i++) {
+        bool is_taken = column_takes(out->columns[i], fields.list[i]);
+
+        out->header |= !is_taken;
+        has_value |=
+            is_taken && out->columns[i] > COLUMN_KEY && field_trimmed(fields.list[i]).size > 0;
+    }
+    out->header &= !has_value;
+    if (columns[strlen(columns) - 1] != '-')
+        out->width = width_of(sample, out->separator);
+    out->width = out->width < out->count ? 0 : out->width;
     fields_done(&fields);
 }
 
@@ -288,6 +311,7 @@ static int columns_name(const char *columns, const struct sample *sample, struct
     if (!out->separator)
         out->separator = ' ';
     fields_split(&fields, first, out->separator);
+    out->width = out->separator == ' ' ? 0 : fields.count;
     while (!err && part_take(&rest, &word, &header)) {
         unsigned at = column_named(&fields, header);
 
@@ -304,52 +328,6 @@ static int columns_name(const char *columns, const struct sample *sample, struct
 }
 
 // ---- found out ----------------------------------------------------------------------------------
-
-// A date without a time does not count, because it is often a part of a key.
-static bool is_number_or_time(struct slice text)
-{
-    text = field_trimmed(text);
-    return column_takes(COLUMN_TIME, text) && !(text.size == 10 && text.data[7] == '-');
-}
-
-// Columns that have numbers in all lines; the first may have names.
-static unsigned numbers_of(const struct sample *sample, char separator, unsigned columns)
-{
-    bool is_number[LAYOUT_COLUMNS_MAX];
-    struct fields fields = {0};
-    unsigned numbers = 0;
-
-    memset(is_number, 1, sizeof is_number);
-    for (unsigned i = sample->count > 1; i < sample->count; i++) {
-        fields_split(&fields, sample->lines[i], separator);
-        for (unsigned at = 0; at < columns && at < LAYOUT_COLUMNS_MAX; at++)
-            is_number[at] = is_number[at] && is_number_or_time(fields.list[at]);
-    }
-    for (unsigned at = 0; at < columns && at < LAYOUT_COLUMNS_MAX; at++)
-        numbers += is_number[at];
-    fields_done(&fields);
-    return numbers;
-}
-
-// The first column of at least three lines only goes up: it is a time, or counts lines.
-static bool first_rises(const struct sample *sample, char separator)
-{
-    struct fields fields = {0};
-    double first = 0, last = 0;
-    bool rises = sample->count >= 3;
-
-    for (unsigned i = 0; i < sample->count && rises; i++) {
-        double value;
-
-        fields_split(&fields, sample->lines[i], separator);
-        rises = decimal_read(&fields.list[0], &value) && fields.list[0].size == 0 &&
-                (i == 0 || value >= last);
-        first = i == 0 ? value : first;
-        last = value;
-    }
-    fields_done(&fields);
-    return rises && last > first;
-}
 
 static bool is_json(const struct sample *sample)
 {
@@ -383,28 +361,25 @@ static unsigned columns_filled(const struct sample *sample)
     return fewest > 1 ? fewest : 0;
 }
 
-// Lines that are no keys but have one: a table would be made of them that looks right. Two columns
-// may well be a key, and so may three words.
+// Whole lines of a table would look like uniform load.
 static int lines_find(const struct sample *sample, struct layout *out, struct buffer *why)
 {
     char separator = separator_of(sample, 2);
-    unsigned columns = separator ? columns_of(sample, separator) : 0;
-    unsigned numbers = separator ? numbers_of(sample, separator, columns) : 0;
+    unsigned columns =
+        separator && separator != ' ' ? columns_of(sample, separator) : columns_filled(sample);
 
     if (is_json(sample))
         return option_refuse(
             why,
             "the lines are JSON: extract the keys with jq -r .FIELD (or use --layout " WHOLE_LINES
             " to treat each whole line as a key)");
-    if ((columns >= 3 && numbers >= (separator == ' ' ? 2 : 1)) ||
-        (columns == 2 && first_rises(sample, separator)))
+    if (columns > 1)
         return option_refuse(why,
                              "the lines have %u columns: select the key column, as in --columns "
                              "time,key,-,size,-,op, or "
                              "use --layout " WHOLE_LINES " to treat each whole line as a key",
                              columns);
     out->name = WHOLE_LINES;
-    out->seen = separator && separator != ' ' ? columns : columns_filled(sample);
     return 0;
 }
 

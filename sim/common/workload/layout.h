@@ -13,12 +13,15 @@ enum { LAYOUT_COLUMNS_MAX = 128, LAYOUT_HEAD = 256 };
 #define COLUMN_MAP(X)                                                                              \
     X(COLUMN_OTHER, "-", "something else")                                                         \
     X(COLUMN_KEY, "key", "the key, or a part of it")                                               \
-    X(COLUMN_TIME, "time", "seconds, or a date and a time like 2024-02-29T12:30:00")               \
-    X(COLUMN_TIME_MS, "time-ms", "milliseconds")                                                   \
+    X(COLUMN_TIME, "time",                                                                         \
+      "seconds (else use time-ms or time-us), or a date like 2024-02-29T12:30:00Z")                \
+    X(COLUMN_TIME_S, "time-s", "seconds")                                                          \
+    X(COLUMN_TIME_MS, "time-ms", "milliseconds (else use time-us)")                                \
     X(COLUMN_TIME_US, "time-us", "microseconds")                                                   \
-    X(COLUMN_SIZE, "size", "the value size in bytes")                                              \
+    X(COLUMN_TIME_DAYS, "time-days", "days")                                                       \
+    X(COLUMN_SIZE, "size", "a whole number of bytes, without separators")                          \
     X(COLUMN_OPERATION, "op", "a common name for a read or a write")                               \
-    X(COLUMN_COUNT, "count", "the number of requests for this line")
+    X(COLUMN_COUNT, "count", "a whole number of requests, without separators")
 
 enum column {
 #define X(name, word, text) name,
@@ -34,7 +37,7 @@ struct layout {
     unsigned count;    // columns up to the last that is wanted
     enum column columns[LAYOUT_COLUMNS_MAX];
     unsigned whole; // columns that a line has; what is more belongs to the key. 0: not known
-    unsigned seen;  // each line is a key, but has so many columns; else 0
+    unsigned width; // a line with more columns has a separator inside a field. 0: not known
 };
 
 // Consecutive lines among the first LAYOUT_HEAD of a file, empty ones left out.

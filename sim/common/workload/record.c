@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sim/common/workload/record.h"
 
+#include "base/date.h"
 #include "base/err.h"
+#include "base/option.h"
 #include "base/text.h"
 #include "sim/common/number/number.h"
 
-#define SECONDS_MAX 1e14
+#include <stdio.h>
+
+#define SECONDS_MAX 1e11 // the year 5138; as milliseconds, the year 1973
 
 // ---- splitting ----------------------------------------------------------------------------------
 
@@ -116,35 +120,32 @@ static bool number_of(struct slice text, double *out)
     return decimal_read(&text, out) && text.size == 0;
 }
 
-// Days from the first of January 1970: years begin in March, so that the day of a leap year is the
-// last of one.
-static double days_of(double year, double month, double day)
+bool field_is_number(struct slice text)
 {
-    int64_t years = (int64_t)year - (month <= 2);
-    int64_t months = ((int64_t)month + 9) % 12;
-    int64_t leaps = years / 4 - years / 100 + years / 400;
-
-    return (double)(years * 365 + leaps + (months * 153 + 2) / 5 + (int64_t)day - 719469);
+    return number_of(text, &(double){0});
 }
 
-// "2024-02-29T12:30:00.5", with a blank for the T, with a Z or +01:00 behind, which is passed over.
-// A date without a time means midnight.
-static bool date_of(struct slice text, double *out)
+// In 5.000, the point may separate thousands.
+static bool whole_of(struct slice text, double max, double *out)
 {
-    static const uint8_t starts[] = {0, 5, 8, 11, 14};
-    static const uint8_t sizes[] = {4, 2, 2, 2, 2};
-    double parts[5] = {0}, seconds = 0;
-    bool has_time = text.size >= 19 && text.data[13] == ':';
+    text = field_trimmed(text);
+    return number_of(text, out) && *out >= 0 && *out <= max && *out == (double)(uint64_t)*out &&
+           !(text.size > 4 && memcmp(text.data + text.size - 4, ".000", 4) == 0);
+}
 
-    if ((!has_time && text.size != 10) || text.data[4] != '-' || text.data[7] != '-')
+static bool date_of(struct slice text, struct record *out)
+{
+    struct date date;
+    char copy[64];
+
+    text = field_trimmed(text);
+    if (!text.size || text.size >= sizeof copy || memchr(text.data, 0, text.size))
         return false;
-    for (unsigned i = 0; i < (has_time ? 5U : 3U); i++) {
-        if (!number_of(slice_of(text.data + starts[i], sizes[i]), &parts[i]) || parts[i] < 0)
-            return false;
-    }
-    if (has_time && !decimal_read(&(struct slice){text.data + 17, text.size - 17}, &seconds))
+    (void)snprintf(copy, sizeof copy, "%.*s", (int)text.size, (const char *)text.data);
+    if (!date_read(copy, &date))
         return false;
-    *out = ((days_of(parts[0], parts[1], parts[2]) * 24 + parts[3]) * 60 + parts[4]) * 60 + seconds;
+    out->time = (double)date.seconds + date.fraction;
+    out->time_form = date.has_zone ? TIME_ZONED : TIME_LOCAL;
     return true;
 }
 
@@ -166,34 +167,32 @@ static bool is_word(struct slice text, const char *const *words)
     return false;
 }
 
-// Beyond the limit it is in another unit than seconds.
-static bool time_of(struct slice text, double *out)
+// Beyond the limit, the column has another unit.
+static bool time_of(enum column column, struct slice text, struct record *out)
 {
-    return (number_of(text, out) || date_of(field_trimmed(text), out)) && *out > -SECONDS_MAX &&
-           *out < SECONDS_MAX;
+    if (!number_of(text, &out->time))
+        return column == COLUMN_TIME && date_of(text, out);
+    out->time *= column == COLUMN_TIME_DAYS ? 86400 : 1;
+    out->time /= column == COLUMN_TIME_MS ? 1e3 : column == COLUMN_TIME_US ? 1e6 : 1;
+    return out->time > -SECONDS_MAX && out->time < SECONDS_MAX;
+}
+
+static bool is_unknown_size(struct slice text)
+{
+    text = field_trimmed(text);
+    return text.size == 0 || slice_is(text, "-") || slice_is(text, "-1");
 }
 
 bool column_takes(enum column column, struct slice text)
 {
     double ignored;
 
-    switch (column) {
-    case COLUMN_TIME:
-        return time_of(text, &ignored);
-    case COLUMN_TIME_MS:
-    case COLUMN_TIME_US:
-    case COLUMN_COUNT:
-        return number_of(text, &ignored);
-    case COLUMN_SIZE:
-        text = field_trimmed(text);
-        return text.size == 0 || slice_is(text, "-") || number_of(text, &ignored);
-    case COLUMN_OPERATION:
+    text = field_trimmed(text);
+    if (column == COLUMN_OTHER || column == COLUMN_KEY)
+        return true;
+    if (column == COLUMN_OPERATION)
         return is_word(text, reads) || is_word(text, writes);
-    case COLUMN_OTHER:
-    case COLUMN_KEY:
-        break;
-    }
-    return true;
+    return (column == COLUMN_SIZE && is_unknown_size(text)) || decimal_read(&text, &ignored);
 }
 
 // ---- a line -------------------------------------------------------------------------------------
@@ -230,11 +229,6 @@ static void key_take(const struct layout *layout, struct fields *fields, struct 
     out->key = buffer_slice(&fields->key);
 }
 
-static uint64_t whole_of(double value, double most)
-{
-    return value > 0 ? (uint64_t)(value < most ? value : most) : 0;
-}
-
 static bool column_take(const struct layout *layout, struct fields *fields, unsigned index,
                         struct record *out)
 {
@@ -248,28 +242,23 @@ static bool column_take(const struct layout *layout, struct fields *fields, unsi
         key_take(layout, fields, text, out);
         return true;
     case COLUMN_TIME:
-        return time_of(text, &out->time);
+    case COLUMN_TIME_S:
     case COLUMN_TIME_MS:
     case COLUMN_TIME_US:
-        if (!number_of(text, &number))
-            return false;
-        out->time = number / (layout->columns[index] == COLUMN_TIME_MS ? 1e3 : 1e6);
-        return out->time > -SECONDS_MAX && out->time < SECONDS_MAX;
+    case COLUMN_TIME_DAYS:
+        return time_of(layout->columns[index], text, out);
     case COLUMN_SIZE:
-        if (!number_of(text, &number) && !column_takes(COLUMN_SIZE, text))
+        if (!is_unknown_size(text) && !whole_of(text, 1e15, &number))
             return false;
-        out->size = (uint32_t)whole_of(number, UINT32_MAX);
+        out->size = number < UINT32_MAX ? (uint32_t)number : UINT32_MAX;
         return true;
     case COLUMN_OPERATION:
         out->write = is_word(text, writes);
         return out->write || is_word(text, reads);
     case COLUMN_COUNT:
-        if (!number_of(text, &number))
+        if (!whole_of(text, 1e15, &number))
             return false;
-        out->count = whole_of(number, 1e15);
-        if (memchr(text.data, '.', text.size) &&
-            (number > (double)out->count || memmem(text.data, text.size, ".000", 4)))
-            out->doubtful_count = field_trimmed(text);
+        out->count = (uint64_t)number;
         return true;
     }
     return false;
@@ -288,6 +277,14 @@ int record_read(const struct layout *layout, struct slice line, struct fields *f
         buffer_add_format(why, "the line has %u columns, but %u are required", fields->count,
                           layout->count);
         return ERR_INVALID;
+    }
+    for (unsigned i = layout->width; i && i < fields->count && i < LAYOUT_COLUMNS_MAX; i++) {
+        if (fields->list[i].size)
+            return option_refuse(why,
+                                 "the line has more than the %u columns of other lines: quote a "
+                                 "field that contains the separator, or list the columns by "
+                                 "position and end with ,- to ignore the rest",
+                                 layout->width);
     }
     for (unsigned i = 0; i < layout->count; i++) {
         if (!column_take(layout, fields, i, out))

@@ -12,7 +12,7 @@ struct record {
     uint64_t count;   // requests
     uint32_t size;    // of the value; 0: not said
     bool write;
-    struct slice doubtful_count; // the text of a count with a fraction, or one such as 5.000
+    enum time_form { TIME_NUMBER, TIME_LOCAL, TIME_ZONED } time_form;
 };
 
 // Room for the columns of a line, used again for the next; zeroed at first.
@@ -32,6 +32,8 @@ struct slice field_trimmed(struct slice text);
 // Compares a field with a name, ignoring ASCII case and surrounding blanks.
 bool field_is_name(struct slice field, struct slice name);
 
+bool field_is_number(struct slice text);
+
 // Splits a line; a column may be in quotes, unless blanks separate them. Blanks around a
 // column are dropped, except inside quotes.
 void fields_split(struct fields *fields, struct slice line, char separator);
@@ -43,7 +45,7 @@ void fields_join(struct fields *fields, const struct layout *layout);
 int record_read(const struct layout *layout, struct slice line, struct fields *fields,
                 struct record *out, struct buffer *why);
 
-// Whether a text can stand in such a column.
+// Whether a text is meant for such a column, even if its value is wrong.
 bool column_takes(enum column column, struct slice text);
 
 #endif

@@ -19,6 +19,7 @@ struct reading {
     struct traces *traces;
     struct trace *trace; // the last of them
     double began;        // where its stretch of time begins, in seconds
+    enum time_form time_form;
 };
 
 // ---- stretches of time --------------------------------------------------------------------------
@@ -51,6 +52,8 @@ static int turn_to(struct reading *reading, double time, struct buffer *why)
     } else if (every > 0 && past < -every)
         return option_refuse(why, "the timestamp is earlier than preceding lines by more than "
                                   "--every: sort the file by time");
+    if (every == 0 && time < reading->trace->from)
+        reading->trace->from = time;
     if (time > reading->trace->until)
         reading->trace->until = time;
     return 0;
@@ -65,20 +68,7 @@ static int count_record(struct reading *reading, const struct record *record, st
     return err ? err : trace_add(reading->trace, record, why);
 }
 
-static void doubt_note(struct traces *traces, const struct record *record, uint64_t number)
-{
-    struct slice text = record->doubtful_count;
-
-    if (text.size == 0 || traces->doubtful_counts++ > 0)
-        return;
-    (void)snprintf(traces->first_doubt, sizeof traces->first_doubt,
-                   "line %llu: the count %.*s was read as %llu", (unsigned long long)number,
-                   text.size < 40 ? (int)text.size : 40, (const char *)text.data,
-                   (unsigned long long)record->count);
-}
-
-static int take_line(struct reading *reading, struct slice line, uint64_t number,
-                     struct buffer *why)
+static int take_line(struct reading *reading, struct slice line, struct buffer *why)
 {
     struct record record;
 
@@ -88,7 +78,14 @@ static int take_line(struct reading *reading, struct slice line, uint64_t number
         reading->traces->passed_over += 1;
         return 0;
     }
-    doubt_note(reading->traces, &record, number);
+    if (reading->trace && record.time_form != reading->time_form)
+        return option_refuse(why, "the time has another form than in earlier lines: write all as "
+                                  "numbers, as dates with a zone, or as dates without one");
+    if (reading->trace && record.count > 1 && record.count == reading->trace->lines &&
+        (field_is_name(record.key, slice_of_text("total")) ||
+         field_is_name(record.key, slice_of_text("sum"))))
+        return option_refuse(why, "this line is the total of those above it: remove it");
+    reading->time_form = record.time_form;
     if (record.count == 0)
         return 0;
     return count_record(reading, &record, why);
@@ -125,7 +122,7 @@ static int take(struct reading *reading, struct slice line, uint64_t number, str
     if (!reading->traces->layout.separator && line.size > KEY_SIZE_MAX)
         return option_refuse(why, "%s: line %llu is longer than %d bytes", reading->lines.name,
                              (unsigned long long)number, KEY_SIZE_MAX);
-    return take_line(reading, line, number, &what) ? refuse_line(reading, number, &what, why) : 0;
+    return take_line(reading, line, &what) ? refuse_line(reading, number, &what, why) : 0;
 }
 
 // The first lines, copied; how many were read, or an error.
@@ -204,6 +201,7 @@ static int find_layout(struct reading *reading, const struct head *head, struct 
     struct buffer what = {0};
     struct slice lines[LAYOUT_HEAD];
     struct sample filled = {lines, 0};
+    bool has_times = false;
     int err;
 
     for (unsigned i = 0; i < head->sample.count; i++) {
@@ -211,8 +209,9 @@ static int find_layout(struct reading *reading, const struct head *head, struct 
             lines[filled.count++] = head->lines[i];
     }
     err = layout_find(setup->columns, setup->layout, &filled, layout, &what);
-    if (!err && setup->every_s > 0 && !layout_has(layout, COLUMN_TIME) &&
-        !layout_has(layout, COLUMN_TIME_MS) && !layout_has(layout, COLUMN_TIME_US))
+    for (enum column column = COLUMN_TIME; column <= COLUMN_TIME_DAYS; column++)
+        has_times |= layout_has(layout, column);
+    if (!err && setup->every_s > 0 && !has_times)
         err = option_refuse(
             &what, "--every needs timestamps: name the time column, as in --columns time,key");
     if (err)
@@ -255,6 +254,22 @@ static int read_binary(struct reading *reading, struct buffer *why)
     return got;
 }
 
+// Spreadsheets write the years 2000 to 2049 as these day numbers, and exports as 20240229.
+static int unit_check(const struct reading *reading, struct buffer *why)
+{
+    const struct traces *traces = reading->traces;
+    double from = traces->list[0]->from, until = reading->trace->until;
+
+    if (traces->layout.name || !layout_has(&traces->layout, COLUMN_TIME) || reading->time_form ||
+        !((from >= 36526 && until < 54789) || (from >= 20000101 && until <= 20491231)))
+        return 0;
+    return option_refuse(why,
+                         "%s: the time %.10g may be seconds or a date: in --columns, write time-s "
+                         "for seconds or time-days for a spreadsheet's day numbers, or write "
+                         "dates as 2024-02-29",
+                         reading->lines.name, from);
+}
+
 static int read_text(struct reading *reading, struct buffer *why)
 {
     struct lines *lines = &reading->lines;
@@ -274,7 +289,9 @@ static int read_text(struct reading *reading, struct buffer *why)
     buffer_done(&head.bytes);
     while (!err && got > 0 && (got = lines_next(lines, &line, why)) > 0)
         err = take(reading, line, lines->number, why);
-    return err ? err : got;
+    if (err || got)
+        return err ? err : got;
+    return reading->trace ? unit_check(reading, why) : 0;
 }
 
 int traces_read(const struct traces_setup *setup, struct traces *out, struct buffer *why)

@@ -19,9 +19,6 @@ struct traces {
     uint32_t count;
     struct layout layout;
     uint64_t passed_over; // lines with columns whose key is empty or too long
-    // Lines with a record.doubtful_count, and how the first of them was read.
-    uint64_t doubtful_counts;
-    char first_doubt[128];
 };
 
 // ERR_INVALID or ERR_IO; `why` then says what, and what is allowed (a sentence without a full

@@ -154,7 +154,7 @@ static const char *const formats[] = {"text", "json", NULL};
 
 static const struct option_row rows[] = {
     {"seeds", "A..B|N", "Run seeds A..B, or 1..N", read_seeds, .fallback = "1000", .letter = 's',
-     .repeat = OPTION_WARN},
+     .repeat = OPTION_ONCE},
     {"hours", "HOURS", "Stop after this much virtual time in total", read_hours,
      AT(setup.virtual_us), .repeat = OPTION_LAST},
     {"nodes", "COUNT", "Nodes in each run (3 to 7, by seed)", option_number,
@@ -166,9 +166,9 @@ static const struct option_row rows[] = {
     {"failures", "COUNT", "Stop after this many failing seeds, 1 to 16", option_number,
      AT(setup.bad_max), "1", 1, CAMPAIGN_BAD_MAX, .repeat = OPTION_LAST},
     {"replay", "SEED", "Replay one seed and print its trace", .read = read_replay,
-     .repeat = OPTION_WARN},
+     .repeat = OPTION_ONCE},
     {"keep", "LIST", "Keep only these faults of the run, such as 3,7-9, or `none'", read_kept,
-     AT(setup.trial.kept), .repeat = OPTION_WARN},
+     AT(setup.trial.kept), .repeat = OPTION_ONCE},
     {"no-trace", NULL, "Print the verdict only", option_on, AT(no_trace)},
     {"show", NULL, "Print each seed's knobs without running it", option_on, AT(show_knobs)},
     {"knobs", NULL, "List all knobs and kinds of fault", option_on, AT(list_knobs)},

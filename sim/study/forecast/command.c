@@ -40,7 +40,7 @@ static int take_sync_time(const struct option_row *row, void *at, const char *te
 static const struct option_row rows[] = {
     {"plan", "STEPS",
      "Forecast these steps of quorate cluster plan, separated by semicolons (the staged ones)",
-     option_text, AT(question.plan), .repeat = OPTION_WARN},
+     option_text, AT(question.plan), .repeat = OPTION_ONCE},
     {"add", "COUNT", "Forecast the addition of this many nodes like the busiest ones",
      option_number, AT(question.add), "1", 0, MEMBERS_MAX - 1, .repeat = OPTION_LAST},
     {"reads", "LEVEL", "The level at which the clients read: one, local, quorum or all",

@@ -141,22 +141,13 @@ void portrait_add(const struct traces *traces, const char *path, struct buffer *
         add_guess(traces, out);
     if (traces->count > 1 && traces->count <= STRETCHES_SHOWN)
         add_stretches(traces, &arena, out);
-    if (traces->layout.seen > 1)
-        buffer_add_format(out,
-                          "the lines have %u columns, but each whole line was used as a key: "
-                          "select the key column "
-                          "with --columns\n",
-                          traces->layout.seen);
     if (traces->layout.preamble > 0)
         buffer_add_format(out, "skipped %u line%s of comments or titles at the start\n",
                           traces->layout.preamble, traces->layout.preamble > 1 ? "s" : "");
+    if (traces->layout.header && !traces->layout.name)
+        buffer_add_format(out, "the first row was read as a header\n");
     if (traces->passed_over > 0)
         buffer_add_format(out, "%s lines were skipped because the key is empty or too long\n",
                           count_text(&arena, traces->passed_over));
-    if (traces->doubtful_counts > 0)
-        buffer_add_format(out,
-                          "warning: %s (lines with such a count: %s); if the point separates "
-                          "thousands, remove it\n",
-                          traces->first_doubt, count_text(&arena, traces->doubtful_counts));
     arena_done(&arena);
 }

@@ -309,7 +309,7 @@ static int text_parse(struct reading *reading, struct slice text)
 
 // ---- notes
 
-static void table_review(const struct reading *reading, const struct owner_table *table)
+static int table_review(const struct reading *reading, const struct owner_table *table)
 {
     const uint16_t *owners = (const void *)table->owners.data;
     struct owner_tables *tables = reading->tables;
@@ -328,8 +328,10 @@ static void table_review(const struct reading *reading, const struct owner_table
                           "the average; number the nodes without gaps\n",
                           idle, table->nodes);
     if (counts_lines && owned[owners[0] + shards - 1] == 1)
-        buffer_add_format(&tables->notes, "--owners: warning: the first column was read as an "
-                                          "owner; if it is the shard, " HEADER_HINT "\n");
+        return option_refuse(reading->why,
+                             "the first column may be the shard or an owner: " HEADER_HINT
+                             ", or owner1,owner2");
+    return 0;
 }
 
 static void numbering_note(const struct reading *reading)
@@ -367,7 +369,8 @@ int owner_tables_read(struct slice text, struct owner_tables *out, struct buffer
     for (uint32_t i = 0; i < out->count; i++) {
         if (owner_table_shards(&out->list[i]) == 0)
             return option_refuse(why, "the table for %u nodes has no shards", out->list[i].nodes);
-        table_review(&reading, &out->list[i]);
+        if (table_review(&reading, &out->list[i]))
+            return ERR_INVALID;
     }
     return out->count
                ? 0

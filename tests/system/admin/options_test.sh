@@ -77,25 +77,14 @@ once from-redis 127.0.0.1:7001 127.0.0.1:7002 quorate load
 once before 7d 1d quorate backup prune saved
 once zone z1 z2 quorate-members
 run 2 quorate dump -b orders --bucket users --help
-
-# last OPTION FIRST SECOND COMMAND...: the command runs, and warns once.
-last() {
-    run 0 "${@:4}" "--$1" "$2" "--$1=$3"
-    [ "$(grep -cF -- "--$1 takes one value, but got '$2' and '$3'" <<<"$out")" = 1 ] ||
-        fail "not one warning about --$1: $out"
-}
-
 for command in get put del keys load 'counter add'; do
     # shellcheck disable=SC2086
-    run 0 quorate $command -b a -b b --help
-    has "--bucket takes one value, but got 'a' and 'b': the last one is used"
+    once bucket a b quorate $command
 done
-echo 'name = from-second' >"${TMPDIR:?}/second.conf"
-last config missing.conf "$TMPDIR/second.conf" quorate-node --check --data "$TMPDIR/unused"
-has from-second
-last scheme static jump quorate-sim placement balance --keys 100 --theta 0 -n 3 --format csv
-[[ $out == *jump,* && $out != *static,* ]] || fail "the last scheme is not the only one: $out"
-run 0 quorate-sim check -s 1..2 -s 5..6 --faults kill --faults pause --help
+once key shop item quorate load
+once config one.conf two.conf quorate-node
+once trace monday.csv tuesday.csv quorate-sim placement
+run 0 quorate-sim check --faults kill --faults pause --help
 run 0 quorate-sim placement balance -s static --keys 100 --theta 0 -n 3 -n 7 --format json --format csv
 has ',7,'
 
@@ -109,8 +98,27 @@ for command in put cluster 'cluster status'; do
     has "Usage: quorate $command "
 done
 
-says 0 put --ttl 3600 --help
-has '--ttl 3600 means 3600 milliseconds (3.6 s); for 3600 seconds, write --ttl 1h'
-says 0 put --ttl 3600s --help
-[[ $out != *milliseconds* ]] || fail "a time with its unit is explained: $out"
+# Each line has a command that is refused before it reads its endpoint, and the words of the refusal.
+while IFS='|' read -r command words; do
+    # shellcheck disable=SC2086
+    says 2 $command -e '[no address'
+    has "$words"
+done <<'END'
+put k v --ttl 600|give a unit, as in 600s or 600ms
+bucket set b --ttl 600|600s or 600ms
+get k --timeout 5|5s or 5ms
+cluster can-stop n1 --wait 600|600s or 600ms
+verify --wait 30|30s or 30ms
+backup saved --follow --interval 300|300s or 300ms
+backup saved --interval 5m|--interval needs --follow
+backup saved --file-size 256|256M or 256B
+bucket set b --max-bytes 500|500M or 500B
+backup prune saved --before 6m|write 6min for minutes, or 6mo for months
+restore saved --at 6m|6min for minutes
+cluster plan leave n2 --wait|then run commit --wait
+cluster plan abort n2|take no arguments
+cluster plan commit --dead|--dead applies only to remove
+bench a --hot-keys 0.01|need --distribution hotspot
+bench a --distribution uniform --theta 1.2|--theta needs
+END
 [ "$failures" = 0 ]

@@ -70,7 +70,7 @@ judge_siblings() {
 }
 
 provoke_conversion() {
-    printf 'colour\told\nshape\told\n' | gzip >"./$odd.gz"
+    printf 'colour\t1\nshape\t1\n' | gzip >"./$odd.gz"
     q 0 put colour new
     q 2 load "./$odd.gz" --if-absent --dry-run
 }

@@ -34,14 +34,14 @@ says 0 backup verify b
 says 0 backup list b
 bit_flip b/0000000001.base.zst 5000
 says 8 backup verify b
-says 8 backup prune b --keep-daily 1
+says 8 backup prune b --keep-daily 1 --before 0s
 says 0 backup b
 has 'new base'
 restores_live b
 
 says 0 backup b --full
 says 2 backup prune b --before 2999-01-01T00:00:00Z
-says 0 backup prune b --keep-daily 1 --dry-run
+says 0 backup prune b --keep-daily 1 --before 0s --dry-run
 has 'keep point 4'
 [ -e b/0000000002.zst ] || fail 'a dry run has removed a file'
 says 0 backup prune b --before 0s

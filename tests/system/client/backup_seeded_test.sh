@@ -85,7 +85,7 @@ backup_check() {
     ticks_write &
     node_pids[9]=$!
     background_until test -s ticks
-    says 0 backup b --format json --file-size $((RANDOM % 2 ? 1 : 1000000))
+    says 0 backup b --format json --file-size $((RANDOM % 2 ? 1 : 1000000))B
     rm ticking
     background_end
     echo "  $out"
@@ -123,7 +123,7 @@ step_fold() {
 }
 
 step_kill() {
-    background backup b --follow --file-size 1
+    background backup b --follow --file-size 1B
     sleep "0.0$((RANDOM % 10))"
     background_end KILL
 }

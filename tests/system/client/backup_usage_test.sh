@@ -30,8 +30,9 @@ for age in 2w 6mo 1y 6min; do
     says 0 backup prune vault:quorate --before $age
     [ "$out" = '0 files removed, with 0 of 2 restore points' ] || fail "--before $age: $out"
 done
-says 0 backup prune vault:quorate --before 6m
-has 'means minutes; write 6min for minutes, or 6mo for months'
+# An earlier point of the same day may be the last one before a loss.
+says 0 backup prune vault:quorate --keep-daily 30
+has 'with 0 of 2 restore points'
 
 # Even root cannot read a directory as a file.
 says 0 backup old
@@ -42,7 +43,7 @@ touch old/0000000001.base.zst/entry-that-gives-the-directory-a-size
 says 8 backup list old
 has 'point 2 '
 says 0 restore old --to copy
-says 0 backup prune old --keep-daily 2
+says 0 backup prune old --keep-daily 2 --before 0s
 has '0000000001.base.zst: keeping this file'
 rm -f old/0000000002.base.zst
 ln -s "$TMPDIR/a-disk-that-is-not-mounted" old/0000000002.base.zst

@@ -287,7 +287,7 @@ check_dump_and_load() {
 # What editors and other systems make of files.
 check_load_lines() {
     printf 'crlf-1\tone\r\n\r\ncrlf-2\ttwo\\r\r\n' >lines
-    run 0 load lines
+    run 0 load lines --format tsv
     run 0 get crlf-1
     out_is one
     run 0 get crlf-2

@@ -71,7 +71,7 @@ check_full_bucket() {
     for language in "${languages[@]}"; do
         agent_says "$language" 1 lock "full-$language" 9000 0
     done
-    says 0 bucket set default --max-bytes 1
+    says 0 bucket set default --max-bytes 1B
     for n in 1 2 3; do
         SOON_HAS=quota soon 3 put probe x -e "127.0.0.1:${node_clients[n]}"
     done

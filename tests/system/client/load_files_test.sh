@@ -73,18 +73,20 @@ check_tables() {
 
 check_headings() {
     local escaped='k\ta\\tb\nq\t"x"\n' file=file.csv
-    loads "key\tvalue\n$escaped" k $'a\tb' file --header yes
+    loads "key\tvalue\n$escaped" k $'a\tb' file --header yes --format tsv
     says 1 get -b "b$files" key
-    loads "key\tvalue\n$escaped" q '"x"' file --header no
+    loads "key\tvalue\n$escaped" q '"x"' file --header no --format tsv
     loads "sku\tcolour\n$escaped" q '"x"' file --format tsv --header yes
     says 1 get -b "b$files" sku
     loads "key\tvalue\n$escaped" q x file --format csv --header yes
 
     refuses 'localhost,web\n10.0.0.1,db\n' 'line 1 may be a heading or a record' $file
     refuses 'ann,\nbob,\ncy,admin\n7,guest\n' 'line 3 may be a heading or a record' $file
-    printf 'ann,admin\n7,guest\nbob,guest\n' >$file
-    says 2 load -b mixed $file
-    has 'line 1 may be a heading or a record'
+    refuses 'ann,admin\n7,guest\nbob,guest\n' 'line 1 may be a heading or a record' $file
+    refuses 'team,2024\nA1,5\nA2,7\n' '--header yes to skip it' $file
+    refuses 'team,0,1,2\nred,a,b,c\n' 'write position=2 or position=4' $file --key team --value 2
+    loads 'team,0,1,2\nred,a,b,c\n' red c $file --key team --value position=4
+    refuses 'id,v,v\n1,a,b\n' 'write position=2 or position=3' $file --key id --value v
     loads 'sku,price\n1,2\n2,3\n' 2 3 $file
     loads 'Report\nsku,price\n1,2\n' 1 2 $file
     loads 'id,city\n1,Graz\nx2,Linz\n' x2 Linz $file
@@ -101,15 +103,41 @@ check_titles() {
     local title
     for title in 'Price list\tMay\na\tx\nb\ty' 'Report\t\nsku\tcity\na\tx' 'sku\tcity\n1\tx\n2\ty' \
         'sku\tprice\na\t1\nb\t2' 'Report\tMay\nkey\tvalue\na\tx' "Report\tMay$(seq -f '\n%g\tx' 200 | tr -d '\n')"; do
-        printf '%b\n' "$title" >file
-        says 0 load -b titles file
-        has 'the first line looks like a title'
+        refuses "$title\n" 'the first line may be a title or a heading'
     done
-    says 0 load -b titles file --format tsv
-    [[ $out != *title* ]] || fail "a warning despite --format tsv: $out"
-    printf 'New York\tx\nGraz\ty\nLinz\tz\nSan Jose\t\n' >file
-    says 0 load -b titles file
-    [[ $out != *title* ]] || fail "a warning about a record: $out"
+    for title in 'Article\tColour\npen\tred' 'Column1\tColumn2\nA1\tred' 'Item\t2024\nA1\t5'; do
+        refuses "$title\n" '--header yes to skip it, or --header no'
+        says 2 load -b refused <(cat file)
+        has '0 written'
+    done
+    loads 'Article\tColour\npen\tred\n' pen red file --header yes
+    says 1 get -b "b$files" Article
+    refuses 'Stock\tMay\nsku\tprice\nA1\t2\n' 'may be a second one' file --header yes
+    loads 'pen\tred\nmug\tblue\n' pen red file --header no
+    loads 'user:1\tAda\nuser:2\tAlan\n' user:1 Ada
+}
+
+# The doubtful line comes late, so that an early write would show.
+check_readings() {
+    local rows line
+    rows=$(seq -f 'k%g\t1\n' 300 | tr -d '\n')
+    for line in 'k\t"blue, large"' '"k"\t1' 'k\tC:\\temp' 'k\tC:\\Users' 'k\t"two\nlines"'; do
+        refuses "$rows$line\n" 'file:301: this line has quotes or backslashes' file --continue-on-error
+        refuses "$rows$line\n" '--separator tab' file --header no
+        says 2 load -b refused <(cat file)
+        has '0 written'
+    done
+    refuses "${rows}k\tK\xf6ln\n" 'iconv -f WINDOWS-1252'
+    refuses 'a1\t1\n' 'named .csv but contains tabs' file.csv
+    line='1\t"{""a"":1}"\n2\tC:\\temp\n'
+    loads "$line" 1 '{"a":1}' file --separator tab
+    loads "$line" 2 'C:\temp' file --separator tab
+    loads "$line" 2 $'C:\temp' file --format tsv
+    says 0 load -b "b$files" file --format tsv --format json
+    has '"skipped":2'
+    loads '{u1}:name\tAda\n' '{u1}:name' Ada
+    says 0 keys -b refused
+    [ -z "$out" ] || fail "a refused file has written $out"
 }
 
 check_endings() {
@@ -135,12 +163,13 @@ check_lines() {
     loads '{"id":1}\n{"id":2,"value":3}\n' 2 '{"id":2,"value":3}' file --key id
     refuses '{"_id":7,"n":1}\n' 'load --key NAME'
     loads '{"id":2,"value":3}\n' 2 3 file --key id
-    loads '\xff\xfekey\t1\nb\t2\n' b 2
+    loads '\xff\xfekey\t1\nb\t2\n' b 2 file --format tsv
     printf '{"id":"u","team":"%s","bucket":"B"}\n' red red blue >file
-    says 0 load file --key id --value team
-    has 'its member "bucket" names'
+    says 2 load file --key id --value team
+    has 'give --bucket'
+    says 0 load file --key id --value team -b teams
     has '1 record repeats a key with another value, such as lines 2 and 3'
-    loads '"a"\t"1"\n' '"a"' '"1"'
+    loads '"a"\t"1"\n' '"a"' '"1"' file --format tsv
     loads '{"key":7,"value":8}\n' 7 8
     printf 'a\t1\nb\nc\t1\nd\n' >file
     says 2 load file --continue-on-error
@@ -156,9 +185,10 @@ check_lines() {
     says 0 load file
     has '1 written, 0 failed'
     has '1 expired'
-    printf '{"key":"a","value":"1","ttl":60}\n{"key":"b","value":"1","ttl":-1}\n' >file
-    says 0 load file
-    has '"ttl" is ignored: 1 record'
+    refuses '{"key":"a","value":"1"}\n{"key":"b","value":"1","ttl":60}\n' 'write "expires_ms"'
+    refuses '{"key":"a","value":"1","expires_at":"2030-01-01"}\n' 'write "expires_ms"'
+    loads '{"key":"a","value":"1","ttl":60}\n' a 1 file --ttl 1h
+    loads '{"key":"a","value":"1","ttl":-1}\n{"key":"b","value":"1","ttl":1,"expires_ms":null}\n' a 1
 }
 
 check_foreign() {
@@ -168,13 +198,14 @@ check_foreign() {
     refuses '\xfd7zXZ\x00' 'xz -dc file'
     refuses 'PK\x03\x04' 'zip file'
     refuses '\xff\xfea\x00\t\x001\x00\r\x00\n\x00' 'iconv -f UTF-16 -t UTF-8 file'
-    refuses 'a\x00\t\x001\x00\r\x00\n\x00' 'iconv -f UTF-16LE' file --format tsv
+    refuses 'a\x00\t\x001\x00\r\x00\n\x00' 'UTF-16 without a byte order mark' file --format tsv
+    refuses '\x00a\x00\t\x001\x00\n' 'this is a binary file'
     refuses 'REDIS0010\xfa\x09redis-ver\x067.0.15\xfa\nredis-bits' 'Redis RDB file'
     # shellcheck disable=SC2016
     refuses '*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n' 'redis-cli --pipe'
     refuses 'SQLite format 3\x00\x10\t\x01\n' 'SQLite'
     refuses '\x7fELF\x02\t\x01\n\x00\x00\n' 'binary file'
-    loads 'a\x01\t\x02\nREDIS0010\t1\n' REDIS0010 1
+    loads 'a\x01\t\x02\nREDIS0010\t1\n' REDIS0010 1 file --header no
     refuses 'a\t1\rb\t2\r' 'bare carriage return'
 }
 
@@ -185,6 +216,7 @@ nodes_found 64
 check_tables
 check_headings
 check_titles
+check_readings
 check_endings
 check_lines
 check_foreign

@@ -130,6 +130,13 @@ done
 seq -f 'SET c%g v' 100 | at "$port" -c >/dev/null
 says 0 load --from-redis "127.0.0.1:$port"
 has '100 written'
+# An abandoned migration leaves a key at a master that does not own its slot, 12182.
+printf '%s\n' "CLUSTER SETSLOT 12182 IMPORTING $(at "$port" CLUSTER MYID)" ASKING 'SET foo stray' \
+    'CLUSTER SETSLOT 12182 STABLE' | at "${masters[0]}" >/dev/null
+says 2 load --from-redis "127.0.0.1:$port"
+has 'foo is not copied: Redis answers: MOVED'
+says 0 load --from-redis "127.0.0.1:$port" --partial
+has '100 skipped'
 at "$port" CLUSTER SETSLOT 16383 MIGRATING "$(at "${masters[0]}" CLUSTER MYID)" >/dev/null
 says 2 load --from-redis "127.0.0.1:$port"
 has 'slots were moving'

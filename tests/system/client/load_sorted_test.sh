@@ -40,7 +40,7 @@ for version in a b; do
 done
 
 # The lines before a bad one are loaded, and those after it are not.
-records c | sed '5999s/.*/{/' >file.json
+records c | sed '5999s/.*/{}/' >file.json
 says 2 load file.json
 has '5998 written, 1 failed'
 has 'line 5999, and the rest of the file'

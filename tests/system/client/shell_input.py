@@ -107,7 +107,7 @@ class Script(Case):
                  'cr': (lambda t: t.replace('\n', '\r').encode(), 'bare carriage return'),
                  'crcrlf': (lambda t: t.replace('\n', '\r\r\n').encode(), 'bare carriage return'),
                  'utf16': (lambda t: t.encode('utf-16'), 'UTF-16'),
-                 'utf16be': (lambda t: t.encode('utf-16-be'), 'UTF-16'),
+                 'utf16be': (lambda t: t.encode('utf-16-be'), 'save the script as UTF-8'),
                  'marks': (lambda t: ('\n\ufeff' + t).encode(), r'\xef\xbb\xbf'),
                  'nul': (lambda t: ('\n\n#\0' + t).encode(), 'line 3 contains a NUL')}
         for name, (save, cause) in forms.items():
@@ -139,14 +139,14 @@ class Script(Case):
         self.fails(run('set add tags red', 'del tags'), 0, "del tags -b '$redis.0'")
         self.fails(run('counter add hits', 'expire hits --ttl 1h'), 1, "hits -b '$redis.0'")
         self.fails(run('keys *'), 0, 'a prefix')
-        self.fails(run('set add rooms lobby #general'), 0, "line 1: warning: ", "'#general'")
+        self.fails(run('set add rooms lobby #general'), 2, "line 1: ", "'#general'")
         self.fails(run('counter add tags'), 2, 'quorate: counter add')
         self.assertEqual(run('#!/bin/sh', 'put fresh 1 # why', 'del fresh').stderr, b'')
 
-    def test_doubtful_words_keep_their_meaning(self):
+    def test_doubtful_words_are_refused(self):
         cases = [('one;', 'one;', "write 'one;'"), ('a&&b', 'a&&b', "write 'a&&b'"),
                  ('<file', '<file', "write '<file'"), (r"it\'s;", "it's;", r"write 'it'\''s;'"),
-                 ('a; #b', 'a;', "write '#b'"),
+                 ('a #b', 'a', "write '#b'"),
                  ("O'Brien D'Arcy", 'OBrien DArcy', "gives 'OBrien DArcy'"),
                  ("'O''Brien'", 'OBrien', "gives 'OBrien'"),
                  ('"<a href="x">"', '<a href=x>', "gives '<a href=x>'"),
@@ -159,13 +159,12 @@ class Script(Case):
                  ('v --bucket="in; doubt"', 'v', None), ('&', '&', "write '&'"),
                  ("'&'", '&', None), ('&a|b&', '&a|b&', None),
                  *((shlex.quote(text), text, None) for text in ("O'Brien", "'a' b''c'"))]
-        for i, (typed, _, warning) in enumerate(cases):
+        for i, (typed, _, advice) in enumerate(cases):
             with self.subTest(typed):
                 done = run('\\set bucket a;b bucket="in; doubt"', f'put k{i} {typed}')
-                self.fails(done, 0, *(['line 2: warning: ', warning] if warning else []))
-                self.assertEqual(b'warning' in done.stderr, bool(warning), done.stderr)
-        self.assertEqual(stored('in; doubt'),
-                         {b'k%d' % i: case[1].encode() for i, case in enumerate(cases)})
+                self.fails(done, *([2, 'line 2: ', advice] if advice else [0]))
+        self.assertEqual(stored('in; doubt'), {b'k%d' % i: value.encode() for i, (_, value, advice)
+                                               in enumerate(cases) if not advice})
 
     def test_levels_spare_conditional_requests(self):
         self.fails(run('\\set r all w all pr 1 pw 1', 'put lock 1 --if-absent', 'get lock --latest',
@@ -255,10 +254,10 @@ class Prompt(Case):
                                'del a & get orders': '&'}.items():
                 self.assertIn(f"write '{word}'", terminal.enter(line))
             self.assertRegex(terminal.enter("put k alert('x');"),
-                             r"(?s)quotes inside a word are removed.*write 'alert\(x\);' if")
+                             r"quotes inside a word would be removed, which gives 'alert\(x\);'")
             self.assertIn('not its exact spelling', terminal.enter('put k ' + 'x' * 200 + ';'))
             self.assertIn("gives 'OBrien'", terminal.enter("put name 'O''Brien'"))
-        self.assertEqual(stored('second'), {b'orders': b'1', b'name': b'OBrien'})
+        self.assertEqual(stored('second'), {b'orders': b'1'})
 
     def test_completion_quotes_operators(self):
         with Terminal('completed') as terminal:

@@ -69,7 +69,7 @@ soon 0 put -b files k v
 # Size: a Redis command is refused as a whole.
 gives OK redis MSET a 1 b 2 c 3
 gives 2 redis HSET h f 1 g 2
-says 0 bucket set '$redis.0' --max-bytes 1
+says 0 bucket set '$redis.0' --max-bytes 1B
 eventually OOM redis SET new 1
 gives OK redis SET a 1 XX
 for command in 'SET a 1' 'SET a 12 XX' 'MSET a 1 x 2' 'HSET h f 1 new 2' 'MSET x 1 y 2' \
@@ -103,7 +103,7 @@ gives $'QUEUED\n1\n0\nOK\n2' session MULTI 'EXISTS a' 'DEL x' 'SELECT 1' 'INCR x
 # Size: DynamoDB.
 gives ' 200 ' dynamo CreateTable "$dynamo_links"
 for code in a b c; do gives ' 200 ' dynamo PutItem "$(item $code)"; done
-says 0 bucket set '$table.links' --max-bytes 1
+says 0 bucket set '$table.links' --max-bytes 1B
 eventually LimitExceededException dynamo PutItem "$(item a ada-lovelace)"
 gives ' 200 ' dynamo PutItem "$(item b bob)"
 gives ' 200 ' dynamo TransactWriteItems '{"TransactItems":[{"Put":'"$(item b ada)"'}]}'

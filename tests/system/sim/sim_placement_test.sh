@@ -201,8 +201,8 @@ for form in '0 1\n0 2\n0 1' 'N1;N2\nN1;N3\nN1;N2' '[1, 2]\n[1, 3]\n[1, 2]' 'db-a
 done
 read_owners 'n101\nn102\nn103' >out
 grep -q '100 of the 103 nodes own nothing' err || fail 'no warning of idle nodes'
-read_owners '1 2 3\n2 3 1\n3 1 2\n4 1 2' >out
-grep -q 'first column was read as an owner' err || fail 'no warning of shard numbers'
+read_owners '1 2 3\n2 3 1\n3 1 2\n4 1 2' >out && fail 'shard numbers are taken for owners'
+grep -q 'first column may be the shard or an owner' err || fail "no advice on shard numbers: $(cat err)"
 
 # ---- traces
 # Ignores the last column, which names the file.

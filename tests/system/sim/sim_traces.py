@@ -120,18 +120,16 @@ class Windows(unittest.TestCase):
 class Counts(unittest.TestCase):
     COMMAND = "placement --trace - -s static --repetitions 1 --columns key=page,count=hits"
 
-    def test_a_point_that_may_separate_thousands_gets_a_warning(self) -> None:
-        for count, read in ("5.000", 5), ("12.345", 12), ("0.5", 0):
-            for before in 1, 200:
-                text = "page;hits\n" + "a;7\n" * before + f"b;{count}\nc;1.000\n"
-                self.assertIn(f"warning: line {before + 2}: the count {count} was read as {read} "
-                              "(lines with such a count: 2)",
-                              run(self.COMMAND, text, wants_notes=True))
+    def test_a_point_that_may_separate_thousands_is_refused(self) -> None:
+        for count in "5.000", "12.345", "0.5", "-5", "5,000", "5 000":
+            for before in 1, 300:
+                text = "page;hits\n" + "a;7\n" * before + f"b;{count}\n"
+                self.assertIn(f"line {before + 2}: column 2 should be a whole number",
+                              run(self.COMMAND, text, status=2))
 
-    def test_a_whole_number_gets_none(self) -> None:
+    def test_a_whole_number_is_read(self) -> None:
         notes = run(self.COMMAND, "page;hits\na;5000\nb;5.0\nc;1.5e3\n", wants_notes=True)
         self.assertIn("6505 requests", notes)
-        self.assertNotIn("was read as", notes)
 
 
 def random_words():
@@ -434,17 +432,17 @@ class Warnings(unittest.TestCase):
         for separator, fields in [(" ", "GET cart:{0} {1}"), (" ", "GET cart:{0}"),
                                   *((other, "GET cart:{0} c{1}") for other in "\t,;|")]:
             log = "".join(fields.format(i % 7, i).replace(" ", separator) + "\n" for i in range(99))
-            self.assertIn("with --columns", run(command, log, wants_notes=True))
+            self.assertIn("as in --columns", run(command, log, status=2))
             self.assertNotIn("--columns", run(command + " --layout lines", log, wants_notes=True))
 
     def test_uneven_columns(self):
-        def notes(*forms):
+        def notes(*forms, status=0):
             log = "".join(forms[i % len(forms)].format(f"k{i % 13}", i) + "\n" for i in range(99))
-            return run("placement --trace - --repetitions 1", log, wants_notes=True)
+            return run("placement --trace - --repetitions 1", log, status, wants_notes=True)
 
         for forms in [("GET {:12} {:5}",), ("GET {} {} ",), ("GET {} {}", "SET {} {} 60"),
                       ("GET,{},{}", "SET,{},{},60"), ("{},,", "{},a,b")]:
-            self.assertIn("have 3 columns", notes(*forms))
+            self.assertIn("have 3 columns", notes(*forms, status=2))
         self.assertNotIn("--columns", notes("{}   ") + notes("{}", "New York"))
 
     def test_one_overloaded_repetition_marks_a_latency(self):

@@ -54,8 +54,7 @@ says 0 expire a b --ttl 12h --format text --w all
 has 'key      b'
 has 'expires  20'
 has '3 acknowledgements, w 3 (all)'
-says 0 expire a --ttl 1800 --explain
-has '--ttl 1800 means 1800 milliseconds'
+says 0 expire a --ttl 1800ms --explain
 has 'rewrites the value'
 says 2 expire a
 has '--ttl never'

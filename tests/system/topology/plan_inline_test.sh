@@ -37,8 +37,7 @@ says 0 cluster plan double --dr
 has '--dr is read as --dry-run'
 
 # The committed plan stays committed.
-says 0 cluster plan double --wait
-has 'warning: nothing was committed'
+says 0 cluster plan double
 says 0 cluster plan commit --wait
 says 0 cluster plan commit --inline ' weight n1 101 ; label n2 --zone "a;b";' --wait
 has $'applied weight n1 101 \napplied label n2 --zone "a;b"\nepoch'

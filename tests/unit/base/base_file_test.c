@@ -44,8 +44,8 @@ static void test_encodings(void **state)
     decodes(BYTES(" \xe9 "), " \xe9 ");
     decodes(BYTES("\xff\xfex\0\x0a\x4e\x3d\xd8\0\xde\r\0\n\0"), "x\u4e0a\U0001f600\n");
     decodes(BYTES("\xfe\xff\0x\x4e\x0a"), "x\u4e0a");
-    decodes(BYTES("x\0y\0"), "xy");
-    decodes(BYTES("\0x\0y"), "xy");
+    refuses(BYTES("x\0y\0"), "not a text file");
+    refuses(BYTES("\0x\0y"), "not a text file");
     refuses(BYTES("\xff\xfex\0y"), "malformed UTF-16");
     refuses(BYTES("\xff\xfe\x3d\xd8x\0"), "malformed UTF-16");
     refuses(BYTES("\xff\xfe\0\0x\0\0\0"), "UTF-32");

@@ -124,8 +124,9 @@ static void test_quotes_and_blanks(void **state)
 {
     static const char *const variables[] = {
         "QUORATE_NODE_MEMORY=1Gi ", "QUORATE_NODE_PEER_PROOF='True'\r",
-        "QUORATE_NODE_LOG_LEVEL=WARNING", "QUORATE_NODE_NAME=n1\r", "QUORATE_NODE_ZONE='a'"};
+        "QUORATE_NODE_LOG_LEVEL=WARNING", "QUORATE_NODE_NAME=n1\r"};
     char folder[4096], variable[4200];
+    const char *path = variable + strlen("QUORATE_NODE_DATA=");
     struct settings settings;
     struct buffer why = {0};
 
@@ -137,13 +138,17 @@ static void test_quotes_and_blanks(void **state)
     assert_true(settings.peer_proof);
     assert_int_equal(settings.log_level, LOG_WARNING);
     assert_string_equal(settings.name, "n1");
-    assert_string_equal(settings.zone, "a");
+    assert_int_equal(read_environment(&settings, "QUORATE_NODE_ZONE='a'", &why), ERR_INVALID);
+    assert_non_null(memmem(why.data, why.size, "plan label NODE --zone a", 24));
+    assert_int_equal(read_environment(&settings, "QUORATE_NODE_NAME=n2 ", &why), ERR_INVALID);
 
     files_make_folder(folder);
     snprintf(variable, sizeof variable, "QUORATE_NODE_DATA=%s\r", folder);
     assert_int_equal(read_environment(&settings, variable, &why), 0);
     assert_string_equal(settings.data, folder);
-    assert_false(rmdir(folder));
+    assert_int_equal(mkdir(path, 0700), 0);
+    assert_int_equal(read_environment(&settings, variable, &why), ERR_INVALID);
+    assert_false(rmdir(path) || rmdir(folder));
     settings_done(&settings);
     buffer_done(&why);
 }

@@ -212,11 +212,10 @@ static void whole_lines(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
         struct traces traces =
-            traces_of(texts[i], (struct traces_setup){.layout = i == 3 ? "lines" : NULL});
+            traces_of(texts[i], (struct traces_setup){.layout = i == 1 ? NULL : "lines"});
 
         assert_true(traces.list[0]->keys == 2 && traces.list[0]->lines == 3);
         assert_int_equal(traces.list[0]->counts[0], 2);
-        assert_int_equal(traces.layout.seen, i == 0 ? 2 : i == 2 ? 3 : 0);
         traces_done(&traces);
     }
 }
@@ -239,16 +238,12 @@ static void layouts_refused(void **state)
             "the lines are JSON: extract the keys with jq -r .FIELD "
             "(or use --layout lines to treat each whole line as a key)");
     refused("1,a\n2,b\n3,a\n", none, two);
+    refused("a,120\nb,7\n", none, two);
+    refused("a 120\nb 7\n", none, two);
     refused("a,b\n", (struct traces_setup){.layout = "twitter"},
             "the first lines do not match --layout twitter: use --columns");
     refused("a,b\n1,2\n", (struct traces_setup){.columns = "key=c"},
             "there is no column c in the header line, a,b");
-    refused("1,a\n2,b\nx,c\n", timed,
-            "line 3: column 1 should be seconds, or a date and a time like 2024-02-29T12:30:00, "
-            "but is x");
-    refused("1,a\n1700000000000000000,b\n", timed,
-            "line 2: column 1 should be seconds, or a date and a time like 2024-02-29T12:30:00, "
-            "but is 1700000000000000000");
     refused("1,a\n\n2\n", timed, "line 3: the line has 1 columns, but 2 are required");
     refused("a,look\nb,look\n", (struct traces_setup){.columns = "key,op"},
             "line 2: column 2 should be a common name for a read or a write, but is look");
@@ -303,7 +298,7 @@ static void a_preamble_does_not_hide_a_table(void **state)
     assert_counts("# keys\na\nb\na\n", NULL, 3, 2);
     assert_counts("#music\n#art\n#music\n", NULL, 3, 2);
     assert_counts("#music,2\n#art,1\n#music,4\n", "key,count", 7, 2);
-    assert_counts("a\nb,c\nb,c\nb,c\n", NULL, 4, 2);
+    refused("a\nb,c\nb,c\nb,c\n", (struct traces_setup){0}, two);
     buffer_done(&text);
 }
 
@@ -387,7 +382,9 @@ static void dates_are_seconds(void **state)
     } cases[] = {{"1970-01-01 00:00:00,a\n", 0},
                  {"2000-03-01T00:00:00.25Z,a\n", 951868800.25},
                  {"2023-12-31 23:59:59,a\n", 1704067199},
-                 {"2024-02-29T12:30:00+01:00,a\n", 1709209800}};
+                 {"2023-12-31 18:59 -0500,a\n", 1704067140},
+                 {"2016-12-31 23:59:60 UTC,a\n", 1483228800},
+                 {"2024-02-29T12:30:00+01:00,a\n", 1709206200}};
 
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
@@ -395,6 +392,47 @@ static void dates_are_seconds(void **state)
             traces_of(cases[i].text, (struct traces_setup){.columns = "time,key"});
 
         assert_true(traces.list[0]->from == cases[i].seconds);
+        traces_done(&traces);
+    }
+}
+
+// A wrong field in the first line must not make that line a header.
+static void fields_are_read_whole(void **state)
+{
+    static const char *const cases[][3] = {
+        {"time,key", "1,a\nx,b\n", "line 2: column 1 should be seconds"},
+        {"time,key", "1709632800000,a\n1709632830000,b\n", "line 1: column 1 should be seconds"},
+        {"time-ms,key", "1709632800000000,a\n", "(else use time-us)"},
+        {"time,key", "2024-13-45,a\n2024-01-01,b\n", "line 1: column 1"},
+        {"time,key", "2023-02-29,a\n", "but is 2023-02-29"},
+        {"time,key", "2024-03-05 01:00:00 PM,a\n", "line 1: column 1"},
+        {"time,key", "2024-03-05 01:00:00 CET,a\n", "line 1: column 1"},
+        {"time,key", "2024-03-05T01:00:00Z,a\n2024-03-05T01:00:00,b\n", "line 2: the time has"},
+        {"time,key", "45356.25,a\n45356.5,b\n", "time-days"},
+        {"time,key", "20240305,a\n20240401,b\n", "write dates as"},
+        {"time,key,op", "1,a,flush\n2,a,get\n", "line 1: column 3"},
+        {"key,count", "a,5\nb,7\nTotal,12\n", "line 3: this line is the total"},
+        {"key,size", "a,1.024\n", "a whole number of bytes"},
+        {"key,count", "a,5,000\nb,30\n", "line 1: the line has more than the 2 columns"},
+        {"key=url", "at,url\n1,/a,b\n", "line 2: the line has more than the 2 columns"}};
+    static const char *const spans[][2] = {{"time-days,key", "45356.25,a\n45356.5,b\n"},
+                                           {"time-s,key", "60000,a\n38400,b\n"},
+                                           {"time,key,-", "0,a\n21600,b,c,d\n"}};
+    struct traces traces;
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct buffer why = {0};
+        int err =
+            read_text(cases[i][1], (struct traces_setup){.columns = cases[i][0]}, &traces, &why);
+
+        if (err != ERR_INVALID || !strstr((const char *)why.data, cases[i][2]))
+            fail_msg("%s: %s", cases[i][1], (const char *)why.data);
+        buffer_done(&why);
+    }
+    for (size_t i = 0; i < sizeof spans / sizeof *spans; i++) {
+        traces = traces_of(spans[i][1], (struct traces_setup){.columns = spans[i][0]});
+        assert_true(traces.list[0]->until - traces.list[0]->from == 21600);
         traces_done(&traces);
     }
 }
@@ -448,6 +486,7 @@ int main(void)
         cmocka_unit_test(words_of_options),
         cmocka_unit_test(reads_and_writes),
         cmocka_unit_test(dates_are_seconds),
+        cmocka_unit_test(fields_are_read_whole),
         cmocka_unit_test(stretches_of_time),
         cmocka_unit_test(lines_passed_over),
     };
