@@ -171,6 +171,11 @@ void users_send(struct node *node, uint64_t op)
     list_send_all(node, op, true);
 }
 
+void users_send_to(struct node *node, uint64_t member, uint64_t op)
+{
+    list_send(node, member, op, true);
+}
+
 // The list then reaches a new member before the topology that makes clients call it.
 void users_admit(struct node *node, const struct topology *next)
 {
@@ -261,10 +266,13 @@ void users_told(struct node *node, uint64_t from, const struct message *message)
     }
     if (!answer.err && node->auth->access.digest != digest && member_is(node, from))
         node_log(node, LOG_INFO, "users: received a change from %s", node_name_of(node, from));
+    if (!answer.err && node->auth->access.digest != message->access_digest &&
+        member_is(node, from)) {
+        list_send(node, from, 0, true);
+        answer.err = ERR_STALE;
+    }
     if (message->op)
         answer_when_durable(node, from, &answer, node->auth->access_position);
-    if (!answer.err && node->auth->access.digest != message->access_digest && member_is(node, from))
-        list_send(node, from, 0, true);
 }
 
 // ---- for drivers (node.h) -----------------------------------------------------------------------

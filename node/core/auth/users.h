@@ -12,8 +12,10 @@ void users_load(struct node *node);
 // changed. node->auth->access_position is where it becomes durable.
 int users_take(struct node *node, const struct access *news);
 
-// The whole list, to all in reach: answered to the operation by who has it durably.
+// Sends the whole list to all nodes in reach, or to one member. A member answers the operation once
+// it has stored the list. With ERR_STALE, it also has changes that this node lacks, and sends them.
 void users_send(struct node *node, uint64_t op);
+void users_send_to(struct node *node, uint64_t member, uint64_t op);
 
 // Whether a message may be acted on. With access on, a node outside the topology may only fetch the
 // topology and report on itself. A request that it forwards is answered with an error here.

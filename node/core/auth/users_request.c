@@ -1,10 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 // A change is made to the list that this node has, and goes to all members in reach. It is answered
 // when each of them has it on stable storage, so that it then holds wherever a client may ask next.
-// Members that are away learn of it as they come back: they cannot hold it up.
+// Members that are away learn of it as they come back.
+//
+// A revocation needs no other member. A change that grants access takes two rounds: this node first
+// catches up with a majority, so that it does not build on an outdated list, and the change
+// succeeds only if a majority then stores it. The node's own changes are exempt, because --admin
+// must also work in a cluster that has lost its majority.
 #include "node/core/auth/users_request.h"
 
 #include "base/text.h"
+#include "node/core/auth/api.h"
 #include "node/core/auth/state.h"
 #include "node/core/auth/users.h"
 #include "node/core/runtime/action.h"
@@ -26,6 +32,12 @@ struct spread {
     uint32_t count;
     uint32_t acks;
     bool is_durable; // here
+    // Of a change that grants access.
+    uint32_t votes_missing; // for a majority in this round
+    bool is_catching_up;    // the first round, in which nothing has changed yet
+    struct request request;
+    struct identity who;
+    uint8_t user[ACCESS_USER_MAX]; // holds who.user
 };
 
 static const struct op_form spread_form; // at the end of this file
@@ -172,9 +184,8 @@ static struct access_entry key_entry_of(struct node *node, const struct request 
     return entry;
 }
 
-// A node that missed a removal may still change the user's password, which brings the user back.
-// Every release then drops the grants and keys from before `since`, so a removal must be later than
-// all of them, even if they were stamped by a clock that is ahead.
+// If the name is added again, only the grants and keys from before `since` are dropped. A removal
+// must therefore be later than all of them, even if they were stamped by a clock that is ahead.
 static uint64_t removal_stamp(const struct access *access, const struct access_entry *removal)
 {
     uint64_t stamp = removal->stamp;
@@ -391,36 +402,46 @@ static void spread_look(struct node *node, struct spread *spread)
 {
     struct reply *reply;
 
-    if (!spread->is_durable || spread->count)
+    if (spread->count || !(spread->is_durable || spread->is_catching_up))
         return;
-    reply = access_reply(node);
-    reply->access.acks = spread->acks;
-    reply_send(node, &spread->op.origin, reply);
+    if (spread->is_catching_up) {
+        reply_error(node, &spread->op.origin, METHOD_ACCESS, ERR_UNAVAILABLE,
+                    "granting access or changing a password needs a majority of the members, which "
+                    "this node does not reach: nothing was changed; revoking works without one");
+    } else if (spread->votes_missing) {
+        reply_error(node, &spread->op.origin, METHOD_ACCESS, ERR_TIMEOUT,
+                    "no majority of the members has confirmed the change, but it may still take "
+                    "effect: check with quorate user list");
+    } else {
+        reply = access_reply(node);
+        reply->access.acks = spread->acks;
+        reply_send(node, &spread->op.origin, reply);
+    }
     op_end(node, &spread->op);
 }
 
-static void spread_expect(struct node *node, struct spread *spread)
+static void spread_vote(const struct node *node, struct spread *spread, uint64_t member)
 {
-    spread->nodes = memory_new(members_count(node) * sizeof *spread->nodes);
+    spread->votes_missing -= spread->votes_missing && !member_is_dead(node, member);
+}
+
+static void spread_round(struct node *node, struct spread *spread, bool needs_majority)
+{
+    uint32_t voters = 0;
+
+    spread->op.round += 1;
+    spread->nodes = memory_grow(spread->nodes, members_count(node) * sizeof *spread->nodes);
+    spread->count = 0;
     for (uint32_t i = 0; i < members_count(node); i++) {
         uint64_t id = member_at(node, i);
 
+        voters += !member_is_dead(node, id);
         if (id != node->settings.self.id && node_reachable(node, id))
             spread->nodes[spread->count++] = id;
     }
-}
-
-static void spread_start(struct node *node, const struct origin *origin,
-                         const struct request *request)
-{
-    struct op *op = op_new(node, &spread_form, origin, METHOD_ACCESS, request->timeout_ms);
-
-    spread_expect(node, (struct spread *)op);
-    users_send(node, op->id);
-    if (wait_durable(node, node->auth->access_position))
-        users_durable(node, op);
-    else
-        wait_new(node, WAIT_OP, node->auth->access_position)->op = op_asking(op);
+    spread->votes_missing = needs_majority ? voters / 2 + 1 : 0;
+    spread_vote(node, spread, node->settings.self.id);
+    users_send(node, op_asking(&spread->op));
 }
 
 static int change(struct node *node, const struct access_entry *entry, const char **out_text)
@@ -442,33 +463,80 @@ static int change(struct node *node, const struct access_entry *entry, const cha
     return err;
 }
 
-void users_request(struct node *node, const struct origin *origin, const struct request *request)
+// While this node caught up, the client may have lost its own permission.
+static void change_start(struct node *node, struct spread *spread, const struct request *request)
 {
     const struct access_entry *person = access_person(&node->auth->access, request->access.user);
-    const char *text = reply_no_cluster(node);
+    bool needs_majority = spread->is_catching_up;
     struct access_entry entry;
-    int err = node->topology ? 0 : ERR_NO_CLUSTER;
+    const char *text;
+    int err = needs_majority ? rights_refusal(node, &spread->who, request, &text) : 0;
 
-    if (!err && node->self < 0) {
-        err = ERR_NOT_SERVING;
-        text = users_not_member;
-    }
-    if (!err && request->access.action == ACCESS_SHOW) {
-        access_show(node, origin);
-        return;
-    }
-    if (!err && request->access.action == ACCESS_EXPORT) {
-        access_export(node, origin);
-        return;
-    }
     if (!err)
         err = wish_refusal(node, request, person, &text);
     if (!err) {
         entry = entry_of(node, request, person);
         err = change(node, &entry, &text);
     }
-    if (err)
-        reply_error(node, origin, METHOD_ACCESS, err, text);
+    if (err) {
+        reply_error(node, &spread->op.origin, METHOD_ACCESS, err, text);
+        op_end(node, &spread->op);
+        return;
+    }
+    spread->is_catching_up = false;
+    spread_round(node, spread, needs_majority);
+    if (wait_durable(node, node->auth->access_position))
+        users_durable(node, &spread->op);
+    else
+        wait_new(node, WAIT_OP, node->auth->access_position)->op = op_asking(&spread->op);
+}
+
+static void spread_go_on(struct node *node, struct spread *spread)
+{
+    if (spread->is_catching_up && !spread->votes_missing)
+        change_start(node, spread, &spread->request);
+    else
+        spread_look(node, spread);
+}
+
+// The switches that are not listed need all members.
+static bool grants_access(enum access_action action)
+{
+    return action == ACCESS_ADD || action == ACCESS_PASSWORD || action == ACCESS_GIVE ||
+           action == ACCESS_KEY || action == ACCESS_OFF || action == ACCESS_UNSEAL;
+}
+
+static void spread_start(struct node *node, const struct origin *origin,
+                         const struct request *request)
+{
+    const struct identity *who = node->new_request ? &node->new_request->who : NULL;
+    struct spread *spread =
+        (struct spread *)op_new(node, &spread_form, origin, METHOD_ACCESS, request->timeout_ms);
+
+    if (!who || who->is_node || !grants_access(request->access.action)) {
+        change_start(node, spread, request);
+        return;
+    }
+    if (who->user.size && who->user.size <= sizeof spread->user) {
+        memcpy(spread->user, who->user.data, who->user.size);
+        spread->who = (struct identity){false, slice_of(spread->user, who->user.size), who->proof};
+    }
+    spread->request = op_copy_request(node, &spread->op, request);
+    spread->is_catching_up = true;
+    spread_round(node, spread, true);
+    spread_go_on(node, spread);
+}
+
+void users_request(struct node *node, const struct origin *origin, const struct request *request)
+{
+    if (!node->topology)
+        reply_error(node, origin, METHOD_ACCESS, ERR_NO_CLUSTER, reply_no_cluster(node));
+    else if (node->self < 0)
+        reply_error(node, origin, METHOD_ACCESS, ERR_NOT_SERVING, users_not_member);
+    else if (request->access.action == ACCESS_SHOW)
+        access_show(node, origin);
+    else if (request->access.action == ACCESS_EXPORT)
+        access_export(node, origin);
     else
         spread_start(node, origin, request);
 }
@@ -491,9 +559,15 @@ static void users_answered(struct node *node, struct op *op, uint64_t from,
 {
     struct spread *spread = (struct spread *)op;
 
-    if (spread_forget(spread, from))
-        spread->acks += !message->err;
-    spread_look(node, spread);
+    if (spread->is_catching_up && message->err == ERR_STALE) {
+        users_send_to(node, from, op_asking(op));
+        return;
+    }
+    if (spread_forget(spread, from) && (!message->err || message->err == ERR_STALE)) {
+        spread->acks += !spread->is_catching_up;
+        spread_vote(node, spread, from);
+    }
+    spread_go_on(node, spread);
 }
 
 static void users_peer_gone(struct node *node, struct op *op, uint64_t peer)
@@ -511,12 +585,12 @@ static void users_durable(struct node *node, struct op *op)
     spread_look(node, spread);
 }
 
-// It holds here, and goes on to the others.
+// A change that is stored here still spreads to the others.
 static void users_timed_out(struct node *node, struct op *op)
 {
     struct spread *spread = (struct spread *)op;
 
-    if (spread->is_durable) {
+    if (spread->is_durable || spread->is_catching_up) {
         spread->count = 0;
         spread_look(node, spread);
         return;

@@ -189,11 +189,14 @@ int access_decode(struct slice bytes, struct access *out)
 
 // ---- merging ------------------------------------------------------------------------------------
 
-// Two changes in one moment: the one that allows less, else any of them but always the same.
+// Adding and removing a user raise `since`, so either one overrides every password change that did
+// not know of it. Of two changes with the same stamp, the one that allows less wins.
 static bool is_newer(const struct access_entry *a, const struct access_entry *b)
 {
     if (access_is_key(a) && a->is_gone != b->is_gone)
         return a->is_gone; // for ever: nobody may bring back what was removed by sealing it anew
+    if (!access_is_key(a) && a->since != b->since)
+        return a->since > b->since;
     if (a->stamp != b->stamp)
         return a->stamp > b->stamp;
     if (a->is_gone != b->is_gone)

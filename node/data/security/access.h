@@ -3,7 +3,7 @@
 //
 // It is a list of entries, each with a stamp. Of two lists the newer entries make a third, whoever
 // merges them in whatever order. So each node has all of it on its own disk, and needs no other one
-// to know it or to change it.
+// to know it or to revoke access.
 #ifndef NODE_DATA_SECURITY_ACCESS_H
 #define NODE_DATA_SECURITY_ACCESS_H
 

@@ -72,6 +72,8 @@
     X(CROSSED_ONCE, "a write had to cross the WAN only once")                                      \
     X(FEED_PUT, "a watcher received a put")                                                        \
     X(FEED_DELETE, "a watcher received a delete")                                                  \
+    X(GRANT_REFUSED, "a node without a majority refused to grant access")                          \
+    X(PASSWORD_AFTER_REMOVAL, "a majority set the password of a user that a minority had removed") \
     X(FEED_WHOLE, "a watcher had a whole commit at a mark")                                        \
     X(FEED_MARK, "a watcher received a mark")                                                      \
     X(FEED_SWEEP, "a watcher received a sweep")                                                    \

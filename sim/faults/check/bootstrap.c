@@ -6,13 +6,14 @@
 //
 // After every event: no second cluster exists, and access is on at every node. At the end: a
 // cluster has formed unless a disk was lost, it serves its admin, and a changed password survives
-// restarts with the same settings.
+// restarts with the same settings. The cluster then runs revocations.h.
 #include "sim/faults/check/bootstrap.h"
 
 #include "base/err.h"
 #include "sim/cluster/world/host.h"
 #include "sim/cluster/world/net.h"
 #include "sim/faults/check/machines.h"
+#include "sim/faults/check/revocations.h"
 #include "sim/faults/checker/verdict.h"
 
 #include <inttypes.h>
@@ -237,6 +238,8 @@ static void use_cluster(struct founding *run)
     start_all(run);
     pass(run, 10 * SECOND_US);
     expect_founders(run, second_secret);
+    revocations_run(
+        &(struct revocations){run->sim, &run->rng, &run->verdict, run->count, admin, &run->err});
 }
 
 // ---- the run ------------------------------------------------------------------------------------

@@ -388,7 +388,7 @@ static void a_removed_user_regains_nothing(void **state)
 {
     static const char id[] = "QAAAAAAAAAAAAAAAAAAA";
     struct world *world = people_world(11);
-    struct request get = query_get("k");
+    struct request get = query_get("k"), password = people_wish(ACCESS_PASSWORD, "eve");
 
     (void)state;
     people_add(world);
@@ -400,14 +400,59 @@ static void a_removed_user_regains_nothing(void **state)
     world_set_mute(world, MESSAGE_ACCESS, true);
     assert_int_equal(people_change(world, 1, ACCESS_REMOVE, "eve"), 0);
     clocks_set(world, 1200000);
-    assert_int_equal(people_change(world, 2, ACCESS_PASSWORD, "eve"), 0);
+    assert_int_equal(people_ask(world, 2, &password, (struct identity){.is_node = true}).err, 0);
     world_set_mute(world, MESSAGE_ACCESS, false);
     world_run(world, 10000000);
     for (uint32_t node = 0; node < 3; node++)
-        assert_int_equal(people_refusal(world, node, "eve", &get), ERR_DENIED);
+        assert_false(node_has_user(world_node(world, node)->turn.node, slice_of_text("eve")));
+    assert_int_equal(people_change(world, 0, ACCESS_ADD, "eve"), 0);
+    assert_int_equal(refusal(world, "eve", &get), ERR_DENIED);
     assert_false(knows_key(world, id));
-    assert_int_equal(people_give(world, "eve", ACCESS_READ, "b"), 0); // the name has returned
-    assert_int_equal(refusal(world, "eve", &get), 0);
+    world_free(world);
+}
+
+static void without_a_majority_access_can_only_be_revoked(void **state)
+{
+    static const char id[] = "QAAAAAAAAAAAAAAAAAAA";
+    struct world *world = people_world(16);
+    struct request take = people_wish(ACCESS_TAKE, "reader"), get = query_get("k");
+
+    (void)state;
+    people_add(world);
+    assert_int_equal(key(world, ACCESS_KEY, "eve", id), 0);
+    world_crash(world, 1);
+    assert_int_equal(people_change(world, 0, ACCESS_ADD, "ada"), 0);
+    world_crash(world, 2);
+    assert_int_equal(people_change(world, 0, ACCESS_ADD, "bob"), ERR_UNAVAILABLE);
+    assert_int_equal(people_change(world, 0, ACCESS_PASSWORD, "eve"), ERR_UNAVAILABLE);
+    assert_int_equal(people_change(world, 0, ACCESS_OFF, ""), ERR_UNAVAILABLE);
+    assert_int_equal(people_give(world, "eve", ACCESS_READ, "b"), ERR_UNAVAILABLE);
+    assert_int_equal(key(world, ACCESS_KEY, "eve", "QBBBBBBBBBBBBBBBBBBB"), ERR_UNAVAILABLE);
+    assert_int_equal(people_refusal(world, 0, "eve", &get), ERR_DENIED);
+    take.access.rights = ACCESS_READ;
+    take.bucket = slice_of_text("b");
+    assert_int_equal(people_ask(world, 0, &take, people_user("root")).err, 0);
+    assert_int_equal(key(world, ACCESS_REMOVE_KEY, "eve", id), 0);
+    assert_int_equal(people_change(world, 0, ACCESS_REMOVE, "writer"), 0);
+    world_free(world);
+}
+
+// Nodes 0 and 1 remove an admin while node 2 hears nothing of it.
+static void a_removed_admin_grants_nothing_at_an_outdated_node(void **state)
+{
+    struct world *world = people_world(17);
+    struct request add = people_wish(ACCESS_ADD, "accomplice");
+
+    (void)state;
+    people_add(world);
+    assert_int_equal(people_give(world, "eve", ACCESS_ADMIN, ""), 0);
+    world_set_mute(world, MESSAGE_ACCESS, true);
+    assert_int_equal(people_change(world, 0, ACCESS_REMOVE, "eve"), 0);
+    assert_int_equal(people_change(world, 1, ACCESS_REMOVE, "eve"), 0);
+    world_set_mute(world, MESSAGE_ACCESS, false);
+    assert_int_equal(people_refusal(world, 2, "eve", &add), 0);
+    assert_int_equal(people_ask(world, 2, &add, people_user("eve")).err, ERR_DENIED);
+    assert_false(node_has_user(world_node(world, 2)->turn.node, slice_of_text("accomplice")));
     world_free(world);
 }
 
@@ -524,6 +569,8 @@ int main(void)
         cmocka_unit_test(replies_name_the_key_of_their_context),
         cmocka_unit_test(keys_are_made_and_removed_on_all_nodes),
         cmocka_unit_test(a_removed_user_regains_nothing),
+        cmocka_unit_test(without_a_majority_access_can_only_be_revoked),
+        cmocka_unit_test(a_removed_admin_grants_nothing_at_an_outdated_node),
         cmocka_unit_test(rights_are_told_to_other_doors),
         cmocka_unit_test(somebody_can_always_change_it),
         cmocka_unit_test(access_needs_all_members),

@@ -261,9 +261,11 @@ static struct access_entry random_entry(struct rng *rng)
 
     if (rng_below(rng, 8) == 0)
         return (struct access_entry){.stamp = stamp, .rights = (unsigned)rng_below(rng, 8)};
-    if (rng_below(rng, 4) == 0)
-        return key_of(names[rng_below(rng, 3)], stamp, ids[rng_below(rng, 2)],
-                      secrets[rng_below(rng, 3)]);
+    if (rng_below(rng, 4) == 0) { // ids are random, so two users never share one
+        size_t owner = rng_below(rng, 2);
+
+        return key_of(names[owner], stamp, ids[owner], secrets[rng_below(rng, 3)]);
+    }
     if (rng_below(rng, 2)) {
         entry = grant(names[rng_below(rng, 3)], stamp, (unsigned)rng_below(rng, 8),
                       buckets[rng_below(rng, 3)], buckets[rng_below(rng, 3)]);
