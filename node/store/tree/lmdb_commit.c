@@ -248,6 +248,36 @@ int lmdb_commit_count(const struct lmdb_commit *commit, const char *name, struct
     return err;
 }
 
+struct search {
+    struct walk walk;
+    struct slice key;
+    const struct lmdb_node *found;
+};
+
+static int search_visit(struct walk *walk, const struct lmdb_node *node, uint64_t at)
+{
+    struct search *search = (struct search *)walk;
+
+    (void)at;
+    if (slice_equal(lmdb_node_key(node), search->key))
+        search->found = node;
+    return 0;
+}
+
+int lmdb_commit_get(struct slice file, const char *name, struct slice key, struct slice *out)
+{
+    struct lmdb_commit commit;
+    struct lmdb_table table;
+    struct lmdb_flaw flaw;
+    struct search search = {{&commit.view, &flaw, search_visit, true}, key, NULL};
+
+    if (lmdb_commit_open(file.data, file.size, 0, &commit, &flaw) ||
+        (commit.tables &&
+         (lmdb_commit_table(&commit, name, &table, &flaw) || table_walk(&search.walk, &table))))
+        return ERR_DAMAGED;
+    return search.found ? lmdb_node_value(&commit.view, search.found, out, &flaw) : ERR_NOT_FOUND;
+}
+
 // ---------------------------------------------------------------- the seal's file
 
 //      0  u64  XXH3-64 of bytes 8..23

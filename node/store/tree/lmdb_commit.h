@@ -59,4 +59,7 @@ int lmdb_commit_table(const struct lmdb_commit *commit, const char *name, struct
 // Reads all keys of a table: are they in order, and as many as there should be? For small ones.
 int lmdb_commit_count(const struct lmdb_commit *commit, const char *name, struct lmdb_flaw *flaw);
 
+// Finds a record of such a table in a mapped file. `out` points into the file. Also ERR_NOT_FOUND.
+int lmdb_commit_get(struct slice file, const char *name, struct slice key, struct slice *out);
+
 #endif
