@@ -2,6 +2,7 @@
 // quorate-node: a node of a quorate cluster.
 #include "base/option.h"
 #include "base/streams.h"
+#include "node/io/auth/insecure.h"
 #include "node/io/config/command_line.h"
 #include "node/io/config/dev.h"
 #include "node/io/config/log_text.h"
@@ -41,6 +42,8 @@ static int run(struct settings *settings)
     buffer_done(&why);
     if (err)
         return err == ERR_SHUTDOWN ? 0 : err_exit(ERR_IO);
+    if (insecure_check(settings, &why))
+        option_fail("quorate-node", &why);
     code = settings->processes.count > 1 ? supervisor_run(settings) : SUPERVISOR_CHILD;
     return code == SUPERVISOR_CHILD ? service_run(settings) : code;
 }

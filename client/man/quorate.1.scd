@@ -511,13 +511,13 @@ If you set *QUORATE_ENDPOINTS* for one command only, set it for the pasted one t
 *secrets* DIR [NODE=HOST[,HOST...]]... [*admin*]
 	Creates the secrets of a cluster. DIR/NODE is for the *secrets* setting of that node, and its
 	certificate names the HOSTs. DIR/admin is for *--secrets*. DIR/ca has the CA and the originals of the
-	keys and of the admin's first password; keep it off the nodes. A later run issues a new certificate
+	keys and of the admin's first password; keep it off the nodes, which get only its hash. A later run issues a new certificate
 	for each argument, and copies the originals to all directories again. *--days* is the validity
 	(default 365). The CA is valid for ten years, and no certificate outlasts it. NODE alone renews a
 	certificate with the same hosts. A renewal that drops a host warns.
 
 *secrets* *--shared*=CA-DIR [*--renew*] DIR HOST...
-	Creates one directory for all nodes and the admin, with one certificate for all HOSTs. Existing files
+	Creates one directory for all nodes and the admin, with one certificate for all HOSTs. The password goes to CA-DIR. Existing files
 	are kept, with a warning if they are expired or outdated, or if the CA is missing. *--renew* replaces each
 	certificate atomically. If it cannot issue both, it replaces neither.
 	The container image also has this command as *quorate-secrets* DIR CA-DIR HOST...
@@ -537,7 +537,7 @@ If you set *QUORATE_ENDPOINTS* for one command only, set it for the pasted one t
 *user list*, *user add* NAME, *user password* NAME, *user remove* NAME
 	Lists and changes users. A new password is read from a prompt or from the first line of standard
 	input. With *--no-password*, the user authenticates only with a certificate or an API key. Every user may
-	change their own password.
+	change their own password. A change that grants access or sets a password needs a majority of the members.
 
 *user grant* NAME RIGHTS BUCKET, *user revoke* NAME RIGHTS BUCKET
 	Grants or revokes permissions. RIGHTS is _read_, _write_ or _admin_, or several separated by commas.
@@ -556,13 +556,12 @@ If you set *QUORATE_ENDPOINTS* for one command only, set it for the pasted one t
 *access on*, *access off*
 	Turns authentication and permission checks on or off. Logins also work while access control is off,
 	so configure the clients' credentials before turning it on. That needs an admin of all buckets,
-	and every member must be up.
+	and every member must be up. While it is off, a node that listens beyond loopback starts only with *insecure*.
 
 *access check*
-	Lists every unauthenticated port, plaintext password path, missing key, unusable certificate and
-	weak password hash, each with its fix. Exits with 7 if there is a finding, or if a member cannot be
-	checked. With access on, it needs an admin. In JSON, each finding has a stable name. The finding
-	peer_without_eku remains until the node restarts.
+	Lists every unauthenticated port, plaintext password path, missing key, unusable certificate,
+	weak password hash and working password in a node's files, each with its fix. Exits with 7 if there is a finding, or if a member cannot be
+	checked. With access on, it needs an admin. In JSON, each finding has a stable name.
 
 *access seal*, *access seal-only*, *access unseal*
 	*seal* signs causal contexts so that clients cannot forge them, *seal-only* also rejects unsigned

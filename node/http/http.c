@@ -416,16 +416,20 @@ void http_respond(const struct http_response *response, struct buffer *out)
 
 // ---- targets ------------------------------------------------------------------------------------
 
-bool http_host_is_local(struct slice host)
+bool http_host_is_among(struct slice host, const char *names)
 {
-    struct slice name = {0};
+    struct slice name = {0}, rest = slice_of_text(names), listed;
 
     if (host.size && host.data[0] == '[')
         return true;
     http_part(&host, ':', &name);
+    while (http_part(&rest, ',', &listed)) {
+        if (http_names(name, listed))
+            return true;
+    }
     for (size_t i = 0; i < name.size; i++) {
         if ((name.data[i] < '0' || name.data[i] > '9') && name.data[i] != '.')
-            return http_names(name, slice_of_text("localhost"));
+            return !memchr(name.data, '.', name.size);
     }
     return true;
 }

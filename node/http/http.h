@@ -168,9 +168,9 @@ int http_read_bearer(struct slice authorization, struct slice *out_token);
 
 // ---- targets ------------------------------------------------------------------------------------
 
-// Whether a Host header names this machine by its number or as localhost. A page of somebody else
-// whose name was made to lead here says that name: a browser would let it read what we answer.
-bool http_host_is_local(struct slice host);
+// Whether a Host header is an IP address, a name without a dot, or one of `names`, a list in lower
+// case with commas. Any other name may be that of a web page which made it resolve to this node.
+bool http_host_is_among(struct slice host, const char *names);
 
 // Whether a browser sends the request for a page of another origin, with a method that may write.
 bool http_is_cross_site_write(const struct http_request *request);

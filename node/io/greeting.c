@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "base/version.h"
 #include "node/data/region.h"
+#include "node/io/auth/insecure.h"
 #include "node/io/config/log_text.h"
 #include "node/io/config/memory_shares.h"
 #include "node/io/config/processes.h"
@@ -55,54 +56,15 @@ static void say_aside(const struct settings *settings, const struct aside *aside
     buffer_done(&sizes);
 }
 
-// With a `list`, it adds the port's address to that instead of logging a warning.
-static void warn_if_open(struct buffer *list, const char *what, const struct place *place,
-                         const char *harm)
+static void say_places(const struct settings *settings, const struct places *places)
 {
-    char bound[ADDRESS_TEXT];
-
-    if (address_is_loopback((const struct sockaddr *)&place->bind))
-        return;
-    address_text((const struct sockaddr *)&place->bind, bound);
-    if (list)
-        buffer_add_format(list, "%s%s", list->size ? ", " : "", bound);
-    else
-        log_warning(
-            "%s is bound to %s, not to loopback, and requires no authentication: anyone who "
-            "reaches this port can %s",
-            what, bound, harm);
-}
-
-static void say_places(const struct settings *settings, const struct places *places, bool asks_who)
-{
-    static const char everything[] =
-        "read, change and delete everything: set client-cert, or run quorate access on";
-    static const char by_nodes[] = "read, change and delete everything: set peer-proof";
-    struct buffer open = {0}, *list = settings->dev ? &open : NULL;
-
     log_info("clients at %s, other nodes at %s, gossip at %s", places->client.text,
              places->peer.text, places->gossip.text);
-    if (settings->http.given) {
+    if (settings->http.given)
         log_info("HTTP at http%s://%s/", settings->tls == TLS_REQUIRED ? "s" : "",
                  places->http.text);
-        if (!settings->client_cert && !asks_who)
-            warn_if_open(list, "HTTP", &places->http, everything);
-    }
-    if (settings->redis.given) {
+    if (settings->redis.given)
         log_info("Redis clients at %s", places->redis.text);
-        if (!settings->client_cert && !asks_who)
-            warn_if_open(list, "the Redis port", &places->redis, everything);
-    }
-    if (!settings->client_cert && !asks_who)
-        warn_if_open(list, "the client port", &places->client, everything);
-    if (!settings->peer_proof && settings->tls != TLS_REQUIRED)
-        warn_if_open(list, "the peer port", &places->peer, by_nodes);
-    if (!settings->gossip_keys || settings->verify != VERIFY_BOTH)
-        warn_if_open(list, "gossip", &places->gossip, "forge members and failures: set gossip-key");
-    if (open.size)
-        log_warning("no authentication on %.*s: keep these ports off untrusted networks",
-                    (int)open.size, (const char *)open.data);
-    buffer_done(&open);
 }
 
 static void warn_if_region_unused(const struct settings *settings)
@@ -135,6 +97,9 @@ static void say_cluster(const struct settings *settings, const struct node_meta 
         log_info("no cluster yet: waiting for the other nodes");
     else if (settings->bootstrap_admin)
         log_info("no cluster yet: waiting to find one; to form a new one, set bootstrap");
+    else if (settings->awaits_users)
+        log_info("no cluster yet: refusing clients until this node finds one with access on; to "
+                 "form a new one, set bootstrap and bootstrap-admin, or insecure = yes");
     else if (settings->join_count)
         log_info("no cluster yet: if this node was a member, check its volume; for a new cluster, "
                  "when all nodes are started, run once: quorate -e %s cluster init --nodes COUNT",
@@ -159,7 +124,8 @@ void greeting_say(const struct settings *settings, const struct node_meta *meta,
                     "quorate compact to create a file that is updated in place",
                     settings->data);
     memory_shares_log(settings);
-    say_places(settings, places, asks_who);
+    say_places(settings, places);
+    insecure_warn(settings, asks_who);
     say_cluster(settings, meta, places);
     if (!meta->cluster)
         warn_if_region_unused(settings);

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "node/data/process.h"
 #include "node/io/auth/certificates.h"
+#include "node/io/auth/insecure.h"
 #include "node/io/auth/keys.h"
 #include "node/io/config/processes.h"
 #include "node/io/directory.h"
@@ -173,6 +174,7 @@ int preflight_run(const struct settings *settings, struct buffer *why)
     const struct credentials credentials = {&preflight->guard, &preflight->keys, &preflight->hub,
                                             &preflight->admin};
     int err = credentials_load(&credentials, settings, why);
+    struct settings judged = *settings;
 
     for (uint32_t number = 1; !err && number <= settings->processes.count; number++)
         err = process_check(preflight, settings, number, why);
@@ -182,6 +184,8 @@ int preflight_run(const struct settings *settings, struct buffer *why)
         err = option_refuse(
             why, "TLS: %s or its CA has expired: renew it with quorate secrets or your CA",
             settings->tls_cert);
+    if (!err)
+        err = insecure_check(&judged, why);
     if (!err)
         changes_print(settings);
     guard_done(&preflight->guard);

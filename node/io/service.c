@@ -11,6 +11,7 @@
 #include "node/io/auth/admin.h"
 #include "node/io/auth/certificates.h"
 #include "node/io/auth/exposures.h"
+#include "node/io/auth/insecure.h"
 #include "node/io/auth/keys.h"
 #include "node/io/config/places.h"
 #include "node/io/config/processes.h"
@@ -78,6 +79,7 @@ struct service {
     uv_timer_t drain;
     uint64_t drain_until_ms;
     bool draining;
+    bool is_member;
     bool is_leaving;
     bool has_left;
     uint64_t address_check_ms;
@@ -121,6 +123,7 @@ static void describe_cluster(struct service *service, const struct topology *top
     service->meta.cluster = service->hello.cluster = topology->cluster;
     service->meta.epoch = service->hello.epoch = topology->epoch;
     service->meta.digest = topology_digest(topology);
+    service->is_member = index >= 0;
     service->meta.shards = index < 0 ? 0 : topology_owned(topology, index);
     if (service->settings->dev)
         ports_release(service);
@@ -149,12 +152,28 @@ static bool announcement_may_wait(const struct topology *topology, uint64_t self
     return is_changing && turn % topology->member_count >= ANNOUNCERS;
 }
 
+// A node receives the user list just before the topology that makes it a member.
+static bool refuses_to_be_open(struct service *service)
+{
+    struct buffer why = {0};
+
+    if (!service->settings->needs_access || node_asks_who(service->loop.turn.node) ||
+        !insecure_refusal(service->settings, false, &why))
+        return false;
+    log_alarm("%.*s", (int)why.size, (char *)why.data);
+    buffer_done(&why);
+    service->code = err_exit(ERR_INVALID);
+    return true;
+}
+
 static void on_topology(void *data, const struct topology *topology)
 {
     enum { ANNOUNCE_MS = 15000 }; // unless another topology follows
     struct service *service = data;
     uint64_t cluster = service->meta.cluster;
 
+    if (!service->is_member && refuses_to_be_open(service))
+        loop_stop(&service->loop);
     describe_cluster(service, topology);
     if (cluster == topology->cluster && announcement_may_wait(topology, service->self.id))
         service->announce_ms = service->loop.hub.now_ms + ANNOUNCE_MS;
@@ -315,7 +334,7 @@ static void on_sweep(void *data)
     if (report_ready(service))
         loop_stop(&service->loop);
     supervised_sweep(&service->process);
-    exposures_sweep(&service->exposures, &service->loop);
+    exposures_sweep(&service->exposures, &service->loop, &service->admin.files);
 }
 
 // --- Stopping ------------------------------------------------------------------------------------
@@ -642,7 +661,8 @@ static int start(struct service *service)
     certificates_start(service->loop.hub.tls, service->settings, &service->places);
     describe_self(service);
     err = start_machine(service);
-    if (err == 0 && supervised_verify(service->settings, &service->loop))
+    if (err == 0 &&
+        (refuses_to_be_open(service) || supervised_verify(service->settings, &service->loop)))
         return err_exit(ERR_INVALID);
     if (err == 0)
         err = start_gossip(service);
@@ -656,7 +676,7 @@ static int start(struct service *service)
     known_saver_flush(&service->saver, &service->known);
     greeting_say(service->settings, &service->meta, &service->found, &service->places,
                  node_asks_who(service->loop.turn.node));
-    exposures_sweep(&service->exposures, &service->loop);
+    exposures_sweep(&service->exposures, &service->loop, &service->admin.files);
     greeting_warn_isolated(service->settings, &service->known,
                            node_topology(service->loop.turn.node));
     return report_ready(service);

@@ -84,6 +84,9 @@ order mark, and have any line ending. PEM files cannot be UTF-16.
 *secrets* _DIR_
 	This node's directory from quorate secrets; turns on encryption and authentication.
 
+*insecure* _yes|no_
+	Allow ports beyond loopback to serve anyone, without authentication. Default: no.
+
 *bootstrap* _NAMES_
 	Form a cluster of these nodes, such as n1,n2,n3, when all are present and none has one.
 
@@ -107,6 +110,9 @@ order mark, and have any line ending. PEM files cannot be UTF-16.
 
 *http-open* _PAGES_
 	HTTP pages that need no login while access is on: none, health, metrics (includes health). Default: health.
+
+*http-hosts* _NAMES_
+	Further host names, with commas, that HTTP accepts on loopback or without authentication.
 
 *region* _REGION_
 	Region, such as a data centre; each has its own replica count.
@@ -159,8 +165,8 @@ order mark, and have any line ending. PEM files cannot be UTF-16.
 *tls-crl* _FILE_
 	Refuse the certificates in these revocation lists.
 
-*tls-require-eku* _yes|no_
-	Refuse node certificates that have no extended key usage. Default: no.
+*tls-require-eku* _yes|no|auto_
+	Refuse node certificates without an extended key usage; auto: if this node's has one. Default: auto.
 
 *client-cert* _yes|no_
 	Require clients to present a certificate from the CA. Default: no.
@@ -565,7 +571,12 @@ and acknowledges nothing more.
 # SECURITY
 
 Encryption and authentication are off by default, and all ports are bound to loopback.
-*secrets* _DIR_ changes these defaults, and each of the files must exist:
+If a port would be open beyond loopback, a start and *--check* exit with 2, unless *insecure* or *--dev* is set.
+Client, HTTP and Redis ports are closed by access control or *client-cert*, the peer port by
+*peer-proof* or *tls* _required_, and gossip by *gossip-key*. A new node whose peer port is closed may start,
+but refuses clients until it has found its cluster, and exits if access is off there.
+
+*secrets* _DIR_ changes these defaults. Each file must exist, but the last one only to form a cluster:
 
 ```
 tls = required            tls-ca = DIR/ca.crt
@@ -573,8 +584,10 @@ tls-require-eku = yes     tls-crl = DIR/ca.crl
 peer-proof = yes          tls-cert = DIR/node.pem
                           gossip-key = DIR/gossip.key
                           cluster-key = DIR/cluster.key
-                          bootstrap-admin = DIR/admin.login
+                          bootstrap-admin = DIR/admin.hash
 ```
+
+_admin.hash_ has the hash of the admin's first password. Without it, the node reads _admin.login_.
 
 Each part can also be enabled by itself, with one rolling restart for each step:
 *tls* _offered_, then _required_; *cluster-key*, then *peer-proof*; *gossip-key* with *gossip-verify*
@@ -597,7 +610,8 @@ If you use your own CA, it must therefore serve only this cluster:
 - Put an intermediate CA in *tls-ca* without its root, so that its siblings are refused. Node.js,
   and Python before 3.13, need the root as well.
 - Node certificates need the extended key usages serverAuth and clientAuth; public CAs give only the
-  first. Client certificates need clientAuth alone. Set *tls-require-eku*.
+  first. Client certificates need clientAuth alone. Nodes whose certificates have these usages
+  refuse those without, so set *tls-require-eku* to _no_ while a cluster has both kinds.
 - A certificate without a common name satisfies *client-cert*, but names no user.
 - If certificates have only DNS names, set *advertise* to one of at most 57 bytes.
 - *tls-crl* is in PEM format. Nodes check neither its signature nor its expiry, and do not use OCSP.

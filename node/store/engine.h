@@ -116,9 +116,9 @@ uint32_t engine_directory_format(const char *path);
 int engine_check_directory(const struct engine_place *place, const struct store_settings *settings,
                            struct store_found *found);
 
-// Sets `out` to what store_meta_get would return for the store in this directory. It takes no lock
-// and writes nothing, so a node may be running there. ERR_NOT_FOUND, also without a store;
-// ERR_DAMAGED; ERR_IO.
+// Sets `out` (may be NULL) to what store_meta_get would return for the store in this directory. It
+// takes no lock and writes nothing, so a node may be running there. ERR_NOT_FOUND, also without a
+// store; ERR_DAMAGED; ERR_IO.
 int engine_peek(const char *path, const char *name, struct buffer *out);
 
 #endif

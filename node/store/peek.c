@@ -92,14 +92,17 @@ static int tree_search(int directory, const char *name, struct buffer *out)
 int engine_peek(const char *path, const char *name, struct buffer *out)
 {
     int directory = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    struct buffer unused = {0};
     int err;
 
     if (directory < 0)
         return os_err(errno);
+    out = out ? out : &unused;
     out->size = 0;
     err = log_search(directory, name, out);
     if (err == ERR_NOT_FOUND)
         err = tree_search(directory, name, out);
     close(directory);
+    buffer_done(&unused);
     return err;
 }

@@ -72,7 +72,7 @@ sys.exit(not eval(sys.argv[2]))' "$TMPDIR/load" "$1" || fail "not $1: $(head -c 
 
 if [ "${SECURE:-}" = yes ]; then
     node_secrets=$TMPDIR/secrets
-    says 0 secrets "$node_secrets" n{1,2,3}=127.0.0.1
+    QUORATE_BIN=$released says 0 secrets "$node_secrets" n{1,2,3}=127.0.0.1
     export QUORATE_SECRETS=$node_secrets/admin
 fi
 founder=$released/quorate-node format=7
@@ -103,6 +103,8 @@ node_start 1 "$new" --http "127.0.0.1:$http"
 node_ready 1 || exit 1
 all_serve 'n1 with an empty disk beside old nodes'
 if [ "${SECURE:-}" = yes ]; then
+    SOON_HAS='n1: a password that is stored on the node still works' soon 7 access check
+    "$QUORATE_BIN/quorate" user password admin <<<'a new password' || fail 'user password'
     soon 0 access check
 else
     dynamo_connect "$http"

@@ -71,7 +71,7 @@ class Cluster:
                          *[f"--region={region}"] * bool(region),
                          *(f"--join={host(other)}:7401" for other in self.regions if other != n)]
         if self.secrets:
-            await run(BIN / "quorate", "secrets", "secrets",
+            await run(node.program.with_name("quorate"), "secrets", "secrets",
                       f"{node.name}={node.host},{PROXY_HOST}")
             node.settings += [f"--secrets=secrets/{node.name}"]
         await node.start()

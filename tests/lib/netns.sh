@@ -29,8 +29,12 @@ net_end() {
 }
 trap net_end EXIT
 
-# net_space NAME: makes a namespace with a loopback that is up.
+# net_space NAME: makes a namespace with a loopback that is up. Only the test reaches it, so nodes
+# may be open there. A benchmark can also run an earlier release, which rejects that setting.
 net_space() {
+    if "${QUORATE_BIN:?}/quorate-node" --settings | grep -e --insecure >/dev/null; then
+        export QUORATE_NODE_INSECURE=yes
+    fi
     ip netns add "$net_prefix$1" 2>/dev/null || return 1
     net_made+=("$net_prefix$1")
     ip -n "$net_prefix$1" link set lo up

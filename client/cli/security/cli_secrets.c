@@ -9,6 +9,7 @@
 #include "base/arena.h"
 #include "base/file.h"
 #include "base/text.h"
+#include "base/text_file.h"
 #include "client/cli/security/cli_ca.h"
 #include "net/secret.h"
 #include "node/data/security/secrets.h"
@@ -22,7 +23,7 @@
 
 #define ADMIN "admin"
 
-enum { KEY_SIZE = 32, SHARED_CERTIFICATES = 2 };
+enum { KEY_SIZE = 32, SHARED_CERTIFICATES = 2, LOGIN_MAX = 4096 };
 
 static struct secrets_options {
     const char *shared;
@@ -37,7 +38,7 @@ static const struct option_row rows[] = {
      CA_DAYS, .repeat = OPTION_LAST},
     {"shared", "CA-DIR",
      "For containers: fill DIR itself for all nodes and the admin, with one certificate for the "
-     "HOSTs that follow DIR. Existing files are kept, and the CA goes to CA-DIR",
+     "HOSTs that follow DIR. Existing files are kept, and the CA and password go to CA-DIR",
      option_text, AT(shared), .repeat = OPTION_ONCE},
     {"renew", NULL, "With --shared: replace the existing certificates", option_on, AT(renews)},
     {0},
@@ -48,12 +49,12 @@ const struct option_table secrets_table = {.rows = rows, .into = &options};
 static const struct original {
     const char *name;
     enum { FROM_CA, RANDOM_KEY, RANDOM_LOGIN } source;
-    bool is_for_admin;
-} originals[] = {{SECRETS_CA, FROM_CA, true},
-                 {SECRETS_CRL, FROM_CA, false},
-                 {SECRETS_ADMIN_LOGIN, RANDOM_LOGIN, true},
-                 {SECRETS_GOSSIP_KEY, RANDOM_KEY, true},
-                 {SECRETS_CLUSTER_KEY, RANDOM_KEY, false},
+    bool is_for_admin, is_for_nodes;
+} originals[] = {{SECRETS_CA, FROM_CA, true, true},
+                 {SECRETS_CRL, FROM_CA, false, true},
+                 {SECRETS_ADMIN_LOGIN, RANDOM_LOGIN, true, false},
+                 {SECRETS_GOSSIP_KEY, RANDOM_KEY, true, true},
+                 {SECRETS_CLUSTER_KEY, RANDOM_KEY, false, true},
                  {0}};
 
 // ---- files --------------------------------------------------------------------------------------
@@ -103,18 +104,54 @@ static int random_write(const char *directory, const struct original *file)
     return code;
 }
 
-// Creates those that `directory` lacks.
+// Writes NAME:HASH for the NAME:PASSWORD in `from`, unless the file in `to` already matches it.
+static int hash_update(const char *from, const char *to)
+{
+    struct buffer login = {0}, line = {0}, secret = {0}, why = {0};
+    struct ca_path source = ca_path(from, SECRETS_ADMIN_LOGIN);
+    struct ca_path target = ca_path(to, SECRETS_ADMIN_HASH);
+    int code = text_file_read(source.text, LOGIN_MAX, &login, &why);
+    const char *text = code ? "" : (const char *)login.data;
+    size_t name = strcspn(text, ":") + 1, size = strcspn(text, "\n");
+
+    if (code || name >= size) {
+        code = refuse(ERR_INVALID, source.text, "cannot read NAME:PASSWORD from its first line");
+    } else if (text_file_read(target.text, LOGIN_MAX, &line, &why) || line.size <= name ||
+               memcmp(line.data, text, name) != 0 ||
+               secret_read_text(text_trim(slice_of(line.data + name, line.size - name)), &secret) ||
+               !secret_check(buffer_slice(&secret), slice_of(text + name, size - name))) {
+        line.size = secret.size = 0;
+        secret_make(slice_of(text + name, size - name), &secret);
+        buffer_add_format(&line, "%.*s" SECRET_TEXT_PREFIX, (int)name, text);
+        text_add_base64(&line, buffer_slice(&secret));
+        buffer_add_u8(&line, '\n');
+        code = ca_file_write(target.text, buffer_slice(&line), 0600);
+    }
+    secret_forget(&login);
+    buffer_done(&line);
+    buffer_done(&secret);
+    buffer_done(&why);
+    return code;
+}
+
+// Creates those that `directory` lacks. The password stays with the CA, unless an earlier release
+// has put it into `directory`.
 static int originals_create(const char *ca, const char *directory)
 {
+    const char *keeper = ca_file_exists(directory, SECRETS_ADMIN_LOGIN) ? directory : ca;
+    bool is_new = strcmp(ca, directory) == 0 || !ca_file_exists(directory, SECRETS_GOSSIP_KEY);
     int code = directory_make(ca);
 
     if (!code && !ca_file_exists(ca, SECRETS_CA) && !ca_file_exists(directory, SECRETS_CA))
         code = ca_create(ca, CA_DAYS);
     for (const struct original *file = originals; !code && file->name; file++) {
-        if (!ca_file_exists(directory, file->name))
-            code = file->source == FROM_CA ? file_copy(ca, directory, file->name)
-                                           : random_write(directory, file);
+        const char *to = file->is_for_nodes ? directory : keeper;
+
+        if (!ca_file_exists(to, file->name) && (file->is_for_nodes || is_new))
+            code = file->source == FROM_CA ? file_copy(ca, to, file->name) : random_write(to, file);
     }
+    if (!code && ca_file_exists(keeper, SECRETS_ADMIN_LOGIN))
+        code = hash_update(keeper, directory);
     return code;
 }
 
@@ -238,6 +275,10 @@ static int shared_warn(const char *top)
                  ca_path(top, SECRETS_CA).text, ca_path(options.shared, SECRETS_CA).text);
     else if (!code)
         code = shared_compare(top, SECRETS_CRL, &is_outdated);
+    if (ca_file_exists(top, SECRETS_ADMIN_LOGIN))
+        complain("warning: kept %s, which nodes no longer need; once all are upgraded, change that "
+                 "password and delete the file",
+                 ca_path(top, SECRETS_ADMIN_LOGIN).text);
     if (is_outdated)
         complain("warning: kept %s, which differs from %s; to update it, copy that file over it",
                  ca_path(top, SECRETS_CRL).text, ca_path(options.shared, SECRETS_CRL).text);
@@ -311,9 +352,13 @@ static int originals_copy(const char *ca, const char *holder)
     int code = 0;
 
     for (const struct original *file = originals; !code && file->name; file++) {
-        if (is_node || file->is_for_admin)
+        if (is_node ? file->is_for_nodes : file->is_for_admin)
             code = file_copy(ca, holder, file->name);
     }
+    if (!code && is_node)
+        code = file_copy(ca, holder, SECRETS_ADMIN_HASH);
+    if (!code && is_node && unlink(ca_path(holder, SECRETS_ADMIN_LOGIN).text) && errno != ENOENT)
+        code = refuse(ERR_IO, ca_path(holder, SECRETS_ADMIN_LOGIN).text, strerror(errno));
     return code;
 }
 

@@ -208,8 +208,8 @@ void users_upkeep(struct node *node)
         ((node->topology && node->self >= 0) || !is_expected) &&
         node_once_in(node, &node->auth->access_alarm_us, ALARM_EVERY_US))
         node_log(node, LOG_ALARM, "%s: clients are refused until another node has sent it",
-                 is_expected ? "secrets or bootstrap-admin is set, but this node has no user list "
-                               "(unset it if the cluster has no users)"
+                 is_expected ? "this node has no user list (if the cluster has no users, unset "
+                               "secrets and bootstrap-admin; beyond loopback, set insecure)"
                              : "the user list is corrupt on this disk");
     if (!node->auth->access.digest || node->now_us < node->auth->access_due_us)
         return;

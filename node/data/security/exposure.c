@@ -47,9 +47,17 @@ const struct exposure_text exposure_texts[EXPOSURE_COUNT] = {
     [EXPOSURE_CERTIFICATE_USAGE] = {"certificate_without_eku",
                                     "the node's certificate has no extended key usage, so nodes "
                                     "cannot be told from clients",
-                                    "reissue it with serverAuth and clientAuth, then set "
-                                    "tls-require-eku = yes"},
+                                    "set tls-require-eku = no on all nodes, reissue their "
+                                    "certificates with serverAuth and clientAuth, then remove that "
+                                    "setting"},
     [EXPOSURE_PEER_USAGE] = {"peer_without_eku",
-                             "a certificate with no extended key usage was accepted as a node's",
-                             "see the log for its name, and set tls-require-eku = yes"},
+                             "a client certificate with no extended key usage can act as a node's",
+                             "once every node's certificate has that usage, restart the node "
+                             "without tls-require-eku = no"},
+    [EXPOSURE_PASSWORD_STORED] = {"password_on_node",
+                                  "a password that is stored on the node still works, so its disk "
+                                  "gives access to all data",
+                                  "change the password of the user in admin.login or the file of "
+                                  "bootstrap-admin, as with quorate user password admin; delete "
+                                  "the file of --admin"},
 };

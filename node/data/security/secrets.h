@@ -9,6 +9,7 @@
 #define SECRETS_NODE_CERT   "node.pem"
 #define SECRETS_ADMIN_CERT  "admin.pem"
 #define SECRETS_ADMIN_LOGIN "admin.login"
+#define SECRETS_ADMIN_HASH  "admin.hash"
 #define SECRETS_GOSSIP_KEY  "gossip.key"
 #define SECRETS_CLUSTER_KEY "cluster.key"
 

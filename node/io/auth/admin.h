@@ -4,21 +4,26 @@
 #ifndef NODE_IO_AUTH_ADMIN_H
 #define NODE_IO_AUTH_ADMIN_H
 
+#include "node/io/auth/password_files.h"
 #include "node/io/config/settings.h"
 #include "node/io/loop/loop.h"
 #include "node/io/loop/ticket.h"
+
+struct login_file {
+    struct buffer name;     // empty: there is no such file
+    struct buffer password; // until it is hashed
+    struct buffer secret;   // its hash
+};
 
 struct admin {
     struct loop *loop;
     struct tickets *tickets;
     struct ticket_list asked;
-    struct buffer name;     // empty: there is nothing to do
-    struct buffer password; // until it is hashed
-    struct buffer secret;   // its hash
+    struct login_file rescuer; // of --admin
+    struct login_file first;   // of bootstrap-admin
+    struct password_files files;
     int step;
-    uint64_t retry_ms;        // after a refusal
-    struct buffer first_name; // of bootstrap-admin
-    struct buffer first_secret;
+    uint64_t retry_ms; // after a refusal
 };
 
 // Reads NAME:PASSWORD from the files of --admin and bootstrap-admin. ERR_INVALID with `why`.

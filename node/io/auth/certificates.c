@@ -18,8 +18,10 @@ static int read_files(const struct settings *settings, struct tls_context **out,
     buffer_add_format(why, "TLS: ");
     if (tls_context_new(&files, out, why))
         return ERR_INVALID;
+    (*out)->requires_usage = settings->tls_require_eku == REQUIRE_EKU_AUTO
+                                 ? !(tls_context_judge(*out, why) & TLS_FAULT_USAGE)
+                                 : settings->tls_require_eku == REQUIRE_EKU_YES;
     why->size = 0;
-    (*out)->requires_usage = settings->tls_require_eku;
     return 0;
 }
 

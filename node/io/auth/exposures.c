@@ -4,6 +4,7 @@
 
 #include "node/data/security/exposure.h"
 #include "node/io/auth/certificates.h"
+#include "node/io/auth/insecure.h"
 
 static uint32_t of_ports(const struct settings *settings)
 {
@@ -40,7 +41,9 @@ static uint32_t of_certificate(const struct tls_context *context, uint64_t now_m
         found |= EXPOSED(CERTIFICATE_REFUSED);
     if (context->faults & TLS_FAULT_USAGE)
         found |= EXPOSED(CERTIFICATE_USAGE);
-    return context->has_met_no_usage ? found | EXPOSED(PEER_USAGE) : found;
+    else if (!context->requires_usage || context->has_met_no_usage)
+        found |= EXPOSED(PEER_USAGE);
+    return found;
 }
 
 static void warn(uint32_t found)
@@ -56,16 +59,20 @@ static void warn(uint32_t found)
     }
 }
 
-void exposures_sweep(struct exposures *exposures, struct loop *loop)
+void exposures_sweep(struct exposures *exposures, struct loop *loop, struct password_files *files)
 {
     uint64_t now_ms = loop_wall_ms();
     uint32_t found = EXPOSED(REPORTED) | of_ports(loop->settings) | of_keys(loop->settings) |
                      of_certificate(loop->hub.tls, now_ms);
     bool is_on = node_asks_who(loop->turn.node);
 
+    if (password_files_sweep(files, loop->turn.node))
+        found |= EXPOSED(PASSWORD_STORED);
     node_set_exposures(loop->turn.node, found, loop->hub.tls ? loop->hub.tls->end_ms : 0);
     if (is_on && !exposures->has_warned)
         warn(found);
+    if (!is_on && exposures->has_warned)
+        insecure_warn(loop->settings, false);
     exposures->has_warned = is_on;
     certificates_watch(loop->hub.tls, now_ms, &exposures->end_told_ms);
 }

@@ -4,6 +4,7 @@
 #ifndef NODE_IO_AUTH_EXPOSURES_H
 #define NODE_IO_AUTH_EXPOSURES_H
 
+#include "node/io/auth/password_files.h"
 #include "node/io/loop/loop.h"
 
 // A zeroed struct is ready for use.
@@ -13,6 +14,6 @@ struct exposures {
 };
 
 // At start, and a few times a second.
-void exposures_sweep(struct exposures *exposures, struct loop *loop);
+void exposures_sweep(struct exposures *exposures, struct loop *loop, struct password_files *files);
 
 #endif

@@ -30,6 +30,7 @@ static const char *const http_open_words[] = {"none", "health", "metrics", NULL}
 static const char *const format_words[] = {"text", "json", NULL};
 static const char *const cluster_words[] = {"no", "yes", "never", "redirect", NULL};
 static const char *const isolation_words[] = {"no", "yes", "atomic", NULL};
+static const char *const eku_words[] = {"no", "yes", "auto", NULL};
 static const char *const switch_words[] = {"no", "yes", NULL};
 
 // ---- what is read in its own way ----------------------------------------------------------------
@@ -56,6 +57,13 @@ static int set_counts(const struct option_row *row, void *at, const char *text, 
     const char *wrong = *text ? regions_read(slice_of_text(text), &regions) : NULL;
 
     return wrong ? option_refuse(why, "%s", wrong) : set_label(row, at, text, why);
+}
+
+static int set_hosts(const struct option_row *row, void *at, const char *text, struct buffer *why)
+{
+    if (strpbrk(text, ":/*"))
+        return option_refuse(why, "give host names without a scheme, port or wildcard");
+    return set_label(row, at, text, why);
 }
 
 // Texts of a file do not stay where they are.
@@ -277,6 +285,8 @@ const struct option_row settings_table[] = {
     {"secrets", "DIR",
      "This node's directory from quorate secrets; turns on encryption and authentication", set_path,
      AT(secrets), .repeat = OPTION_LAST},
+    {"insecure", "yes|no", "Allow ports beyond loopback to serve anyone, without authentication",
+     option_word, AT(insecure), "no", .words = switch_words, .repeat = OPTION_LAST},
     {"bootstrap", "NAMES",
      "Form a cluster of these nodes, such as n1,n2,n3, when all are present and none has one",
      .read = set_founders, .repeat = OPTION_ONCE},
@@ -299,6 +309,9 @@ const struct option_row settings_table[] = {
      "HTTP pages that need no login while access is on: none, health, metrics (includes health)",
      option_word, AT(http_open), "health", .words = http_open_words, .rare = true,
      .repeat = OPTION_LAST},
+    {"http-hosts", "NAMES",
+     "Further host names, with commas, that HTTP accepts on loopback or without authentication",
+     set_hosts, AT(http_hosts), .rare = true, .repeat = OPTION_ONCE},
     {"region", "REGION", "Region, such as a data centre; each has its own replica count",
      set_region, AT(region), .repeat = OPTION_LAST},
     {"zone", "ZONE", "Zone label; replicas are spread across zones", set_label, AT(zone),
@@ -339,8 +352,9 @@ const struct option_row settings_table[] = {
      .repeat = OPTION_LAST},
     {"tls-crl", "FILE", "Refuse the certificates in these revocation lists", set_path, AT(tls_crl),
      .repeat = OPTION_ONCE},
-    {"tls-require-eku", "yes|no", "Refuse node certificates that have no extended key usage",
-     set_marked, AT(tls_require_eku), "no", .mark = GIVEN_REQUIRE_EKU, .words = switch_words,
+    {"tls-require-eku", "yes|no|auto",
+     "Refuse node certificates without an extended key usage; auto: if this node's has one",
+     set_marked, AT(tls_require_eku), "auto", .mark = GIVEN_REQUIRE_EKU, .words = eku_words,
      .repeat = OPTION_LAST},
     {"client-cert", "yes|no", "Require clients to present a certificate from the CA", option_word,
      AT(client_cert), "no", .words = switch_words, .repeat = OPTION_LAST},
@@ -526,7 +540,8 @@ static void path_default(char **path, const char *directory, const char *name)
         check(asprintf(path, "%s/%s", directory, name) > 0);
 }
 
-// Every file is required: a node must not start with less security because one was not copied.
+// A node must not start with less security because a file was not copied, so all are required.
+// admin_read has the exception.
 void settings_apply_secrets(struct settings *settings)
 {
     if (!settings->secrets)
@@ -536,10 +551,11 @@ void settings_apply_secrets(struct settings *settings)
     path_default(&settings->tls_cert, settings->secrets, SECRETS_NODE_CERT);
     path_default(&settings->gossip_keys, settings->secrets, SECRETS_GOSSIP_KEY);
     path_default(&settings->cluster_key, settings->secrets, SECRETS_CLUSTER_KEY);
-    path_default(&settings->bootstrap_admin, settings->secrets, SECRETS_ADMIN_LOGIN);
+    path_default(&settings->bootstrap_admin, settings->secrets, SECRETS_ADMIN_HASH);
     if (!(settings->given & GIVEN_TLS))
         settings->tls = TLS_REQUIRED;
-    settings->tls_require_eku |= !(settings->given & GIVEN_REQUIRE_EKU);
+    if (!(settings->given & GIVEN_REQUIRE_EKU))
+        settings->tls_require_eku = REQUIRE_EKU_YES;
     settings->peer_proof |= !(settings->given & GIVEN_PEER_PROOF);
 }
 
@@ -588,7 +604,7 @@ void settings_add_value(const struct settings *settings, const struct option_row
             endpoint_add(endpoint, endpoint->port || read != set_advertise, out);
     } else if (read == set_path) {
         buffer_add_format(out, "%s", *(char *const *)at ? *(char *const *)at : "");
-    } else if (read == set_label || read == set_region || read == set_counts) {
+    } else if (read == set_label || read == set_region || read == set_counts || read == set_hosts) {
         buffer_add_format(out, "%s", (const char *)at);
     } else if (read == set_durability) {
         buffer_add_format(out, "%s", settings->durability.text);

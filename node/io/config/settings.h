@@ -39,6 +39,9 @@ enum tls_mode {
     TLS_REQUIRED // and no others
 };
 
+// Whether a peer's certificate needs an extended key usage. With AUTO, it does if ours has one.
+enum require_eku { REQUIRE_EKU_NO, REQUIRE_EKU_YES, REQUIRE_EKU_AUTO };
+
 enum redis_isolation { REDIS_ISOLATION_NO, REDIS_ISOLATION_YES, REDIS_ISOLATION_ATOMIC };
 
 enum redis_cluster {
@@ -144,8 +147,13 @@ struct settings {
     enum tls_mode tls;
     char *tls_ca, *tls_cert, *tls_key; // files; NULL: not given
     char *tls_crl;                     // file; NULL: no certificate is revoked
-    bool tls_require_eku;              // nodes must have an extended key usage
+    enum require_eku tls_require_eku;
     enum http_open http_open;
+    char http_hosts[1024]; // separated by commas or blanks
+    bool insecure;
+    // See insecure_check.
+    bool needs_access; // a port would be open if access were off
+    bool awaits_users; // the node refuses clients until it has joined and has the user list
     bool client_cert;  // clients must show a certificate
     char *cluster_key; // file; NULL: none
     bool peer_proof;   // of other nodes

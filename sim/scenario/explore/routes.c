@@ -60,7 +60,7 @@ void routes_answer(const struct http_request *request, struct buffer *out)
     site_query *query = site_query_at(request->path);
     struct buffer body = {0};
 
-    if (!host.size || !http_host_is_local(host) || http_is_cross_site_write(request)) {
+    if (!host.size || !http_host_is_among(host, "") || http_is_cross_site_write(request)) {
         routes_refuse(HTTP_STATUS_FORBIDDEN,
                       "the explorer answers only its own page, at an IP address or localhost", out);
     } else if (request->method != (query ? HTTP_POST : HTTP_GET)) {

@@ -60,7 +60,7 @@ run_example() {
     local input=''
     case $1 in
     'quorate-node --dev'*) keeps_running "$1" quorate put k v -e 127.0.0.1:7400 ;;
-    quorate-node*) keeps_running "$1" quorate-members --wait 2 10.0.0.1:7401 ;;
+    quorate-node*) keeps_running "$1" quorate-members --secrets s/admin --wait 2 10.0.0.1:7401 ;;
     quorate-members*--watch*) keeps_running "$1" grep n3 output ;;
     'quorate watch'*) keeps_running "$1" grep user:1 output ;;
     'quorate-sim explore'*) keeps_running "$1" grep http:// output ;;
@@ -107,8 +107,12 @@ check() {
     done
 }
 
-start seed 10.0.0.1
+says 0 secrets s n1=10.0.0.1 n2=10.0.0.2
+start seed 10.0.0.1 --secrets s/n1
+cp -r s/n2 .
+printf '%s\n' 'data = data' {listen,gossip}' = 10.0.0.2' 'join = 10.0.0.1' >node.conf
 check quorate-node
+rm -r n2
 for n in 1 2 3; do
     start n$n 127.0.0.$n --join 127.0.0.1:7401
 done

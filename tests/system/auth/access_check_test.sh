@@ -91,6 +91,9 @@ has 'the pages that http-open allows are served without a login'
 says 0 cluster status
 [[ $out != *unsafe* ]] || fail "all is closed, and yet: $out"
 
+restart "${closed[@]}" --tls-cert n1.pem --peer-proof yes --tls-require-eku no
+finds peer_without_eku
+
 if command -v openssl >/dev/null; then
     openssl req -new -key n1.pem -subj /CN=n1 |
         openssl x509 -req -CA ca.crt -CAkey ca.key -days 90 -out unstated.crt \

@@ -69,7 +69,7 @@ cat sibling.crt >>eve.pem
 says 0 cert client bob
 says 0 cert client lost
 says 0 cert revoke lost.pem
-start n1 --client-cert yes --tls-crl ca.crl
+start n1 --client-cert yes --tls-crl ca.crl --tls-require-eku no
 QUORATE_ENDPOINTS=$(port n1 client) || {
     fail "n1 does not start: $(cat n1.log)"
     exit 1
@@ -179,7 +179,7 @@ wait "${pids[unstated]}" && fail 'tls-require-eku accepts a certificate without 
 logged unstated 'unstated.pem has no extended key usage, and tls-require-eku is set'
 
 issue strict ca "$node"
-start strict --tls-require-eku yes
+start strict
 start unstated --join "$(port strict gossip)" --join "$(port n1 gossip)"
 logged unstated 'warning TLS: unstated.pem has no extended key usage'
 logged n1 'unstated at .* is accepted as a node'
@@ -189,7 +189,7 @@ reloads=$(grep -c 'reloaded the certificates' n1.log)
 kill -HUP "${pids[n1]}"
 logged n1 'reloaded the certificates' $((reloads + 1))
 sleep 0.5 # the node recomputes its findings a few times a second
-SOON_HAS='n1: a certificate with no extended key usage was accepted' \
+SOON_HAS='n1: a client certificate with no extended key usage can act' \
     soon 7 access check --tls-cert bob.pem
 stop unstated
 stop strict

@@ -88,7 +88,7 @@ audited "user=\"ada\" port=http $from result=LOGIN_FAILED reason=\"wrong name or
 status 403 /kv/people/a:1 "${bearer[@]}" -H 'Origin: https://example.com' -d v
 audited "user=\"ada\" port=http $from result=DENIED reason=\"a web page of another origin .*\""
 status 403 /healthz -H 'Host: example.com'
-audited "user=\"\" port=http $from result=DENIED reason=\"this port listens on loopback.*\""
+audited "user=\"\" port=http $from result=DENIED reason=\"unknown host name.*\""
 
 # ---- large requests, and a full queue of logins --------------------------------------------------
 

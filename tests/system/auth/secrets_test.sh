@@ -42,7 +42,7 @@ mv s/ca offline
 changes '' 7 secrets s n3=127.0.0.1
 
 "$other_name" shared shared-ca 127.0.0.1 >/dev/null || fail 'quorate-secrets fails'
-[ "$(cd shared && echo *)" = 'admin.login admin.pem ca.crl ca.crt cluster.key gossip.key node.pem' ] ||
+[ "$(cd shared && echo *)" = 'admin.hash admin.pem ca.crl ca.crt cluster.key gossip.key node.pem' ] ||
     fail "quorate-secrets creates $(echo shared/*)"
 
 says 0 cert revoke shared/admin.pem --dir shared-ca
@@ -59,7 +59,7 @@ has 'tls-require-eku = yes'
 [[ $out != *peer-proof* ]] || fail "secrets overrides an explicit default: $out"
 for file in s/n1/*; do
     mv "$file" absent
-    node_check --secrets s/n1 && fail "a node would start without $file"
+    node_check --secrets s/n1 --bootstrap n1,n2,n3 && fail "a node would start without $file"
     has "$file"
     mv absent "$file"
 done

@@ -290,7 +290,7 @@ def restart_in_turn(cluster):
     def login(password):
         return f'{ANONYMOUS} QUORATE_USER=admin QUORATE_PASSWORD={password} quorate '
 
-    first = '$(cut -d: -f2 /etc/quorate/admin.login)'
+    first = (TMP / 'ca/admin.login').read_text().strip().split(':')[1]
     cluster.pods[0].expect('echo second-password | ' + login(first) + 'user password admin')
     assert cluster.spec['updateStrategy'] == {'type': 'OnDelete'}
     for index in (2, 1, 0):

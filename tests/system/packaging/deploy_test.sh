@@ -154,7 +154,7 @@ printed 'keys do not match'
 # refused WORDS OPTION...
 refused() {
     run $other "quorate-node --name stranger --data data --listen $other --gossip $other \
-        --join 10.0.0.1 --value-max 64K --log-segment 1M ${*:2} 2>log &"
+        --join 10.0.0.1 --insecure yes --value-max 64K --log-segment 1M ${*:2} 2>log &"
     run $other "grep '$1' log    # repeat until it succeeds"
     run $other "kill \$(cat data/lock) && flock data/lock rm -r data"
     run $other "! grep 'topology: epoch' log"

@@ -36,6 +36,11 @@ dev_prints_loopback() {
 ip link set lo up
 dev_prints_loopback
 
+out=$(env "${image[@]}" "$QUORATE_BIN/quorate-node" --data n5 2>&1)
+[ $? = 2 ] || fail "the image starts an open node: $out"
+has 'QUORATE_NODE_INSECURE=yes'
+export QUORATE_NODE_INSECURE=yes
+
 ip -batch - <<END || exit 1
 link add docker0 type veth peer name eth0
 link set docker0 up

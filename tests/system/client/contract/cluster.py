@@ -85,10 +85,13 @@ class Node:
         await self.ip("neighbour flush dev e0 nud permanent")
 
     async def start(self):
+        is_open = self.program == Node.program and not any(
+            str(setting).startswith("--secrets") for setting in self.settings)
         with open(WORK / f"{self.name}.log", "a") as log:
             self.process = await spawn(
                 *self.enter, self.program, "--data", self.name, "--name", self.name,
                 "--memory=32M", "--log-segment=256K", "--gossip-profile=local", *self.settings,
+                *["--insecure=yes"] * is_open,
                 *(f"--{port}={address}" for port, address in self.addresses.items()), stderr=log)
 
     async def stop(self, how=signal.SIGTERM):

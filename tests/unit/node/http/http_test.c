@@ -276,16 +276,17 @@ static void test_basic(void **state)
 
 static void test_host(void **state)
 {
-    static const char *const local[] = {"127.0.0.1", "10.0.0.1:80", "[::1]:7402", "LocalHost:1",
-                                        ""};
-    static const char *const others[] = {"example.org", "127.0.0.1.example.org:80",
-                                         "localhost.org"};
+    static const char listed[] = "a.example.org,,db.example.org";
+    static const char *const local[] = {
+        "127.0.0.1", "10.0.0.1:80", "[::1]:7402", "LocalHost:1", "", "n1:80", "DB.example.org:80"};
+    static const char *const others[] = {"example.org", "127.0.0.1.example.org:80", "localhost.org",
+                                         "x.db.example.org", "org."};
 
     (void)state;
     for (size_t i = 0; i < sizeof local / sizeof local[0]; i++)
-        assert_true(http_host_is_local(slice_of_text(local[i])));
+        assert_true(http_host_is_among(slice_of_text(local[i]), listed));
     for (size_t i = 0; i < sizeof others / sizeof others[0]; i++)
-        assert_false(http_host_is_local(slice_of_text(others[i])));
+        assert_false(http_host_is_among(slice_of_text(others[i]), listed));
 }
 
 static void test_headers(void **state)
