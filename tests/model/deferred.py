@@ -6,7 +6,12 @@ Once a shard clock is scattered, dots enter it only in their order of issue. Any
 arrives with a key's state stays in the key's extra context, and the log record has a flag for that.
 A write's own dot represents the versions that it carries. A replica that defers a page's dots
 inherits the source's clock instead. If inherited dots are orphaned, it publishes its keys under new
-dots before any owner adopts them.
+dots before any owner adopts them. Four rules cover removals and plans:
+
+1. No owner adopts a dot while a removed member is listed.
+2. An offer is flagged until its replica has published, whichever actors its node believes to run.
+3. A replica has everything that another has only if it covers an offer without that flag.
+4. Only a complete owner's clock proves delivery, so a fallback node first publishes what it copied.
 
 Random schedules with faults check safety and convergence. Catch-ups under load check that repair
 ends, and that the runs of the receiver's clock stay under a constant. Not modelled: watermarks,
@@ -35,17 +40,21 @@ MISTAKES = {
     "no sync window": 2,
     "no sync during a transfer": 0,
     "defer a write's own dot": 1,
-    "defer an acknowledged write-back": 4,
+    "defer an acknowledged write-back": 7,
     "do not log the flag": 7,
-    "do not inherit the source's clock": 4,
-    "omit a hot key from a transfer": 89,
-    "no publishing": 579,
-    "do not publish deletes": 579,
-    "adopt extra contexts before publishing": 579,
-    "adopt extra contexts before another owner has published": 2010,
-    "adoption ignores the other owners' flag": 2010,
-    "adoption does not carry the record's versions": 125,
-    "fold despite inherited dots": 2010,
+    "do not inherit the source's clock": 10,
+    "omit a hot key from a transfer": 37,
+    "no publishing": 234,
+    "do not publish deletes": 2756,
+    "adopt extra contexts before publishing": 705,
+    "adopt extra contexts before another owner has published": 1814,
+    "adoption ignores the other owners' flag": 1814,
+    "adoption does not carry the record's versions": 22,
+    "fold despite inherited dots": 705,
+    "adopt while a removed member is listed": 3449,
+    "flag only the dots of actors that seem to have ended": 236,
+    "a covered clock proves that nothing is missing": 177,
+    "erase a replica that is ahead": 234,
 }
 
 
@@ -191,6 +200,7 @@ class Node:
     publishing: Dots = 0  # the claims of ended actors that the current scan is for
     published: Dots = 0   # those of the last complete scan
     cursor: int = 0       # of the current scan
+    stale: Dots = 0       # of ended actors that it still believes to run
     unacknowledged: list[Write] = field(default_factory=list)
 
     def record(self, change: Callable[[Replica], None]) -> None:
@@ -213,6 +223,7 @@ class Cluster:
         self.actors = len(self.nodes)
         self.owners = self.nodes[:N]
         self.pending: list[Node] = []
+        self.removed: list[Node] = []  # unreachable and still listed
         self.network: list[Callable[[], None]] = []
         self.writes: list[Write] = []
         self.tokens = [State()] * keys
@@ -370,9 +381,16 @@ class Cluster:
             self.network.pop(0)()
 
     def hand_off(self, node: Node) -> None:
-        """Erases a fallback node's replica if all owners have its clock. Deferred dots are lost."""
-        if node.log and not any(node.replica.clock & ~owner.offered for owner in self.owners):
-            self.counts["erasures of replicas that were ahead"] += bool(node.replica.ahead())
+        """Erases a fallback node's replica if all owners have its clock and its copied keys."""
+        undelivered = union(~owner.offered for owner in self.owners)
+        if self.mistake != "erase a replica that is ahead" and self.is_flagged(node, ~undelivered):
+            if claims := self.unpublished(node):
+                self.counts["pages that a fallback node published"] += 1
+                self.publish(node, claims)
+        elif node.log and not node.replica.clock & undelivered:
+            for key in self.keys:
+                require(not node.replica.versions[key] & ~self.read(key, self.serving()).context,
+                        "a fallback node erases a version that no complete owner has seen")
             node.flush()
             node.replica, node.log = Replica(len(self.keys)), []
             node.flush()
@@ -386,11 +404,15 @@ class Cluster:
                     while source is not node and self.pull(node, source):
                         self.deliver_all()
                 node.flush()
-            if not any(a.replica.clock & ~b.offered for a in self.nodes for b in self.owners):
+            is_level = not any(a.replica.clock & ~b.offered
+                               for a in self.nodes for b in self.owners)
+            for node in self.fallbacks():
+                node.stale = 0
+                self.hand_off(node)
+            self.network = []
+            if is_level and not any(node.log for node in self.fallbacks()):
                 break
         require(len({node.offered for node in self.owners}) == 1, "the clocks stay different")
-        for node in self.fallbacks():
-            self.hand_off(node)
 
     # ---- orphaned dots
 
@@ -398,10 +420,27 @@ class Cluster:
         return ~union(of_actor(member.actor) for member in self.nodes)
 
     def unpublished(self, node: Node) -> Dots:
-        """Not empty while the owner's offers have OFFER_ORPHANS."""
-        claims = node.replica.claims() & self.ended()
+        """The claims that the node is ready to publish."""
+        claims = node.replica.claims() & self.ended() & ~node.stale
         is_due = claims & ~node.replica.clock and claims != node.published
         return claims if is_due and self.mistake != "no publishing" else 0
+
+    def is_flagged(self, node: Node, offered: Dots) -> bool:
+        """OFFER_ORPHANS. `offered` are dots that other replicas can supply."""
+        hidden = node.replica.ahead() & ~offered
+        if self.mistake == "flag only the dots of actors that seem to have ended":
+            hidden &= self.ended() & ~node.stale
+        return bool(hidden & (~self.ended() | node.stale) or hidden and self.unpublished(node))
+
+    def check_has_all(self) -> None:
+        """What resets, the expiry horizon and the diffs of programs conclude from an offer."""
+        node, other = self.random.sample(self.owners, 2)
+        if other.replica.clock & ~node.replica.clock or self.is_flagged(other, 0) \
+                and self.mistake != "a covered clock proves that nothing is missing":
+            return
+        for key in self.keys:
+            require(not other.replica.versions[key] & ~node.replica.state(key).context,
+                    "a replica lacks a version of one whose offer it covers")
 
     def publish(self, node: Node, claims: Dots) -> None:
         """Scans one page. A deferred delete leaves no other trace than its extra context."""
@@ -418,9 +457,9 @@ class Cluster:
 
     def adopt(self, node: Node) -> None:
         """With feeds, no owner adopts from extra contexts while one is ahead by orphaned dots."""
-        ours, dead = node.replica, self.ended() & ~node.replica.clock
+        ours, dead = node.replica, self.ended() & ~node.stale & ~node.replica.clock
         claims = self.unpublished(node)
-        is_flagged = any(self.unpublished(other) for other in self.owners if other is not node)
+        is_flagged = any(self.is_flagged(other, 0) for other in self.owners)
         takes_rests = not self.has_feeds \
             or not any(owner.replica.ahead() & dead for owner in self.owners)
         if self.mistake == ("adopt extra contexts before publishing" if claims
@@ -428,6 +467,8 @@ class Cluster:
             self.adopt_rests(node, dead)
         if claims:
             self.publish(node, claims)
+        elif self.removed and self.mistake != "adopt while a removed member is listed":
+            self.counts["adoptions that waited for a removed member"] += bool(ours.ahead() & dead)
         elif not is_flagged or self.mistake == "adoption ignores the other owners' flag":
             if takes_rests:
                 self.adopt_rests(node, dead)
@@ -452,8 +493,9 @@ class Cluster:
 
     def fold(self) -> None:
         ignores = self.mistake == "fold despite inherited dots"
-        if any(node.replica.ahead() & (node.replica.fill_clocks() if ignores else -1)
-               for node in self.owners):
+        if self.removed or any(
+                node.replica.ahead() & (node.replica.fill_clocks() if ignores else -1)
+                for node in self.owners):
             self.counts["postponed folds"] += 1
             return
         self.counts["folds"] += 1
@@ -497,14 +539,35 @@ class Cluster:
             change(node.replica)
             require(number != node.durable or node.replica.clock == node.offered,
                     "a replay did not reach the offered clock")
-        node.publishing = node.published = 0
+        node.publishing = node.published = node.stale = 0
         node.flush()
         self.renew(node)
 
     def destroy(self, node: Node) -> None:
+        """An owner that is cut off from the new process keeps the report of the old one."""
         self.destroyed.add(node.disk)
+        self.random.choice(self.owners).stale |= of_actor(node.actor)
         node.disk = self.actors
         self.crash(node, 0)
+
+    def remove(self, node: Node) -> None:
+        """The node keeps its disk, and an empty one takes its place."""
+        successor = Node(self.actors, self.actors, Replica(len(self.keys)))
+        self.renew(successor)
+        self.owners[self.owners.index(node)] = self.nodes[self.nodes.index(node)] = successor
+        self.removed.append(node)
+        self.network = []
+
+    def end_removals(self) -> None:
+        """Each removed member returns as a fallback node, or is removed a second time."""
+        for node in self.removed:
+            if self.random.random() < .7:
+                self.counts["returns of removed members"] += 1
+                self.nodes.append(node)
+                self.crash(node, node.durable)
+            else:
+                self.destroyed.add(node.disk)
+        self.removed = []
 
     def change_plan(self) -> None:
         if not self.pending:
@@ -547,6 +610,7 @@ class Cluster:
             self.crash(node, self.random.randint(node.durable, len(node.log)))
         for node in self.nodes:
             self.check_versions(node.replica)
+        self.check_has_all()
 
     def check_versions(self, replica: Replica) -> None:
         known = replica.clock | replica.ahead()
@@ -562,14 +626,16 @@ class Cluster:
             loss, pulls = choice([.1, .6, 1, 1]), choice([.05, .1, .2])
             for _ in range(self.random.randint(15, 90)):
                 self.step(loss, pulls)
-            if len(self.destroyed) < N - 1 and len(self.serving()) > 1 and choice(range(3)) > 0:
-                self.destroy(choice(self.serving()[:choice([1, 1, N])]))
+            if len(self.destroyed) + len(self.removed) < N - 1 and len(self.serving()) > 1 \
+                    and choice(range(3)) > 0:
+                choice([self.destroy, self.remove])(choice(self.serving()[:choice([1, 1, N])]))
             for _ in range(choice([0, 0, 1, 3])):
                 adopt: Callable[[], None] = partial(self.adopt, choice(self.owners))
                 self.maintain(adopt if choice([0, 1]) else self.fold)
         self.finish()
 
     def finish(self) -> None:
+        self.end_removals()
         self.settle()
         for _ in range(200):
             if not any((node.replica.ahead() | union(node.replica.rests)) & ~node.replica.clock
@@ -577,6 +643,7 @@ class Cluster:
                 break
             for node in self.random.sample(self.owners, N):
                 self.maintain(partial(self.adopt, node))
+                node.stale = 0
             self.settle()
         else:
             raise Violation("extra context or a claim remains")
@@ -687,7 +754,8 @@ def main() -> int:
     print(", ".join(f"{count} {name}" for name, count in sorted(counts.items())))
     is_good = not found and all(counts[name] for name in (
         "deferrals", "published keys", "adopted deferred versions", "folds", "cut hot keys",
-        "aborted plans", "live writes to a pending replica"))
+        "aborted plans", "live writes to a pending replica", "returns of removed members",
+        "adoptions that waited for a removed member", "pages that a fallback node published"))
     for mistake, known in MISTAKES.items():
         found = first_failure(mistake, [known, *range(6000)], Counter())
         print(f"{mistake}: {found or 'not found'}")
