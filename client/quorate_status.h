@@ -118,6 +118,10 @@ struct quorate_status {
     const char *gossip_address; /* "host:port", for quorate-members; "": not known */
     uint32_t shards_lost;       /* shards of this node that have no complete replica anywhere */
     const char *lost_shards;    /* the first 4,096 of those shards, as in "3,8-11" */
+
+    uint64_t unfound_writes;     /* that this node lacks, and only a removed member can have */
+    const char *unfound_members; /* the names of those members, as in "n1, n2" */
+    uint32_t shards_feed_paused; /* shards whose feed waits for the writes of a lost source */
 };
 
 #endif

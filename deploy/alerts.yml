@@ -91,6 +91,14 @@ groups:
           summary: "Some shards of the job {{ $labels.job }} have no complete replica, so their keys appear absent or fail."
           action: Check that all volumes are mounted. Then run quorate cluster accept-loss, which lists the shards and changes nothing.
           manual: docs/guide/recover.md#recover-lost-shards
+      - alert: QuorateWritesUnfound
+        expr: max by (job, removed) (quorate_unfound_writes) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "A node lacks {{ $value }} writes that only a removed member can have ({{ $labels.removed }}), and backups may have stopped."
+          action: Start that member. If its disk is gone, give the writes up by removing it a second time.
+          manual: docs/guide/recover.md#remove-a-dead-node
       - alert: QuorateKeysDamaged
         expr: quorate_damaged_keys > 0
         for: 10m

@@ -421,7 +421,7 @@ If you set *QUORATE_ENDPOINTS* for one command only, set it for the pasted one t
 	Changes the membership and the assignment of shards. Steps are staged one at a time, are visible to
 	all clients, and are committed together. Each step prints the effect of the whole plan: the replicas
 	that move, their approximate size, and each member's replica count before and after. It also prints
-	the plan's ID, and the moves that are _blocked_ by a member that is down. *--dry-run* stages nothing.
+	the plan's ID, and the moves that are _blocked_ by a member that is down. A second removal says which writes it gives up. *--dry-run* stages nothing.
 
 	*join* NAME...: add nodes that were started with *--join*.++
 *leave* NAME...: move a node's replicas to the others. It can be stopped once *cluster status* marks it _not in the topology_.++
@@ -954,7 +954,7 @@ _field_encoding_ for buckets and fields.
 	_bytes_before_, _bytes_after_, _elapsed_ms_.
 
 *cluster plan*
-	_plan_ (the ID), _blocked_ (sentences), _epoch_, _steps_, _copies_ and _bytes_ (the replicas that move and their size), _seconds_ (at the default
+	_plan_ (the ID), _blocked_ and perhaps _gives_up_ (sentences), _epoch_, _steps_, _copies_ and _bytes_ (the replicas that move and their size), _seconds_ (at the default
 	repair rate), _shared_hosts_ and _shared_zones_ (shards with two replicas on one host or in one zone),
 	_replicas_ and _replicas_after_ (the replication factor), _members_ (each with _id_, _name_, _zone_, _host_,
 	_role_, _weight_, _copies_, _copies_after_) and _moves_ (each with _shard_, _from_, _to_).

@@ -37,6 +37,8 @@ static void answer_take(const struct report *report, const struct teller *teller
     }
     member->contact = CONTACT_ANSWERED;
     member->lost_shards = teller->load.lost_shards;
+    member->unfound_writes = teller->load.unfound_writes;
+    member->unfound_members = teller->load.unfound_members;
     member->has_links = teller->load.links.size > 0;
     member->certificate_end_ms = teller->load.certificate_end_ms;
     for (size_t i = 0; i < teller->view_count; i++) {

@@ -153,7 +153,7 @@ _members_
 	_region_, _lag_, _disk_stalled_ and _slow_cause_ (_disk_, _cpu_ or _network_). If queried directly, it adds _keys_, _bytes_, _repair_debt_ and _in_flight_.
 
 _diagnosis_
-	The _summary_, which is empty without a fault. _faults_, each with its _members_ and a _kind_: lost_shards, partition,
+	The _summary_, which is empty without a fault. _faults_, each with its _members_ and a _kind_: lost_shards, unfound_writes, partition,
 	down, silent (down or cut off), unreachable, stopped, starting, loopback, old_release, packet_loss, link_timeouts,
 	other_directory, gossip_port, peer_port, lost_link, one_way_link, certificate or,
 	in *quorate cluster status*, no_answer. During a fault, the _sides_ that can serve requests

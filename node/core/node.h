@@ -117,6 +117,9 @@ uint64_t node_region_lag(struct node *node);
 // Like status.lost_shards. The text is valid until the next step.
 struct slice node_lost_shards(struct node *node);
 
+// Like status.unfound_writes and unfound_members. The text is valid until the next step.
+uint64_t node_unfound_writes(struct node *node, struct slice *out_members);
+
 // How many requests are in flight (for draining at the end).
 uint32_t node_in_flight(const struct node *node);
 

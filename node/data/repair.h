@@ -33,7 +33,7 @@ enum {
     OFFER_ENTERED = 64,  // the clock was taken in the epoch that the offers name
     OFFER_TERMS = 128,   // I have promised something to a leader of the shard
     OFFER_OPEN = 256,    // an open proposal needs one of my resets
-    OFFER_ORPHANS = 512, // my keys may show writes whose dots no replica has; since format 7
+    OFFER_ORPHANS = 512, // my keys may show unpublished writes whose dots no replica offers
     OFFER_FLAGS = 1023
 };
 

@@ -112,7 +112,10 @@
     X(disk_free_bytes, U64, "bytes", NODE, "free on the data directory's disk; 0: not known")      \
     X(gossip_address, TEXT, "", NONE, "HOST:PORT that the node advertises for gossip")             \
     X(shards_lost, U32, "", REPAIR, "shards of this node that have no complete replica anywhere")  \
-    X(lost_shards, TEXT, "", REPAIR, "the first 4,096 of those shards, as in 3,8-11")
+    X(lost_shards, TEXT, "", REPAIR, "the first 4,096 of those shards, as in 3,8-11")              \
+    X(unfound_writes, U64, "", REPAIR, "writes that it lacks and only a removed member can have")  \
+    X(unfound_members, TEXT, "", REPAIR, "the names of those removed members")                     \
+    X(shards_feed_paused, U32, "", REPAIR, "shards whose feed waits for a lost source's writes")
 
 enum { STATUS_PING = 7 };
 

@@ -36,6 +36,7 @@ static const bool left_out[STATUS_ROWS] = {
     [STATUS_ROW_link_symptoms] = true,      // a line for each faulty link
     [STATUS_ROW_disk_free_bytes] = true,    // with the disk's size: metrics_write_process
     [STATUS_ROW_gossip_address] = true,     // a new label would start a new series
+    [STATUS_ROW_unfound_members] = true,    // a label of unfound_writes
     [STATUS_ROW_lost_shards] = true,        // the same; shards_lost is the number
 };
 
@@ -148,6 +149,11 @@ static void row_write(const struct status *status, int index, struct buffer *out
              is_ms ? "seconds" : row->unit, row->unit[0] ? " " : "", row->text);
     add_head(out, full, grows ? "counter" : "gauge", help);
     buffer_add_format(out, "%s", full);
+    if (index == STATUS_ROW_unfound_writes && status->unfound_writes) {
+        buffer_add_u8(out, '{');
+        add_label(out, "removed", status->unfound_members);
+        buffer_add_u8(out, '}');
+    }
     if (row->type == STATUS_WORD)
         add_word(out, row->name, *(const struct slice *)place);
     else if (row->type == STATUS_ERR)

@@ -253,6 +253,7 @@ static const struct topology *on_load(void *data, struct node_load *load)
     load->certificate_end_ms = service->loop.hub.tls ? service->loop.hub.tls->end_ms : 0;
     load->lag = node_region_lag(service->loop.turn.node);
     load->lost_shards = node_lost_shards(service->loop.turn.node);
+    load->unfound_writes = node_unfound_writes(service->loop.turn.node, &load->unfound_members);
     load->in_flight = node_in_flight(service->loop.turn.node);
     return node_topology(service->loop.turn.node);
 }

@@ -295,6 +295,11 @@ static void lost_collect(struct diagnosis *diagnosis)
     for (uint32_t i = 0; i < diagnosis->sorted_count; i++) {
         struct diagnosed_member *member = &diagnosis->members[diagnosis->sorted[i]];
 
+        if (member->unfound_writes)
+            member->faults |= 1U << FAULT_UNFOUND;
+        if (member->unfound_writes >
+            (diagnosis->lacks_most ? diagnosis->lacks_most->unfound_writes : 0))
+            diagnosis->lacks_most = member;
         if (!member->lost_shards.size)
             continue;
         if (!diagnosis->lost)

@@ -15,6 +15,7 @@ enum contact { CONTACT_UNASKED, CONTACT_ANSWERED, CONTACT_SILENT, CONTACT_REFUSE
 // In the order in which they are reported.
 enum fault_kind {
     FAULT_LOST_SHARDS, // it owns or is to own shards of which no member has a complete replica
+    FAULT_UNFOUND,     // it lacks writes that only a removed member can have
     FAULT_PARTITION,
     FAULT_DOWN,        // its machine refuses connections
     FAULT_SILENT,      // it answers neither its peers nor the caller
@@ -64,7 +65,9 @@ struct diagnosed_member {
     bool is_on_loopback;         // it advertises such an address to other machines
     bool has_namesake;           // a running node outside the topology has its name
     bool cannot_write;           // its disk is full or stalled
-    struct slice lost_shards;    // as in its status
+    struct slice lost_shards;    // as in its status, like the next two
+    uint64_t unfound_writes;
+    struct slice unfound_members;
     // diagnose fills in the rest.
     uint32_t node;   // the index of its node's first process
     unsigned recent; // the loss, timeouts and resets of enum symptom that its node causes
@@ -99,6 +102,7 @@ struct diagnosis {
     uint32_t short_count;
     uint32_t quorums[OWNER_NEEDS]; // the shards with a quorum of such owners on any side
     struct shard_set *lost;        // of all members; NULL: no shard is lost
+    const struct diagnosed_member *lacks_most; // the member with the most unfound writes, or NULL
 };
 
 // Starts a diagnosis in which nothing is known about any member.

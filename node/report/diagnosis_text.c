@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/json.h"
 #include "base/plural.h"
+#include "base/text.h"
 #include "node/data/loss/loss.h"
 #include "node/data/message.h"
 #include "node/data/status.h"
@@ -11,7 +12,9 @@
 enum { ITEMS_SHOWN = 4, DAY_MS = 86400000, WARNING_DAYS = 30 };
 
 // These faults have their own impact, which a count of the running owners would understate.
-enum { FAULTS_BESIDE_QUORUMS = 1 << FAULT_CERTIFICATE | 1 << FAULT_LOST_SHARDS };
+enum {
+    FAULTS_BESIDE_QUORUMS = 1 << FAULT_CERTIFICATE | 1 << FAULT_LOST_SHARDS | 1 << FAULT_UNFOUND
+};
 
 #define RENEW "renew with quorate secrets or your CA, install the files and send SIGHUP"
 
@@ -24,6 +27,7 @@ static const struct {
     [FAULT_LOST_SHARDS] = {"lost_shards", "lost: no complete replica of ", "", "",
                            "bring back a disk that had those shards, and check that all volumes "
                            "are mounted; to give up their data, see quorate cluster accept-loss"},
+    [FAULT_UNFOUND] = {"unfound_writes", "", "", "", UNFOUND_ADVICE},
     [FAULT_PARTITION] = {"partition", "partitioned: ", "", "",
                          "repair the network between the sides; their nodes are running, so do "
                          "not replace them; for a new node, check --join"},
@@ -364,6 +368,20 @@ const char *diagnosis_flapping(const struct diagnosis *diagnosis)
                       least, FLAPPING_MINUTES);
 }
 
+const char *diagnosis_unfound(const struct diagnosis *diagnosis)
+{
+    const struct diagnosed_member *member = diagnosis->lacks_most;
+    struct buffer names = {0};
+    const char *text;
+
+    text_add_shown(&names, member->unfound_members);
+    text = arena_text(
+        diagnosis->arena, "a node lacks %s that only a removed member can have (%.*s)",
+        count_of(member->unfound_writes, "write").text, (int)names.size, (const char *)names.data);
+    buffer_done(&names);
+    return text;
+}
+
 struct diagnosis_text diagnosis_describe(const struct diagnosis *diagnosis)
 {
     const char *where = diagnosis->side_count > 1 ? " on any side" : "";
@@ -401,6 +419,8 @@ struct diagnosis_text diagnosis_describe(const struct diagnosis *diagnosis)
             buffer_add_format(&summary, "%s%s",
                               diagnosis->lost->count < LOSS_SHARDS_LISTED ? "" : "at least ",
                               shard_set_phrase(diagnosis->lost, diagnosis->arena));
+        else if (kind == FAULT_UNFOUND)
+            buffer_add_format(&summary, "%s", diagnosis_unfound(diagnosis));
         else if (kind == FAULT_PARTITION)
             parts_add(diagnosis, &summary);
         else if (kind == FAULT_LOST_LINK || kind == FAULT_ONE_WAY)
@@ -409,7 +429,7 @@ struct diagnosis_text diagnosis_describe(const struct diagnosis *diagnosis)
             buffer_add_format(&summary, "%s%s", names.text,
                               names.count == 1 ? words[kind].one : words[kind].many);
         note_add(&text, "action",
-                 kind == FAULT_PARTITION || kind == FAULT_LOST_SHARDS
+                 kind <= FAULT_PARTITION
                      ? words[kind].action
                      : arena_text(diagnosis->arena, "%s: %s", names.text, words[kind].action));
     }

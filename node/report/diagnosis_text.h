@@ -39,4 +39,10 @@ struct name_list diagnosis_names(const struct diagnosis *diagnosis, const bool *
 // Adds "diagnosis" to an open object. The manual page of quorate-members lists its fields.
 void diagnosis_json(const struct diagnosis *diagnosis, struct buffer *out);
 
+// The unfound writes of `diagnosis->lacks_most`, which must be set, and the two ways out.
+const char *diagnosis_unfound(const struct diagnosis *diagnosis);
+#define UNFOUND_ADVICE                                                                             \
+    "start the removed member, which then hands over its writes; if its disk is gone, give them "  \
+    "up by removing it a second time, with quorate cluster plan remove NAME --dead"
+
 #endif

@@ -77,6 +77,7 @@ static const struct number load_numbers[] = {
     {"replicas", offsetof(struct node_load, replicas), UINT64_MAX},
     {"cert_end", offsetof(struct node_load, certificate_end_ms), UINT64_MAX},
     {"full", offsetof(struct node_load, disk_full), UINT64_MAX},
+    {"unfound", offsetof(struct node_load, unfound_writes), UINT64_MAX},
     {NULL, 0, 0},
 };
 
@@ -230,6 +231,7 @@ void meta_encode_report(const struct node_load *load, const struct node_view *vi
     encode_slice("owners", load->owners, &body, &fields);
     encode_slice("symptoms", load->symptoms, &body, &fields);
     encode_slice("lost", load->lost_shards, &body, &fields);
+    encode_slice("removed", load->unfound_members, &body, &fields);
     pack_map(out, fields + 1);
     buffer_add_slice(out, buffer_slice(&body));
     buffer_done(&body);
@@ -277,6 +279,7 @@ int meta_decode_report(struct slice bytes, struct node_load *load, struct node_v
     own.owners = pack_field_raw(&fields, "owners", bytes.size);
     own.symptoms = pack_field_raw(&fields, "symptoms", bytes.size);
     own.lost_shards = pack_field_raw(&fields, "lost", bytes.size);
+    own.unfound_members = pack_field_raw(&fields, "removed", bytes.size);
     err = decode_views(&fields, views, room, count);
     pack_value_done(&value);
     if (!err)

@@ -91,7 +91,9 @@ struct node_load {
     uint64_t certificate_end_ms; // since 1970; 0: no TLS
     struct slice symptoms;       // like status.link_symptoms
     uint64_t disk_full;          // 1: it refuses puts for lack of space
-    struct slice lost_shards;    // like status.lost_shards
+    struct slice lost_shards;    // as in the status, like the next two
+    uint64_t unfound_writes;
+    struct slice unfound_members;
 };
 
 struct node_view {

@@ -242,10 +242,6 @@ static void summary_text(const struct loss_summary *summary, struct cli *cli, co
                                        "would delete; to keep them, commit this plan, and list the "
                                        "loss again: %s",
                                        keep_command(summary)));
-        if (report->topology->handover_count || report->topology->rows)
-            output_labelled(output, "warning",
-                            "an abort or any other plan can now make pending replicas erase what "
-                            "they have copied");
         output_format(output, "to give up their data: %s\n",
                       suggest_command("cluster accept-loss --confirm %s", id));
     }

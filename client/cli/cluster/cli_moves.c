@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "client/cli/cli_suggest.h"
 #include "client/cli/cluster/cli_forecast.h"
+#include "node/report/diagnosis_text.h"
 #include "node/report/moves.h"
 
 #include <inttypes.h>
@@ -51,6 +52,24 @@ const char *lost_advice(const struct cluster_report *report, const char *name)
     advice = arena_text(report->arena, "%.*s", (int)text.size, (const char *)text.data);
     buffer_done(&text);
     return advice;
+}
+
+const char *moves_given_up(const struct survey *survey, const struct topology *topology)
+{
+    const struct cluster_report *report = &survey->report;
+    const char *lines = "";
+
+    for (uint32_t i = 0; i < report->topology->member_count; i++) {
+        const struct member *member = &report->topology->members[i];
+
+        if (member->role == ROLE_DEAD && topology_member(topology, member->id) < 0)
+            lines = arena_text(report->arena,
+                               "%sthis second removal gives up the writes that only %s has\n",
+                               lines, member->name);
+    }
+    if (!*lines || !report->diagnosis.lacks_most)
+        return lines;
+    return arena_text(report->arena, "%s%s\n", lines, diagnosis_unfound(&report->diagnosis));
 }
 
 static const char *down_text(const struct cluster_report *report, const struct move *move)

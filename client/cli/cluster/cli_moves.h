@@ -25,6 +25,9 @@ struct moves cli_moves(const struct survey *survey);
 // A line for each move of this topology that cannot finish while the members stay as surveyed.
 const char *moves_blocked(const struct survey *survey, const struct topology *topology);
 
+// A line for each removed member that this topology takes off the list, which gives up its writes.
+const char *moves_given_up(const struct survey *survey, const struct topology *topology);
+
 // The replicas that have yet to be moved, added or removed.
 size_t copies_moving(const struct quorate_record *record);
 

@@ -34,8 +34,10 @@
 #include "node/core/runtime/action.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
+#include "node/core/shard/ahead.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/orphans.h"
+#include "node/core/shard/publish.h"
 #include "node/core/shard/reports.h"
 #include "node/core/shard/table.h"
 
@@ -43,11 +45,12 @@
 #include <stdlib.h>
 
 enum handoff_state {
-    HANDOFF_HOLDING,   // an owner may still need something of this replica
-    HANDOFF_DELIVERED, // every owner has all of its writes on disk
-    HANDOFF_CORRUPT,   // the owners lack only writes that are unreadable here
-    HANDOFF_LEFTOVER,  // rebalancing has left a replica whose clock has no writes
-    HANDOFF_EMPTY,     // nothing is stored, but the owners may not know that yet
+    HANDOFF_HOLDING,    // an owner may still need something of this replica
+    HANDOFF_PUBLISHING, // it has copied keys whose dots no owner has
+    HANDOFF_DELIVERED,  // every owner has all of its writes on disk
+    HANDOFF_CORRUPT,    // the owners lack only writes that are unreadable here
+    HANDOFF_LEFTOVER,   // rebalancing has left a replica whose clock has no writes
+    HANDOFF_EMPTY,      // nothing is stored, but the owners may not know that yet
 };
 
 // Exists only while the replica is CORRUPT.
@@ -60,10 +63,30 @@ struct handoff_wait {
 
 // An offer shows only what is on disk, so it serves as the acknowledgement. All N owners must have
 // sent one; a quorum is not enough. An owner that was declared dead must be replaced first, because
-// the writes that it had may now exist only here.
+// the writes that it had may now exist only here. One owner must be complete, because the disk of
+// an incomplete one may yet be exchanged for a found one.
 static bool owners_have(const struct node *node, const struct own_copy *replica, struct clock *out)
 {
-    return !owner_is_missing(node, replica->shard) && owners_common_clock(replica, out);
+    return copy_has_complete_owner(replica) && !owner_is_missing(node, replica->shard) &&
+           owners_common_clock(replica, out);
+}
+
+// Copied keys have dots that the shard clock lacks. Unless the owners have those dots, the replica
+// finishes its transfer, and publishes the keys under new dots, which it then hands off.
+static enum handoff_state copies_state(struct node *node, const struct own_copy *replica)
+{
+    struct clock ahead = clock_in(&node->arena), delivered = clock_in(&node->arena);
+
+    if (!owners_have(node, replica, &delivered))
+        return HANDOFF_HOLDING;
+    ahead_join(node, replica->shard, &ahead);
+    clock_subtract(&ahead, &delivered);
+    clock_subtract(&ahead, store_clock(node->store, replica->shard));
+    if (!ahead.count)
+        return HANDOFF_DELIVERED;
+    if (!replica_born(node, replica->shard) || !orphans_unoffered(node, replica).count)
+        return HANDOFF_HOLDING;
+    return publish_is_pending(node, replica) ? HANDOFF_PUBLISHING : HANDOFF_DELIVERED;
 }
 
 // After a negative result, the clocks are not compared again until an offer changes.
@@ -93,7 +116,7 @@ static bool is_undeliverable(struct node *node, const struct own_copy *replica)
     store_shard(node->store, replica->shard, &shard);
     if (!shard.unknown || shard.born)
         return false; // no key is corrupt, or the replica is complete and corruption/ rebuilds it
-    if (!repair_no_other_guest(node))
+    if (!repair_no_other_guest(node) || removed_member_is_listed(node))
         return false; // a member is down, has just started, or has hinted writes too
     if (!owners_have(node, replica, &delivered) || !clock_equal(&replica->ours.clock, stored))
         return false; // the exchange of offers is not finished
@@ -106,15 +129,18 @@ static bool is_undeliverable(struct node *node, const struct own_copy *replica)
 static enum handoff_state handoff_state(struct node *node, struct own_copy *replica)
 {
     uint32_t shard = replica->shard;
+    enum handoff_state copies =
+        replica_is_ahead(node, shard) ? copies_state(node, replica) : HANDOFF_DELIVERED;
 
+    if (copies != HANDOFF_DELIVERED)
+        return copies;
     if (store_clock(node->store, shard)->count) {
         if (is_delivered(node, replica))
             return HANDOFF_DELIVERED;
         return is_undeliverable(node, replica) ? HANDOFF_CORRUPT : HANDOFF_HOLDING;
     }
-    if (replica_is_part(node, shard)) // records from a cancelled transfer, whose source may be dead
-        return owner_is_missing(node, shard) ? HANDOFF_HOLDING : HANDOFF_LEFTOVER;
-    if (replica_born(node, shard)) // a complete replica of a shard that was never written
+    // A cancelled transfer, or a complete replica of a shard that was never written.
+    if (replica_is_part(node, shard) || replica_born(node, shard))
         return HANDOFF_LEFTOVER;
     return HANDOFF_EMPTY;
 }
@@ -235,6 +261,10 @@ void handoff_turn(struct node *node, struct own_copy *replica)
     }
     switch (state) {
     case HANDOFF_HOLDING: // the owners pull
+        break;
+    case HANDOFF_PUBLISHING:
+        if (repair_allows(node))
+            publish_some(node, replica);
         break;
     case HANDOFF_DELIVERED:
         erasure_report(node, replica, erase(node, replica));

@@ -6,7 +6,7 @@
 #include "node/core/overlay/api.h"
 
 enum diff_scope {
-    DIFF_CHANGES, // the records that have a dot which the leader lacks; a key may have two lists
+    DIFF_CHANGES, // the records that have a dot which the leader lacks; a key may have more lists
     DIFF_WHOLE,   // all records
     DIFF_UNKNOWN  // none: too many have changed, or the dot log cannot name those of a large key
 };

@@ -202,8 +202,7 @@ static void peer_advance(struct node *node, const struct own_copy *own, struct p
         other->horizon_step = HORIZON_OFFER;
         other->settled = false;
         other->offer_us = 0;
-    } else if (other->horizon_step == HORIZON_WRITES && other->actor &&
-               clock_covers(store_clock(node->store, own->shard), &other->offer.clock)) {
+    } else if (other->horizon_step == HORIZON_WRITES && replica_has_all_of(node, own, other)) {
         other->horizon_step = HORIZON_DONE;
     }
 }
@@ -252,8 +251,7 @@ static bool has_writes_of(const struct node *node, const struct own_copy *own,
 
     if (!other)
         return !report->guests;
-    return other->actor == report->actor &&
-           clock_covers(store_clock(node->store, own->shard), &other->offer.clock);
+    return other->actor == report->actor && replica_has_all_of(node, own, other);
 }
 
 // Stays SETTLE_US behind the round, for the same reason as sloppy_advance.

@@ -21,15 +21,6 @@ static bool owners_cover(const struct own_copy *own, const struct clock *known)
 
 // Only a complete replica can pass on a write that has left the dot log, by a shard transfer. An
 // incomplete one may become a fallback node, so it keeps its log until an owner is complete.
-static bool has_complete_owner(const struct own_copy *own)
-{
-    for (uint32_t i = 0; i < own->other_count; i++) {
-        if (own->others[i]->owner && own->others[i]->offer.flags & OFFER_SERVES)
-            return true;
-    }
-    return false;
-}
-
 static void dots_drain(struct node *node, struct own_copy *own)
 {
     struct clock known = clock_in(&node->arena);
@@ -37,7 +28,7 @@ static void dots_drain(struct node *node, struct own_copy *own)
 
     own->has_new_offers = false;
     store_shard(node->store, own->shard, &shard);
-    if (!shard.dots || (!shard.born && !has_complete_owner(own)) ||
+    if (!shard.dots || (!shard.born && !copy_has_complete_owner(own)) ||
         !owners_common_clock(own, &known))
         return;
     check_slow(owners_cover(own, &known));
@@ -51,7 +42,7 @@ bool prune_turn(struct node *node, struct own_copy *own)
     check(own->owned);
     if (own->has_new_offers)
         dots_drain(node, own);
-    may_settle = own->settles && lives_calm(node, own);
+    may_settle = own->settles && lives_calm(node, own) && !removed_member_is_listed(node);
     may_adopt = adopt_wanted(node, own);
     if ((may_settle || may_adopt) && !repair_all_well(node))
         return true;

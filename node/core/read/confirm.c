@@ -281,7 +281,7 @@ bool confirm_start(struct node *node, struct confirm_run *run, const struct orig
 static bool clock_counts(const struct node *node, uint32_t shard)
 {
     return !takeover_refusal(node, shard) && wait_durable(node, node->shards_position) &&
-           !replica_may_show_more(node, shard);
+           !replica_is_ahead(node, shard);
 }
 
 // Returns NULL if none of the owners in `ranks` can be asked.

@@ -5,6 +5,7 @@
 
 #include "node/core/repair/stall.h"
 #include "node/core/repair/state.h"
+#include "node/core/repair/unfound.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/shard/copies.h"
@@ -224,6 +225,7 @@ void repair_status(struct node *node, struct status *status)
     (void)regions_lag(node, &node->scratch);
     status->region_lags = arena_copy(&node->arena, buffer_slice(&node->scratch));
     stall_status(node, status);
+    unfound_status(node, status);
     status->lost_shards = lost_list(node, &status->shards_lost);
     takeover_look(node, &takeover);
     status->shards_waiting = takeover.shards;

@@ -10,6 +10,7 @@
 #include "node/core/repair/offer.h"
 #include "node/core/repair/state.h"
 #include "node/core/repair/sync.h"
+#include "node/core/repair/unfound.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/table.h"
@@ -168,6 +169,7 @@ bool repair_turn_begin(struct node *node)
     if (table->offers_due || node->now_us >= table->next_offer_us)
         offers_turn(node);
     lost_turn(node);
+    unfound_turn(node);
     anti_entropy_continue(node);
     anti_entropy_begin(node);
     return true;

@@ -11,11 +11,9 @@
 // Joins this replica's fill clocks and inherited dots to `into`.
 void ahead_join(const struct node *node, uint32_t shard, struct clock *into);
 
+// Whether a replica with an equal clock may still lack writes that this one shows.
 bool replica_is_ahead(const struct node *node, uint32_t shard);
 bool replica_has_inherited(const struct node *node, uint32_t shard);
-
-// Whether a replica with an equal clock may still lack writes that this one shows. Takes no time.
-bool replica_may_show_more(const struct node *node, uint32_t shard);
 
 // Stores a source's dots, before its page is applied. Errors are those of store_meta_put.
 int ahead_inherit(struct node *node, uint32_t shard, const struct clock *dots);

@@ -12,7 +12,8 @@ enum {
     LARGE_SHARE = 16 // of the records that one diff may have
 };
 
-static bool may_have_more(const struct node *node, uint32_t shard, const struct peer_copy *other)
+static bool may_have_more(const struct node *node, const struct own_copy *own,
+                          const struct peer_copy *other)
 {
     const struct peer *peer = peer_find(node, other->node);
 
@@ -20,8 +21,8 @@ static bool may_have_more(const struct node *node, uint32_t shard, const struct 
         return true;
     if (!node_reachable(node, other->node))
         return false;
-    return !other->actor || (other->we_lack_us &&
-                             !clock_covers(store_clock(node->store, shard), &other->offer.clock));
+    return (!other->actor || other->we_lack_us || other->offer.flags & OFFER_ORPHANS) &&
+           !replica_has_all_of(node, own, other);
 }
 
 bool behind_others(const struct node *node, uint32_t shard, bool is_local)
@@ -34,7 +35,7 @@ bool behind_others(const struct node *node, uint32_t shard, bool is_local)
         const struct peer_copy *other = own->others[i];
 
         if (other->owner && !other->heir && (!is_local || !member_is_remote(node, other->node)) &&
-            may_have_more(node, shard, other))
+            may_have_more(node, own, other))
             return true;
     }
     return false;

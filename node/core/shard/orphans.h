@@ -11,10 +11,16 @@ struct clock orphans_among(struct node *node, uint32_t shard, const struct clock
 // The same among the dots by which the replica is ahead of its clock (ahead.h).
 struct clock orphans_ahead(struct node *node, uint32_t shard);
 
+// Removes the dots that a reachable replica offers.
+void offered_subtract(const struct node *node, const struct own_copy *own, struct clock *dots);
+
+// The dots by which the replica is ahead and that no reachable replica offers, of any actor.
+struct clock orphans_unoffered(struct node *node, const struct own_copy *own);
+
 // As store_scan, but may skip the keys that cannot show an orphaned write.
 int orphans_scan(struct node *node, const struct store_scan *scan, struct store_page *out);
 
-// Whether this replica or another has yet to publish orphaned writes (prune/publish.h).
+// Whether this replica or another shows writes that it has not published (shard/publish.h).
 bool owners_have_orphans(const struct own_copy *own);
 
 // Whether the replica is ahead by dots that no owner offers and no open proposal has. This can hold

@@ -61,6 +61,14 @@ struct word {
     bool told;    // and we remember that too
 };
 
+// The scan for orphaned dots in extra contexts (repair/unfound.c).
+struct unfound_search {
+    struct clock named; // heap
+    uint64_t next_us;
+    bool has_after;
+    uint8_t after[TREE_KEY_SIZE];
+};
+
 // One shard that we own or are a guest of.
 struct own_copy {
     uint32_t shard;
@@ -88,6 +96,7 @@ struct own_copy {
     struct {
         uint64_t term, number;
     } open; // the newest conditional write that was open at the last look (leftover.c)
+    struct unfound_search unfound;
 
     // Each subsystem's private state. They are freed with this entry, so a change of owners or a
     // doubling resets them all. All but the first are NULL until they are needed.
@@ -95,7 +104,7 @@ struct own_copy {
     struct handoff_wait *handoff;
     struct replica_corruption *corruption;
     struct adoption *adoption;     // prune/
-    struct publishing *publishing; // prune/
+    struct publishing *publishing; // publish.c
     struct horizon *horizon;       // prune/
 };
 

@@ -21,6 +21,15 @@ bool member_is_lost(const struct node *node, uint64_t id)
     return id != node->settings.self.id && member_is_dead(node, id) && !node_reachable(node, id);
 }
 
+bool removed_member_is_listed(const struct node *node)
+{
+    bool any = false;
+
+    for (uint32_t i = 0; i < members_count(node); i++)
+        any |= node->topology->members[i].role == ROLE_DEAD;
+    return any;
+}
+
 bool repair_all_follow(const struct node *node, bool includes_lost)
 {
     for (uint32_t i = 0; i < members_count(node); i++) {

@@ -32,4 +32,8 @@ uint64_t life_since_us(const struct node *node, uint64_t owner);
 // Whether another member was declared dead and is unreachable, so that nothing waits for its data.
 bool member_is_lost(const struct node *node, uint64_t id);
 
+// A removed member can return with writes that no other node has, until it is removed a second
+// time. The reports above skip it, so they do not prove that such a write exists nowhere.
+bool removed_member_is_listed(const struct node *node);
+
 #endif

@@ -11,6 +11,7 @@
 #include "node/core/quorum/deadlines.h"
 #include "node/core/quorum/minted.h"
 #include "node/core/runtime/owners.h"
+#include "node/core/shard/ahead.h"
 #include "node/core/shard/copies.h"
 
 enum {
@@ -82,7 +83,7 @@ static bool owners_have_all(const struct node *node, uint32_t shard)
             !clock_covers(&own->others[i]->offer.clock, store_clock(node->store, shard)))
             return false;
     }
-    return own;
+    return own && !replica_is_ahead(node, shard);
 }
 
 // `merged` is the result of lifetime_coalesce for a closed period, and may be changed.

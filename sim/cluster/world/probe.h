@@ -59,7 +59,8 @@
     X(TRANSFER_DEFERRED, "a transfer continued with deferred dots")                                \
     X(TRANSFER_SYNCED, "a replica synced during a transfer")                                       \
     X(HOT_KEY, "a page omitted dots of a hot key")                                                 \
-    X(PUBLISHING, "a replica had orphaned dots to publish")                                        \
+    X(PUBLISHED, "a replica published an orphaned version")                                        \
+    X(REMOVAL_ADOPTED, "a removal led to publishing and an adoption")                              \
     X(ADOPTED, "an adoption was checked")                                                          \
     X(CAUGHT_UP, "a replica had to catch up under load")                                           \
     X(NAMED, "an owner named a damaged key")                                                       \

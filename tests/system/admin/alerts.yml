@@ -73,6 +73,13 @@ tests:
       - {expr: *alert, eval_time: 22m, exp_samples: [{labels: '{severity="critical"}', value: 1}]}
   - interval: 1m
     input_series:
+      - {series: 'quorate_unfound_writes{removed="n1"}', values: 0x20 9x20}
+    promql_expr_test:
+      - expr: &alert 'count by (removed) (ALERTS{alertname="QuorateWritesUnfound", alertstate="firing"})'
+        eval_time: 21m
+      - {expr: *alert, eval_time: 22m, exp_samples: [{labels: '{removed="n1"}', value: 1}]}
+  - interval: 1m
+    input_series:
       - {series: 'quorate_damaged_keys', values: 0 5 5 0x17 1x20}
     promql_expr_test:
       - expr: &alert 'count by (severity) (ALERTS{alertname="QuorateKeysDamaged", alertstate="firing"})'

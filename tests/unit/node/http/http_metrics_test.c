@@ -113,7 +113,7 @@ static void each_row_is_told_or_left_out(void **state)
         "actor",         "digest",          "requests_refused", "uptime_ms",   "waits_for",
         "get_p50_us",    "get_p99_us",      "put_p50_us",       "put_p99_us",  "links_why",
         "exposures",     "round_trips",     "region_lags",      "stalled_why", "certificate_end_ms",
-        "link_symptoms", "disk_free_bytes", "gossip_address",   "lost_shards",
+        "link_symptoms", "disk_free_bytes", "gossip_address",   "lost_shards", "unfound_members",
     };
     size_t found = 0;
 

@@ -89,7 +89,8 @@ static const char member_1[] =
     "\"shards_waiting\":0,\"waits_for\":\"\",\"guest_shards\":0,\"guest_keys\":0,\"dots\":0,"
     "\"dots_max\":0,\"pulled_items\":0,\"pulled_bytes\":0,\"digest_alarms\":0,"
     "\"ended_runs\":0,\"folds\":0,\"backlog\":0,\"shards_stalled\":0,"
-    "\"stalled_why\":\"\",\"shards_lost\":0,\"lost_shards\":\"\"},\"links\":[],"
+    "\"stalled_why\":\"\",\"shards_lost\":0,\"lost_shards\":\"\","
+    "\"unfound_writes\":0,\"unfound_members\":\"\",\"shards_feed_paused\":0},\"links\":[],"
     "\"catching_up\":false,\"weight\":0,\"not_in_effect\":\"\","
     "\"trouble\":\"\",\"node\":\"n1\"}";
 

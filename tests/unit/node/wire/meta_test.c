@@ -152,8 +152,8 @@ static void test_told(void **state)
     static struct node_view views[META_VIEWS_MAX];
     static struct node_view back[META_VIEWS_MAX];
     static const size_t counts[] = {0, 1, 15, 16, META_VIEWS_MAX};
-    const struct node_load load = {UINT64_MAX, 1,   UINT64_MAX, 0, 3, 4,   UINT64_MAX, 5,
-                                   {0},        {0}, {0},        3, 6, {0}, 1,          {0}};
+    const struct node_load load = {UINT64_MAX, 1,   UINT64_MAX, 0, 3,   4, UINT64_MAX, 5, {0},
+                                   {0},        {0}, 3,          6, {0}, 1, {0},        9, {0}};
     struct node_load told;
     size_t got;
 

@@ -4,13 +4,17 @@
 // learn of their deletes. The replica therefore first publishes the affected keys: it writes them
 // again under new dots, which replicate like any others. Until then its offers have OFFER_ORPHANS,
 // and no owner adopts anything.
-#ifndef NODE_CORE_PRUNE_PUBLISH_H
-#define NODE_CORE_PRUNE_PUBLISH_H
+#ifndef NODE_CORE_SHARD_PUBLISH_H
+#define NODE_CORE_SHARD_PUBLISH_H
 
 #include "node/core/shard/copies.h"
 
-// Whether the replica has such keys to publish. Always false before format 7.
+// Whether the replica has such keys to publish, because the actors of their dots have ended.
 bool publish_is_needed(struct node *node, const struct own_copy *own);
+
+// Whether its offers need OFFER_ORPHANS. That includes actors that this node believes to run,
+// because another owner may know that they have ended.
+bool publish_is_pending(struct node *node, const struct own_copy *own);
 
 // Publishes the next page of keys, if that is needed.
 void publish_some(struct node *node, struct own_copy *own);

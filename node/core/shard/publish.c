@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/core/prune/publish.h"
+#include "node/core/shard/publish.h"
 
 #include "node/core/quorum/minted.h"
 #include "node/core/runtime/owners.h"
@@ -25,7 +25,7 @@ static uint64_t orphans_sum(struct node *node, const struct own_copy *own)
     struct clock ahead = clock_in(&node->arena), ended = clock_in(&node->arena);
     uint64_t sum;
 
-    if (!own->owned || !own->other_count)
+    if (!(own->owned || replica_born(node, own->shard)) || !own->other_count)
         return 0;
     ahead_join(node, own->shard, &ahead);
     for (uint32_t i = 0; i < ahead.count; i++) {
@@ -41,6 +41,17 @@ static uint64_t orphans_sum(struct node *node, const struct own_copy *own)
 bool publish_is_needed(struct node *node, const struct own_copy *own)
 {
     return orphans_sum(node, own);
+}
+
+bool publish_is_pending(struct node *node, const struct own_copy *own)
+{
+    struct clock hidden = orphans_unoffered(node, own);
+
+    for (uint32_t i = 0; i < hidden.count; i++) {
+        if (era_life_goes_on(node, hidden.runs[i].actor))
+            return true;
+    }
+    return hidden.count && publish_is_needed(node, own);
 }
 
 // `deferred` is the part of `orphans` outside the fill clocks. A deferred delete leaves no other
