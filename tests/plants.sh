@@ -58,7 +58,7 @@ knobs() {
     local healthy=fault-ms=3600000,loss=0,corrupt=0,reorder=0,tail-us=0
     local moving=moves-ms=1000,bury=0,fold-ms=0,seconds=8,fighters=0,counting=0
     case $1 in
-    scatter-* | adopt-keyless | adopt-unpublished) # the default seeds must find these
+    scatter-* | removed-* | adopt-keyless | adopt-unpublished) # the default seeds must find these
         echo mix=1
         return
         ;;

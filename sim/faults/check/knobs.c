@@ -175,6 +175,8 @@ static uint64_t draw_one(enum knob knob, uint64_t seed)
         return 0;
     case KNOB_THIN_KIB: // it costs as much as two runs
         return rng_below(&rng, 100) ? 0 : 128 + rng_below(&rng, 512);
+    case KNOB_REMOVALS:
+        return rng_below(&rng, 4) == 0;
     case KNOB_TRANSFER: // a sixth of the runs
         return rng_below(&rng, 6) ? 0 : 1 + rng_below(&rng, rows[knob].most);
     case KNOB_BURST:
@@ -489,7 +491,8 @@ static void clients_choose(struct knobs *knobs, uint64_t seed, const struct knob
                                       KNOB_INSPECTORS,
                                       KNOB_LOST_SHARDS,
                                       KNOB_UPGRADED,
-                                      KNOB_TRANSFER};
+                                      KNOB_TRANSFER,
+                                      KNOB_REMOVALS};
     bool mixes = (!set->is[KNOB_MIX] || set->to[KNOB_MIX]) && !set->to[KNOB_BOOTSTRAP];
     struct knobs chosen;
 

@@ -105,6 +105,7 @@
     X(OUTAGE, "outage", 0, 1, "1: extra checks of backlogs, crashed commits and renewals")         \
     X(THIN_KIB, "thin-kib", 0, 4096, "KiB/s of the slow links in an extra check of catch-up")      \
     X(TRANSFER, "transfer", 0, 6, "1 move 2 remove 3 replace 4 overflow 5 backlog 6 orphans")      \
+    X(REMOVALS, "random-removals", 0, 1, "1: an extra cluster removes a cut-off minority")         \
     X(LOSS, "loss", 0, 500000, "lost messages per million")                                        \
     X(DUPLICATE, "duplicate", 0, 500000, "duplicated messages per million")                        \
     X(REORDER, "reorder", 0, 1000000, "reordered messages per million")                            \

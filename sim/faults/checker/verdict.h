@@ -90,6 +90,7 @@
     X(VERDICT_SHORT_TTL, "S20 short TTL")                                                          \
     X(VERDICT_CLIENT, "S21 client")                                                                \
     X(VERDICT_ADOPTION, "S22 adoption")                                                            \
+    X(VERDICT_REMOVAL, "S23 removal")                                                              \
     X(VERDICT_DIVERGED, "L1 diverged")                                                             \
     X(VERDICT_GUEST, "L2 guest left")                                                              \
     X(VERDICT_UNANSWERED, "L4 unanswered")                                                         \

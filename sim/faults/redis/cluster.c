@@ -14,6 +14,8 @@ static void on_reply(void *data, uint64_t ticket, const struct reply *reply)
     } else {
         cluster->is_asking = false;
         cluster->failures += reply->err != 0;
+        if (cluster->answered)
+            cluster->answered(cluster, reply);
     }
 }
 

@@ -11,6 +11,7 @@ struct redis_cluster {
     uint64_t requests; // of redis_cluster_ask
     bool is_asking;    // the last one has no reply yet
     uint32_t failures; // among their replies
+    void (*answered)(struct redis_cluster *cluster, const struct reply *reply); // may be NULL
 };
 
 // Creates the world, but starts no node. The cluster becomes the data of settings->calls.
