@@ -91,7 +91,7 @@ class Node:
             self.process = await spawn(
                 *self.enter, self.program, "--data", self.name, "--name", self.name,
                 "--memory=32M", "--log-segment=256K", "--gossip-profile=local", *self.settings,
-                *["--insecure=yes"] * is_open,
+                *["--insecure=yes", "--http-hosts=many.test,up.test,slow.test"] * is_open,
                 *(f"--{port}={address}" for port, address in self.addresses.items()), stderr=log)
 
     async def stop(self, how=signal.SIGTERM):
