@@ -95,7 +95,7 @@ again logged 'n1.conf:2: slow-threshold soon'
 soon 0 slow --reset
 printf 'log-format = json\nlog-level = warning\nrepair-rate = 1M\nrepair-keys = 500\nwan-rate = 2M\n' >"$config"
 kill -HUP "${node_pids[1]}"
-again logged 'repair-rate = 1M, repair-keys = 7000, wan-rate = 2M, slow-threshold = 100ms, log-level = warning, log-format = json, redis-block-overlap = no, scrub-reads = 100, step-aside = no'
+again logged 'redis-block-overlap = no, scrub-reads = 100, repair-rate = 1M, repair-keys = 7000, wan-rate = 2M, slow-threshold = 100ms, step-aside = no, log-level = warning, log-format = json'
 
 # ---- slow
 
