@@ -218,6 +218,21 @@ static int definitions_check(struct scope *scope, const struct json *request)
     return 0;
 }
 
+// A client must not believe in a protection that its table lacks. Turning one off is harmless.
+static int protections_check(struct scope *scope, const struct json *request)
+{
+    const struct json *encryption = json_member(request, "SSESpecification");
+    const struct json *enabled = json_member(encryption, "Enabled");
+
+    if (json_member(request, "ResourcePolicy"))
+        return scope_invalid(scope, "ResourcePolicy is not supported: remove it, and grant "
+                                    "permissions with quorate user grant");
+    if (enabled ? enabled->type == JSON_TRUE : encryption && encryption->count)
+        return scope_invalid(scope, "SSESpecification is not supported: remove it, and keep the "
+                                    "nodes' data on encrypted disks");
+    return 0;
+}
+
 int create_check_settings(struct scope *scope, const struct json *request, const struct json *old)
 {
     static const char *const global_tables[] = {"ReplicaUpdates", "MultiRegionConsistency",
@@ -228,6 +243,8 @@ int create_check_settings(struct scope *scope, const struct json *request, const
     bool on_demand = mode.size ? slice_is(mode, "PAY_PER_REQUEST") : was_on_demand;
     bool provisioned = json_member(request, "ProvisionedThroughput");
 
+    if (protections_check(scope, request))
+        return ERR_INVALID;
     for (size_t i = 0; i < sizeof global_tables / sizeof global_tables[0]; i++) {
         if (json_member(request, global_tables[i]))
             return scope_invalid(scope, "%s is not supported: quorate has no global tables",
@@ -274,9 +291,8 @@ void create_write_throughput(struct buffer *out, const struct json *from)
 
 void create_write_settings(struct buffer *out, const struct json *request, const struct json *old)
 {
-    static const char *const names[] = {"OnDemandThroughput", "WarmThroughput",
-                                        "TableClass",         "StreamSpecification",
-                                        "SSESpecification",   "ResourcePolicy"};
+    static const char *const names[] = {"OnDemandThroughput", "WarmThroughput", "TableClass",
+                                        "StreamSpecification"};
 
     buffer_add_u8(out, '{');
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)

@@ -261,8 +261,7 @@ static const struct shape encryption[] = {
 #define SETTINGS                                                                                   \
     INERT_STRING("BillingMode", "PROVISIONED, PAY_PER_REQUEST", UNMETERED), THROUGHPUT,            \
         INERT_STRUCT("StreamSpecification", stream, "quorate has no DynamoDB streams"),            \
-        INERT_STRUCT("SSESpecification", encryption,                                               \
-                     "quorate does not encrypt stored data; use an encrypted disk"),               \
+        STRUCT("SSESpecification", false, encryption), STRING("ResourcePolicy"),                   \
         INERT_STRING("TableClass", "STANDARD, STANDARD_INFREQUENT_ACCESS",                         \
                      "all tables are stored alike"),                                               \
         BOOLEAN("DeletionProtectionEnabled"), ANY("GlobalTableSettingsReplicationMode", false)
@@ -289,10 +288,6 @@ const struct shape shapes_create_table[] = {
     SETTINGS,
     LIST("LocalSecondaryIndexes", false, 0, 0, &local_index),
     LIST("GlobalSecondaryIndexes", false, 0, 0, &global_index),
-    {.name = "ResourcePolicy",
-     .kind = SHAPE_STRING,
-     .max = 20 << 10,
-     .no_effect = "it is not enforced; grant permissions with quorate user grant"},
     ANY("GlobalTableSourceArn", false),
     LIST("Tags", false, 0, TAGS_MAX, &tag),
     END,

@@ -302,16 +302,22 @@ static void stored(void *who, const struct dynamo_answer *answer)
 
 static void test_settings_without_effect(void **state)
 {
-    static const char *const names[] = {"SSESpecification", "StreamSpecification", "TableClass",
-                                        "ResourcePolicy", "OnDemandThroughput"};
+    static const char *const names[] = {"StreamSpecification", "TableClass", "OnDemandThroughput"};
     static const struct step steps[] = {
+        {"CreateTable", NEW_TABLE("") ",'ResourcePolicy':'{}'}", "quorate user grant"},
+        {"CreateTable", NEW_TABLE("") ",'SSESpecification':{'Enabled':true}}", "encrypted disks"},
+        {"CreateTable", NEW_TABLE("") ",'SSESpecification':{'SSEType':'KMS'}}", "encrypted disks"},
+        {"DescribeTable", "{'TableName':'new'}", "ResourceNotFound"},
         {"CreateTable",
-         NEW_TABLE("") ",'SSESpecification':{'Enabled':true},'ResourcePolicy':'{}',"
+         NEW_TABLE("") ",'SSESpecification':{'Enabled':false},"
                        "'StreamSpecification':{'StreamEnabled':true,'StreamViewType':'KEYS_ONLY'},"
                        "'Novel\\n':1}",
          "!Stream"},
+        {"UpdateTable", "{'TableName':'new','SSESpecification':{'Enabled':true}}",
+         "encrypted disks"},
+        {"UpdateTable", "{'TableName':'new','ResourcePolicy':'{}'}", "quorate user grant"},
         {"UpdateTable",
-         "{'TableName':'new','TableClass':'STANDARD','SSESpecification':{'Enabled':true},"
+         "{'TableName':'new','TableClass':'STANDARD','SSESpecification':{'Enabled':false},"
          "'OnDemandThroughput':{'MaxReadRequestUnits':5},'Novel\\n':1}",
          "!SSE"},
         {"UpdateTable", "{'TableName':'new','StreamSpecification':{}}", "must not be null"},
