@@ -190,9 +190,6 @@ bool node_knows(const struct node *node, const struct identity *who);
 // Whether there is a cluster in which the keys of one hash tag still share a shard.
 bool node_has_lock_sets(const struct node *node);
 
-// Whether the bucket is strict, or this node has yet to read its current properties.
-bool node_may_be_strict(const struct node *node, struct slice name);
-
 // What the driver's configuration would leave open if access were off and users had API keys: a set
 // of EXPOSED(...). The status reports those that apply, and when the certificate expires.
 void node_set_exposures(struct node *node, uint32_t exposures, uint64_t certificate_end_ms);

@@ -42,7 +42,7 @@ int program_decode(struct slice bytes, struct program *out)
     program.groups = reader_slice(&reader, reader_varint(&reader));
     program.user = reader_slice(&reader, reader_varint(&reader));
     program.code = reader_slice(&reader, reader_left(&reader));
-    if (reader.failed || program.need > NEED_WITH_MAJORITY || !program.groups.size ||
+    if (reader.failed || program.need > NEED_MAX || !program.groups.size ||
         program.groups.size % sizeof(uint64_t) ||
         program.groups.size > LOCK_SET_KEYS_MAX * sizeof(uint64_t))
         return ERR_PROTOCOL;

@@ -17,10 +17,10 @@
 // When a program should run at the leader, which needs a majority of the owners.
 enum program_need {
     NEED_ALWAYS,
-    NEED_CONDITIONAL,   // the same; like a conditional write, it ignores a database's higher levels
-    NEED_AT_QUORUM,     // unless the client has chosen weaker consistency levels
-    NEED_IF_STRICT,     // the same, and only in a strict database
-    NEED_WITH_MAJORITY, // as NEED_AT_QUORUM, unless only fallback nodes can complete a quorum
+    NEED_CONDITIONAL, // the same; like a conditional write, it ignores a database's higher levels
+    NEED_AT_QUORUM,   // unless the client has chosen weaker consistency levels
+    NEED_INCREMENT,   // the same, and it always writes
+    NEED_MAX          // peers of release 1.2 send this value for NEED_AT_QUORUM
 };
 
 // What a program asks for after it was declined.
@@ -57,6 +57,12 @@ void program_set_retry(uint8_t *encoded, unsigned retry);
 static inline bool request_is_program(const struct request *request)
 {
     return request_write(request)->is_program;
+}
+
+// Whether the request acquires a guarded lock set for programs.
+static inline bool request_locks_at_leader(const struct request *request)
+{
+    return request->lock.is_set && request->latest && request->write.value.size;
 }
 
 struct program program_of(const struct request *request);

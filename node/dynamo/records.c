@@ -156,10 +156,12 @@ static void request_make(struct record_question *question, const struct dynamo_q
                               16); // nothing moves
     request_init(request, methods[from->verb]);
     request->timeout_ms = from->timeout_ms ? from->timeout_ms : TIMEOUT_MS;
-    request->lock = (struct lock_use){from->lock.id,        lock_modes[from->lock.mode],
-                                      from->lock.releases,  from->lock.is_bare,
-                                      from->lock.is_urgent, false,
-                                      from->lock.discards,  false};
+    request->lock = (struct lock_use){.id = from->lock.id,
+                                      .mode = lock_modes[from->lock.mode],
+                                      .releases = from->lock.releases,
+                                      .is_bare = from->lock.is_bare,
+                                      .is_urgent = from->lock.is_urgent,
+                                      .discards = from->lock.discards};
     request->premise = from->premise;
     request->is_continued = from->priority == DYNAMO_FINISHING;
     request->is_follow_up = from->is_follow_up || from->priority == DYNAMO_PACED ||

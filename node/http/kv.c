@@ -284,6 +284,11 @@ static int query_read(struct reading *reading, struct slice query)
         *reading->why = "give only one of ttl and expires_ms";
         return HTTP_STATUS_BAD_REQUEST;
     }
+    if (status == 0 && reading->request.set & PUT_SET_EXPIRES && reading->kind != GROUP_TEXT) {
+        *reading->why = "a field or member cannot have its own expiry: expire the whole key with "
+                        "quorate expire or the Redis command EXPIRE";
+        return HTTP_STATUS_BAD_REQUEST;
+    }
     return status;
 }
 

@@ -246,16 +246,13 @@ void metrics_write(const struct status *status, const struct latencies *latencie
     errors_write(latencies, out);
 }
 
-void metrics_write_redis(uint32_t clients, uint64_t commands, uint64_t unisolated,
-                         uint64_t nonatomic, struct buffer *out)
+void metrics_write_redis(uint32_t clients, uint64_t commands, uint64_t nonatomic,
+                         struct buffer *out)
 {
     add_head(out, "quorate_redis_clients", "gauge", "open Redis client connections");
     buffer_add_format(out, "quorate_redis_clients %" PRIu32 "\n", clients);
     add_head(out, "quorate_redis_commands_total", "counter", "Redis commands received");
     buffer_add_format(out, "quorate_redis_commands_total %" PRIu64 "\n", commands);
-    add_head(out, "quorate_redis_unisolated_total", "counter",
-             "Redis blocks that ran without isolation");
-    buffer_add_format(out, "quorate_redis_unisolated_total %" PRIu64 "\n", unisolated);
     add_head(out, "quorate_redis_nonatomic_total", "counter",
              "Redis requests that could not run as one atomic commit");
     buffer_add_format(out, "quorate_redis_nonatomic_total %" PRIu64 "\n", nonatomic);

@@ -16,9 +16,9 @@
 void metrics_write(const struct status *status, const struct latencies *latencies,
                    struct buffer *out);
 
-// Appends the numbers of Redis clients, of their commands, and of blocks without isolation.
-void metrics_write_redis(uint32_t clients, uint64_t commands, uint64_t unisolated,
-                         uint64_t nonatomic, struct buffer *out);
+// Appends the numbers of Redis clients, of their commands, and of requests that were not atomic.
+void metrics_write_redis(uint32_t clients, uint64_t commands, uint64_t nonatomic,
+                         struct buffer *out);
 
 // Directly follows metrics_write_redis, once for each refused command. The name is not escaped.
 void metrics_write_refused(const char *command, uint64_t count, struct buffer *out);

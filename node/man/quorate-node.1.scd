@@ -214,7 +214,7 @@ order mark, and have any line ending. PEM files cannot be UTF-16.
 	Act as a Redis Cluster node: SCAN, KEYS and DBSIZE cover only this node's slots; redirect also answers MOVED, which cluster clients need; with never, CLUSTER is refused. Default: no.
 
 *redis-isolated-only* _yes|no|atomic_
-	Refuse MULTI blocks that cannot run in isolation; atomic also refuses those that a fault could tear. Default: no.
+	With atomic, refuse Redis blocks that a fault could stop half way; yes and no are the same. Default: no.
 
 *redis-block-overlap* _yes|no_
 	Let pipelined MULTI blocks on different keys take effect in any order, which is faster. Default: no. SIGHUP reloads it.

@@ -15,7 +15,7 @@ enum {
     COMMAND_ALONE = 16,         // neither beside an earlier one nor beside a later one
     COMMAND_OPEN = 32,          // also for who has not logged in
     COMMAND_COUNTS_KEYS = 64,   // the second argument says how many keys follow it
-    COMMAND_ADDS = 128,         // an increment, which runs at the leader in a strict database
+    COMMAND_ADDS = 128,         // an increment, which runs at the leader at majority levels
     COMMAND_DERIVES = 256,      // what it writes depends on what it reads, so it runs at the leader
     COMMAND_COMPARES = 512,     // it does so at any level, because it is a compare-and-set
     COMMAND_IF_OPTIONS = 1024,  // it does so only with an option such as NX

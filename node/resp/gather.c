@@ -4,6 +4,7 @@
 #include "base/err.h"
 #include "node/data/plain_commit.h"
 #include "node/data/sorted/score.h"
+#include "node/resp/lock_sets.h"
 
 #include <stdlib.h>
 
@@ -24,7 +25,7 @@ static void read_make(struct task *task, uint32_t part, struct request *out)
     out->list.items_max = gather->groups[at].more ? 0 : gather->items_max;
     out->removes = gather->removes ? REMOVES_KEY : 0;
     out->lock.discards = gather->removes;
-    if (!out->lock.mode) // for this page only, so that a long read does not stop the writers
+    if (!out->lock.mode) // for this page only
         out->lock.mode = gather->fills_commit ? LOCK_EXCLUSIVE : LOCK_SHARED;
 }
 
@@ -153,6 +154,8 @@ static void read_end(struct task *task)
         if (group->more && (wants_more || !group->first || group->count < gather->least))
             gather->asked[parts++] = i;
     }
+    if (parts && (gather->is_whole || gather->wanted) && task_read_again_locked(task))
+        return;
     if (parts) {
         task_ask(task, &read_round, parts);
         return;

@@ -72,9 +72,8 @@ static void add_stats(const struct task *task, struct buffer *text)
     buffer_add_format(text,
                       "total_connections_received:%" PRIu64 "\r\ntotal_commands_processed:%" PRIu64
                       "\r\nevicted_keys:0\r\nkeyspace_hits:%" PRIu64 "\r\nkeyspace_misses:%" PRIu64
-                      "\r\nunisolated_blocks:%" PRIu64 "\r\nnonatomic_requests:%" PRIu64 "\r\n",
-                      all->last_id, all->commands, all->hits, all->misses, all->unisolated,
-                      all->nonatomic);
+                      "\r\nnonatomic_requests:%" PRIu64 "\r\n",
+                      all->last_id, all->commands, all->hits, all->misses, all->nonatomic);
 }
 
 static void add_replication(const struct task *task, struct buffer *text)

@@ -144,6 +144,7 @@ static void usage_start(struct task *task)
         return;
     task_keep_args(task);
     task->args[1] = task->args[2]; // where size_count expects the key
+    task->is_estimate = true;
     wish.items_max = samples < SCAN_ITEMS_MAX ? (uint32_t)samples : 0;
     gather_start(task, &wish);
 }

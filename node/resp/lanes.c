@@ -35,7 +35,7 @@ static struct task *lane_begin(struct task *task, uint32_t at)
     lane->place = task->place;
     lane->part_base = at << LANE_PART_BITS;
     lane->scope = task->scope;
-    lane->set = task->set;
+    lane->sets = task->sets;
     lane->is_authorized = true;
     lane->count = 1 + job->width;
     lane->args = arena_new(&lane->arena, lane->count * sizeof *args);

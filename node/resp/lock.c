@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "node/resp/lock_sets.h"
 
 #include <stdlib.h>
 
@@ -11,16 +12,7 @@ enum {
     // both by a lease. The lease outlasts the timeout of one request.
     LEASE_MS = TIMEOUT_MS_DEFAULT + 1000,
     RENEW_MS = 250,
-    SET_WAIT_MS = 10000, // for a lock set, which may queue behind long blocks
-    SET_KEEP_MS = 100
-};
-
-// A release or a renewal that is still to be sent; the key follows it.
-struct lock_note {
-    struct lock_use lock;
-    uint32_t size;
-    struct scope scope;
-    bool to_leader; // instead of the first owner
+    NOTES_OPEN_MAX = 1024 // releases and renewals of a session without a reply
 };
 
 // ---- permissions --------------------------------------------------------------------------------
@@ -55,7 +47,7 @@ bool task_authorize(struct task *task, struct slice key, unsigned rights, size_t
 // ---- acquiring ----------------------------------------------------------------------------------
 
 // The start time keeps the ids apart from those of this node's previous process.
-static uint64_t id_new(struct sessions *all)
+uint64_t lock_id_new(struct sessions *all)
 {
     return (all->started_ms << 20) + ++all->locks;
 }
@@ -63,8 +55,7 @@ static uint64_t id_new(struct sessions *all)
 static void lock_begin(struct task *task, enum lock_mode mode, const struct slice *keys,
                        uint32_t count)
 {
-    task->lock = (struct lock_use){
-        .id = task->set ? task->set->lock.id : id_new(task->session->all), .mode = (uint8_t)mode};
+    task->lock = (struct lock_use){.id = lock_id_new(task->session->all), .mode = (uint8_t)mode};
     task->locked_count = count;
     for (uint32_t i = 0; i < count; i++)
         task->locked[i] = arena_copy(&task->arena, keys[i]);
@@ -113,14 +104,20 @@ static void acquire_end(struct task *task)
         task->when_locked(task);
 }
 
-// Every command acquires its two locks in the order of the keys, so no two deadlock.
+int lock_order(struct slice a, struct slice b)
+{
+    int order = slice_compare(group_tag(a), group_tag(b));
+
+    return order ? order : slice_compare(a, b);
+}
+
 void task_lock_both(struct task *task, void (*then)(struct task *task))
 {
     struct slice first;
 
     lock_begin(task, LOCK_EXCLUSIVE, task->args + 1, 2);
     first = task->locked[0];
-    if (slice_compare(first, task->locked[1]) > 0) {
+    if (lock_order(first, task->locked[1]) > 0) {
         task->locked[0] = task->locked[1];
         task->locked[1] = first;
     }
@@ -131,12 +128,10 @@ void task_lock_both(struct task *task, void (*then)(struct task *task))
 
 // ---- renewing and releasing ---------------------------------------------------------------------
 
-static void note_add(struct session *session, struct lock_note note, const struct scope *scope,
-                     struct slice key)
+void lock_note_add(struct session *session, struct lock_note note, struct slice key)
 {
     note.lock.is_bare = true;
     note.size = (uint32_t)key.size;
-    note.scope = *scope;
     buffer_add(&session->lock_notes, &note, sizeof note);
     buffer_add_slice(&session->lock_notes, key);
     session->is_due = true;
@@ -144,12 +139,17 @@ static void note_add(struct session *session, struct lock_note note, const struc
 
 static void notes_add(struct task *task, uint32_t keys, bool releases)
 {
-    struct lock_note note = {.lock = task->lock};
+    struct lock_note note = {.lock = task->lock, .scope = task->scope};
 
     note.lock.releases = releases;
     for (uint32_t i = 0; i < (releases && task->locks_leader ? 2 * keys : keys); i++) {
+        struct slice key = task->locked[i % keys];
+        const struct lock_set *set =
+            task->sets ? lock_sets_find(task->sets, task->scope.database, key) : NULL;
+
+        note.lock.id = set ? set->id : task->lock.id;
         note.to_leader = i >= keys;
-        note_add(task->session, note, &task->scope, task->locked[i % keys]);
+        lock_note_add(task->session, note, key);
     }
 }
 
@@ -181,20 +181,21 @@ void task_unlock(struct task *task)
     task->lock = (struct lock_use){0};
 }
 
-// No reply is awaited: a lock whose release is lost expires.
+// No result is needed: a lock whose release is lost expires. The replies only limit the rate.
 void locks_send(struct session *session)
 {
-    struct buffer notes = session->lock_notes; // a reply from within may add more
-    struct buffer *encoded = &session->all->key;
+    struct buffer *notes = &session->lock_notes, *encoded = &session->all->key;
     struct lock_note note;
     struct request request;
 
-    session->lock_notes = (struct buffer){0};
-    for (size_t at = 0; at < notes.size; at += sizeof note + note.size) {
-        memcpy(&note, notes.data + at, sizeof note);
+    while (session->notes_at < notes->size && session->notes_open < NOTES_OPEN_MAX) {
+        const uint8_t *at = notes->data + session->notes_at; // a reply from within may add more
+
+        memcpy(&note, at, sizeof note);
+        session->notes_at += sizeof note + note.size;
+        session->notes_open += 1;
         encoded->size = 0;
-        group_encode(slice_of(notes.data + at + sizeof note, note.size), (struct slice){0},
-                     encoded);
+        group_encode(slice_of(at + sizeof note, note.size), (struct slice){0}, encoded);
         request_init(&request, METHOD_GET);
         scope_route(session->all, &note.scope, &request);
         request.key = buffer_slice(encoded);
@@ -204,11 +205,14 @@ void locks_send(struct session *session)
         else if (request.is_global) // the database's `local` would keep it in this region
             request.r = LEVEL_QUORUM;
         request.latest = note.to_leader;
-        request.timeout_ms = LEASE_MS;
+        request.timeout_ms = note.lease_ms ? note.lease_ms : LEASE_MS;
         request.is_authorized = request.is_continued = request.is_follow_up = true;
         session->all->calls->ask(session->client, TASK_ID_NONE, &request);
     }
-    buffer_done(&notes);
+    if (session->notes_at < notes->size)
+        return;
+    buffer_done(notes);
+    session->notes_at = 0;
 }
 
 // ---- lists of keys ------------------------------------------------------------------------------
@@ -277,7 +281,7 @@ struct slice key_list_hashes(struct task *task, struct key_list list)
     return slice_of(hashes, list.count * sizeof(uint64_t));
 }
 
-static bool is_permitted(struct task *task, enum method method, struct slice key)
+bool key_is_permitted(struct task *task, enum method method, struct slice key)
 {
     struct request request;
     const char *why;
@@ -297,14 +301,12 @@ void key_list_authorize(struct task *task, struct key_list *list)
         struct slice key = list->keys[i];
 
         if (key.size <= GROUP_SIZE_MAX &&
-            (is_permitted(task, writes ? METHOD_PUT : METHOD_GET, key) ||
-             is_permitted(task, writes ? METHOD_GET : METHOD_PUT, key)))
+            (key_is_permitted(task, writes ? METHOD_PUT : METHOD_GET, key) ||
+             key_is_permitted(task, writes ? METHOD_GET : METHOD_PUT, key)))
             list->keys[kept++] = key;
     }
     list->count = kept;
 }
-
-// ---- lock sets ----------------------------------------------------------------------------------
 
 bool keys_have_one_tag(const struct slice *keys, struct key_positions positions)
 {
@@ -317,41 +319,17 @@ bool keys_have_one_tag(const struct slice *keys, struct key_positions positions)
     return true;
 }
 
-const char *lock_set_obstacle(const struct session *session, struct key_list list)
+bool key_list_is_one_set(const struct session *session, struct key_list list)
 {
-    if (!keys_have_one_tag(list.keys, (struct key_positions){0, list.count, 1}))
-        return "its keys do not share a hash tag";
-    if (list.count > LOCK_SET_KEYS_MAX)
-        return "it has more than 16384 keys";
-    if (!session->all->calls->has_lock_sets(session->client))
-        return "locking several keys needs a cluster with at most 16384 shards";
-    return NULL;
-}
-
-bool task_forgo_isolation(struct task *task, const char *why)
-{
-    struct sessions *all = task->session->all;
-
-    if (all->requires_isolation) {
-        say_refused(task, "NOTSUPPORTED",
-                    arena_text(&task->arena,
-                               "redis-isolated-only is on, and '%s' cannot be isolated because %s",
-                               task->command->name, why));
-        return false;
-    }
-    if (task->session->multi == MULTI_RUNS && task->command->first)
-        return true; // its block has been counted
-    all->unisolated += 1;
-    if (all->calls->note_unisolated)
-        all->calls->note_unisolated(task->session->client, task->command->name, why);
-    return true;
+    return keys_have_one_tag(list.keys, (struct key_positions){0, list.count, 1}) &&
+           list.count <= LOCK_SET_KEYS_MAX && session->all->calls->has_lock_sets(session->client);
 }
 
 bool task_forgo_atomicity(struct task *task, const char *why)
 {
     struct sessions *all = task->session->all;
 
-    if (task->session->block) // which has been counted
+    if (task->session->block || task->parent) // the block counts as a whole
         return true;
     if (all->requires_atomicity) {
         say_refused(
@@ -365,131 +343,4 @@ bool task_forgo_atomicity(struct task *task, const char *why)
     if (all->calls->note_nonatomic)
         all->calls->note_nonatomic(task->session->client, task->command->name, why);
     return true;
-}
-
-static void set_note(struct session *session, const struct lock_set *set, bool releases)
-{
-    struct lock_note note = {.lock = set->lock};
-
-    note.lock.releases = releases;
-    note_add(session, note, &set->scope, slice_of(set->key, set->key_size));
-}
-
-void lock_set_release(struct session *session, const struct lock_set *set)
-{
-    set_note(session, set, true);
-}
-
-void task_unlock_set(struct task *task)
-{
-    check(task->owns_set);
-    lock_set_release(task->session, task->set);
-    free(task->set);
-    task->set = NULL;
-    task->owns_set = false;
-}
-
-static void set_make(struct task *task, uint32_t part, struct request *out)
-{
-    const struct lock_set *set = task->set;
-
-    (void)part;
-    task_request(task, METHOD_GET, slice_of(set->key, set->key_size), out);
-    out->lock = set->lock;
-    out->write.value = set->hashes;
-    out->timeout_ms = SET_WAIT_MS;
-    out->is_authorized = true;
-}
-
-// An overloaded node would refuse the command itself too, and the client can retry it.
-static void set_take(struct task *task, uint32_t part, const struct reply *reply)
-{
-    (void)part;
-    task->set->used_ms = task->session->all->now_ms;
-    if (!reply->err)
-        task->set->hashes = (struct slice){0};
-    else if (task->session->all->requires_isolation || reply->err == ERR_OVERLOADED)
-        task_fail(task, err_outcome_unknown(reply->err) ? ERR_UNAVAILABLE : reply->err,
-                  reply->text);
-}
-
-static void set_end(struct task *task)
-{
-    if (task->set->hashes.size)
-        task_unlock_set(task);
-    if (task->set || task_forgo_isolation(task, "its keys could not be locked"))
-        task->when_locked(task);
-}
-
-void task_lock_set(struct task *task, struct key_list list, enum lock_mode mode,
-                   void (*then)(struct task *task))
-{
-    static const struct round round = {
-        .make = set_make, .take = set_take, .end = set_end, .wants_errors = true};
-    struct sessions *all = task->session->all;
-    struct slice hashes = key_list_hashes(task, list);
-
-    check(list.count && !task->set && !task->lock.mode);
-    task->set = memory_new(sizeof *task->set + list.keys->size);
-    *task->set = (struct lock_set){
-        .lock = {.id = id_new(all), .mode = (uint8_t)mode, .is_bare = true, .is_set = true},
-        .scope = task->scope,
-        .hashes = hashes,
-        .key_size = list.keys->size};
-    memcpy(task->set->key, list.keys->data, list.keys->size);
-    task->owns_set = true;
-    task->when_locked = then;
-    task_ask(task, &round, 1);
-}
-
-bool lock_set_start(struct task *task)
-{
-    const struct command *command = task->command;
-    const struct resp_args args = {.items = task->args, .count = task->count};
-    struct key_list list;
-    const char *why;
-
-    if (command->last >= 0 || command->flags & COMMAND_AT_ONCE || task->set ||
-        !task->session->all->calls->has_lock_sets ||
-        !keys_have_one_tag(task->args, command_key_positions(command, &args)))
-        return false;
-    list = key_list_of_task(task);
-    key_list_authorize(task, &list);
-    if (!list.count || (list.count == 1 && group_tag(*list.keys).size == list.keys->size))
-        return false;
-    why = lock_set_obstacle(task->session, list);
-    if (why)
-        return !task_forgo_isolation(task, why);
-    task_keep_args(task);
-    task_lock_set(task, list, command->flags & COMMAND_WRITES ? LOCK_EXCLUSIVE : LOCK_SHARED,
-                  command->start);
-    return true;
-}
-
-// If the set is lost, a request without a lock of its command holds the key only while it runs.
-void lock_set_use(struct task *task, struct request *request)
-{
-    struct lock_set *set = task->set;
-
-    if (request->lock.is_set)
-        return;
-    request->is_continued = true;
-    if (!slice_equal(request->bucket, database_bucket(set->scope.database))) {
-        lock_set_keep(task);
-        return;
-    }
-    request->lock.id = set->lock.id;
-    if (!request->lock.mode)
-        request->lock.mode = LOCK_SHARED;
-    set->used_ms = task->session->all->now_ms;
-}
-
-void lock_set_keep(struct task *task)
-{
-    uint64_t now_ms = task->session->all->now_ms;
-
-    if (now_ms - task->set->used_ms < SET_KEEP_MS)
-        return;
-    task->set->used_ms = now_ms;
-    set_note(task->session, task->set, false);
 }

@@ -26,7 +26,10 @@ void task_unlock(struct task *task);
 // Locks the keys in the first two arguments, which differ and are authorized, and calls `then`.
 void task_lock_both(struct task *task, void (*then)(struct task *task));
 
-// ---- lock sets ----------------------------------------------------------------------------------
+// The order in which every command locks the keys of a database: by hash tag, and then by name.
+int lock_order(struct slice a, struct slice b);
+
+// ---- lists of keys ------------------------------------------------------------------------------
 
 // Distinct keys in the order of their names.
 struct key_list {
@@ -50,47 +53,33 @@ struct slice key_list_hashes(struct task *task, struct key_list list);
 // Drops the keys that are too long, and those that the client may neither read nor write.
 void key_list_authorize(struct task *task, struct key_list *list);
 
-// The locks of several keys with one hash tag, which one request acquires and one releases.
-struct lock_set {
-    struct lock_use lock;
-    struct scope scope;
-    uint64_t used_ms;
-    struct slice hashes; // of the keys, until they are locked
-    bool has_written;    // an earlier command of its block has or may have taken effect
-    size_t key_size;
-    uint8_t key[]; // the first one, by which the set's requests are routed
-};
+bool key_is_permitted(struct task *task, enum method method, struct slice key);
 
 bool keys_have_one_tag(const struct slice *keys, struct key_positions positions);
 
-// Returns why these keys, at least one, cannot form a lock set, or NULL.
-const char *lock_set_obstacle(const struct session *session, struct key_list list);
+// Whether these keys, at least one, can form one lock set (lock_sets.h).
+bool key_list_is_one_set(const struct session *session, struct key_list list);
 
-// Locks the keys, which are authorized, until the task ends, and calls `then`. If that fails,
-// task_forgo_isolation decides, and `then` finds no task->set.
-void task_lock_set(struct task *task, struct key_list list, enum lock_mode mode,
-                   void (*then)(struct task *task));
-void task_unlock_set(struct task *task);
-void lock_set_release(struct session *session, const struct lock_set *set);
-
-// Counts a block or command that is about to run without isolation. Returns false if the node's
-// settings forbid that, and the task has answered.
-bool task_forgo_isolation(struct task *task, const char *why);
-
-// The same for a request that runs under locks, in parts or without a term.
+// Counts a request that a fault could leave half applied. Returns false if the node's settings
+// forbid that, and the task has answered.
 bool task_forgo_atomicity(struct task *task, const char *why);
 
-// ---- for task.c and the session -----------------------------------------------------------------
+// ---- for task.c, lock_sets.c and the session ----------------------------------------------------
+
+// A release or a renewal that is still to be sent.
+struct lock_note {
+    struct lock_use lock;
+    struct scope scope;
+    uint32_t size;     // of its key
+    uint32_t lease_ms; // 0: the default
+    bool to_leader;    // instead of the first owner
+};
+
+uint64_t lock_id_new(struct sessions *all);
+void lock_note_add(struct session *session, struct lock_note note, struct slice key);
 
 // Called for each request of a command that holds locks, before the request is sent.
 void lock_use(struct task *task, struct request *request);
-
-// Starts a command such as MGET under a lock set and returns true, if its keys have one hash tag.
-bool lock_set_start(struct task *task);
-
-// Called for each request under a lock set, and while a task waits without a request.
-void lock_set_use(struct task *task, struct request *request);
-void lock_set_keep(struct task *task);
 
 // The command has ended: its remaining locks are released by the next locks_send.
 void locks_release(struct task *task);

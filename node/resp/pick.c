@@ -11,7 +11,7 @@
 #include "base/rng.h"
 #include "node/resp/fields.h"
 #include "node/resp/gather.h"
-#include "node/resp/lock.h"
+#include "node/resp/lock_sets.h"
 #include "node/resp/rewrite.h"
 
 enum { WINDOW_EXTRA = 64, PICKS_MAX = 1000000 };
@@ -198,6 +198,8 @@ static void page_end(struct task *task)
         window_end(task);
         return;
     }
+    if (pick->count > 1 && task_read_again_locked(task))
+        return;
     pick->has_wrapped |= !more;
     page_read(task, slice_of(pick->after, more ? TREE_KEY_SIZE : 0));
 }

@@ -91,7 +91,6 @@ static void journal_request(struct task *task, enum method method, struct reques
         slice_of_text(arena_text(&task->arena, "$redis.%u.renames", task->scope.database));
     out->lock = (struct lock_use){0};
     out->r = out->w = LEVEL_QUORUM;
-    out->strict = true;
     out->is_follow_up = out->may_overfill = true; // the database's quotas have admitted the command
 }
 

@@ -91,7 +91,7 @@ void replace_at_once(struct task *task, uint32_t width, void (*otherwise)(struct
 
     // A block's locks would show only one of the deleted keys to a FLUSHDB (locks_list_deleted).
     if (!task_may_commit_keys(task, width) || keys > PLAIN_COMMIT_RECORDS_MAX ||
-        (width == 1 && task->set && !task->owns_set)) {
+        (width == 1 && task->sets && !task->owns_sets)) {
         otherwise(task);
         return;
     }

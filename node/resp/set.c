@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/resp/fields.h"
 #include "node/resp/gather.h"
-#include "node/resp/lock.h"
+#include "node/resp/lock_sets.h"
 #include "node/resp/single.h"
 #include "node/resp/size.h"
 
@@ -233,7 +233,6 @@ static void probes_end(struct task *task)
     sieve_continue(task);
 }
 
-// Writers get their turn between rounds of probes, as they do between pages.
 static void sieve_continue(struct task *task)
 {
     static const struct round probes = {.make = probe_make, .take = probe_take, .end = probes_end};
@@ -245,6 +244,8 @@ static void sieve_continue(struct task *task)
         // With a lowered page, as in simulations, even the sets that fit into it are probed.
         bool is_probed = set->more || (task->session->all->sieve_page && set != sieve->source);
 
+        if (is_probed && left > SCAN_ITEMS_MAX && task_read_again_locked(task))
+            return;
         if (is_probed && left) {
             task_lock_key(task, task->args[task->gather->arg + sieve->set], LOCK_SHARED);
             task_ask(task, &probes, left < SCAN_ITEMS_MAX ? left : SCAN_ITEMS_MAX);

@@ -5,7 +5,7 @@
 #include "base/err.h"
 #include "base/ledger.h"
 #include "node/resp/lanes.h"
-#include "node/resp/lock.h"
+#include "node/resp/lock_sets.h"
 
 #include <stdlib.h>
 
@@ -57,8 +57,8 @@ void task_free(struct task *task)
         buffer_done(&task->retries);
     all->held -= task->held;
     free(task->kept);
-    if (task->owns_set)
-        free(task->set);
+    if (task->owns_sets)
+        lock_sets_free(task->session, task->sets);
     if (all->spares == SPARES_MAX || task->held > ARENA_KEEP) {
         task_destroy(task);
         return;
@@ -156,12 +156,12 @@ static void quota_mark(struct task *task, struct request *request)
 
     if (request->bucket.size >= sizeof "$redis.15") // the scripts have no quota
         return;
-    request->is_follow_up = command->has_asked;
+    request->is_follow_up = (task->is_admitted ? task : command)->has_asked; // a block's tags count
     request->may_overfill = command->has_stored || command->has_written;
     request->is_admitted = command->is_admitted;
     if (request->method == METHOD_PUT && (task->parent || task->parts > 1))
         request->write.prepares = &request->bucket;
-    command->has_asked = true;
+    command->has_asked = task->has_asked = true;
     command->has_stored |= request->method == METHOD_PUT || request->method == METHOD_ADD;
 }
 
@@ -176,8 +176,8 @@ static void make_one(struct task *task, uint32_t part)
     if (task->lock.mode)
         lock_use(task, &request);
     request.lock.releases |= !request.lock.id; // if it has to wait, it locks only while it runs
-    if (task->set)
-        lock_set_use(task, &request);
+    if (task->sets)
+        lock_sets_use(task, &request);
     session->all->calls->ask(session->client,
                              task->place << TASK_PART_BITS | task->part_base | part, &request);
 }
@@ -196,8 +196,6 @@ static bool make_next(struct task *task)
 {
     if (task->lanes)
         return lanes_make(task);
-    if (task->set && (task->is_ready || task->retries.size))
-        lock_set_keep(task);
     if (task->is_ready && !task->is_ready(task))
         return false;
     if (task->open >= TASK_WINDOW || (task->retries.size && task->session->is_paused))
@@ -227,6 +225,8 @@ void task_make(struct task *task)
 {
     uint32_t work = 0;
 
+    if (task->sets && !task->parent && !task->is_done)
+        lock_sets_keep(task);
     task->is_making = true;
     while (!task->is_done && !yields(task, &work) && make_next(task))
         ;
@@ -247,7 +247,8 @@ void task_fail(struct task *task, int err, struct slice why)
 static bool may_wait(const struct task *task)
 {
     return task->session->all->output_pause && !(task->command->flags & COMMAND_WRITES) &&
-           !task->lock.mode && !task->is_ready && task->parts == 1 && task->held <= ARENA_KEEP;
+           !task->lock.mode && !task->owns_sets && !task->is_ready && task->parts == 1 &&
+           task->held <= ARENA_KEEP;
 }
 
 // Of a long answer, which will have what was collected and what has come now.
@@ -279,7 +280,7 @@ static bool is_retried(struct task *task, uint32_t part)
     if (!task->stalled_ms)
         task->stalled_ms = now_ms;
     is_begun = (is_begun && task->command->flags & COMMAND_WRITES) ||
-               (task->set && task->set->has_written);
+               (task->sets && task->sets->has_written);
     if (!is_begun || task->err || now_ms > task->stalled_ms + STALL_MS_MAX)
         return false;
     buffer_add(&task->retries, &part, sizeof part);
@@ -451,6 +452,7 @@ static bool is_global_majority(int level, uint32_t replicas)
 void scope_route(const struct sessions *all, const struct scope *scope, struct request *out)
 {
     out->bucket = database_bucket(scope->database);
+    out->strict = true; // a fallback node has none of the key's earlier writes
     out->r = scope->r == LEVEL_LOCAL ? LEVEL_LOCAL : LEVEL_DEFAULT;
     out->w = scope->w == LEVEL_LOCAL ? LEVEL_LOCAL : LEVEL_DEFAULT;
     out->is_global = all->has_regions && is_global_majority(scope->r, all->replicas) &&
@@ -471,8 +473,6 @@ void task_database(struct task *task, enum method method, struct request *out)
         out->r = task->scope.r;
         out->pr = task->scope.pr;
         out->lock.is_weak = method == METHOD_GROUP && level_is_weak(task->scope.w);
-        // A fallback node has none of the key's earlier writes, so no write may rest on its answer.
-        out->strict = task->is_authorized && task->command->flags & COMMAND_WRITES;
     }
 }
 

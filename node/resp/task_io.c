@@ -6,7 +6,7 @@
 #include "node/data/advice.h"
 #include "node/data/hash.h"
 #include "node/data/sorted/score.h"
-#include "node/resp/lock.h"
+#include "node/resp/lock_sets.h"
 #include "node/resp/task.h"
 
 #include <ctype.h>
@@ -32,8 +32,8 @@ void task_done(struct task *task)
     task->is_done = true;
     if (task->holds_lock)
         locks_release(task);
-    if (task->owns_set)
-        task_unlock_set(task);
+    if (task->owns_sets)
+        task_unlock_sets(task);
     task->session->is_blocked = false;
     task->session->is_due |= task->session->held > 0;
 }

@@ -65,14 +65,11 @@ static int prefix_read(struct reader *reader, struct request *out)
     uint8_t flags = reader_u8(reader);
     struct write_params *write = &out->write;
 
-    out->lock = (struct lock_use){reader_varint(reader),
-                                  flags & MODE,
-                                  flags & RELEASES,
-                                  flags & BARE,
-                                  false,
-                                  (flags & LOCK_SET) == LOCK_SET,
-                                  false,
-                                  false};
+    out->lock = (struct lock_use){.id = reader_varint(reader),
+                                  .mode = flags & MODE,
+                                  .releases = flags & RELEASES,
+                                  .is_bare = flags & BARE,
+                                  .is_set = (flags & LOCK_SET) == LOCK_SET};
     out->is_continued = flags & CONTINUED;
     if (out->lock.is_set) {
         flags -= UPDATES;
@@ -108,11 +105,12 @@ static void lease_write(uint64_t lease_end_us, struct buffer *out)
 // A node may get this between the lease and the lock:
 //
 //      u8 0xc1, u8 PREMISE, u8 flags, u64 premise.id, varint premise.ticket
-enum { PREMISE = 4 };              // has no lock mode
-enum { URGENT = 1, DISCARDS = 2 }; // of the lock
-enum { GLOBAL = 4 };               // request.is_global
-enum { WEAK = 16 };                // lock.is_weak
-enum { UNORDERED = 32 };           // see is_unordered
+enum { PREMISE = 4 };               // has no lock mode
+enum { URGENT = 1, DISCARDS = 2 };  // of the lock
+enum { GLOBAL = 4 };                // request.is_global
+enum { WEAK = 16 };                 // lock.is_weak
+enum { UNORDERED = 32 };            // see is_unordered
+enum { GUARDED = 64, TRIES = 128 }; // of the lock
 
 // A plain Redis write, which has lock.releases but no lock prefix to carry it. The coordinator
 // needs that field, or the reads that this node forwards for other clients would wait for it.
@@ -128,6 +126,7 @@ static void premise_write(const struct request *request, struct buffer *out)
     buffer_add_u8(out, PREMISE);
     buffer_add_u8(out, (uint8_t)(request->lock.is_urgent * URGENT |
                                  request->lock.discards * DISCARDS | request->lock.is_weak * WEAK |
+                                 request->lock.is_guarded * GUARDED | request->lock.tries * TRIES |
                                  is_unordered(request) * UNORDERED | request->is_global * GLOBAL));
     buffer_add_u64(out, request->premise.id);
     buffer_add_varint(out, request->premise.ticket);
@@ -227,7 +226,8 @@ void forward_encode(const struct message *message, struct buffer *out)
         attachment_write(OTHERS, request->write.others, out);
     }
     if (request->premise.id || request->lock.is_urgent || request->lock.discards ||
-        request->lock.is_weak || request->is_global || is_unordered(request))
+        request->lock.is_weak || request->lock.is_guarded || request->is_global ||
+        is_unordered(request))
         premise_write(request, out);
     if (request->lock.mode || follows_flag(request))
         prefix_write(request, out);
@@ -265,6 +265,8 @@ int forward_decode(struct reader *reader, struct wire_decoder *decoder, struct m
     read->request.lock.is_urgent = lock_flags & URGENT;
     read->request.lock.discards = lock_flags & DISCARDS;
     read->request.lock.is_weak = lock_flags & WEAK;
+    read->request.lock.is_guarded = lock_flags & GUARDED;
+    read->request.lock.tries = lock_flags & TRIES;
     read->request.lock.releases |= (lock_flags & UNORDERED) != 0;
     read->request.is_global = lock_flags & GLOBAL;
     if (out->request->lock.is_set && out->request->method != METHOD_GET)

@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """The client of commands.sh: PART "PORT..." "PID...". Costs exclude the nodes' idle load."""
+import itertools
 import os
 import signal
 import socket
 import statistics
 import sys
 import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 SIZE = int(os.environ.get("SIZE", "2000"))
@@ -226,5 +228,31 @@ def expired(cluster: Cluster) -> None:
                 eval {CALL} 1 S scard S""", (0, size))
 
 
-PARTS = {part.__name__: part for part in (table, small, delete, listing, expired)}
+def pipeline_ms(link: Link, commands: list[str]) -> float:
+    began = time.monotonic()
+    link.file.write("".join(f"{command}\r\n" for command in commands).encode())
+    link.file.flush()
+    for _ in commands:
+        link.read()
+    return 1000 * (time.monotonic() - began)
+
+
+def pipelines(cluster: Cluster) -> None:
+    """redis-py's default pipeline() is a block. Another client writes one of its keys meanwhile."""
+    link, other = cluster.links[:2]
+    heading("Pipeline", "Without a block, ms", "As a block, ms", "Ratio",
+            "Longest wait of a writer, ms")
+    for form, count in itertools.product(("set k{} v", "get k{}"), (2, 20, 1000)):
+        commands = [form.format(number) for number in range(count)]
+        block = ["multi", *commands, "exec"]
+        rounds = [(pipeline_ms(link, commands), pipeline_ms(link, block)) for _ in range(15)]
+        plain, locked = map(statistics.median, zip(*rounds))
+        with ThreadPoolExecutor(1) as pool:
+            running, waits = pool.submit(pipeline_ms, link, block), [0.0]
+            while not running.done():
+                waits.append(pipeline_ms(other, ["set k0 w"]))
+        row(f"{count:,} × `{form.split()[0].upper()}`", plain, locked, locked / plain, max(waits))
+
+
+PARTS = {part.__name__: part for part in (table, small, delete, listing, expired, pipelines)}
 PARTS[sys.argv[1]](Cluster(*sys.argv[2:]))

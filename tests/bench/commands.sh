@@ -8,6 +8,7 @@
 #   delete    DEL of LARGE members, with the background work that follows
 #   listing   SCAN, KEYS and DBSIZE, beside fields and beside another database
 #   expired   a key that is used again after 30,000 members have expired, with one node down
+#   pipelines 2, 20 and 1,000 keys with and without MULTI, in wall-clock time
 #
 #   PARTS='small delete' LARGE=1000000 tests/bench/commands.sh
 #
@@ -20,7 +21,7 @@ cd "$(dirname "$0")/../.." || exit 1
 
 bench_machine
 cluster_init=(--shards 64)
-for part in ${PARTS:-table small delete listing expired}; do
+for part in ${PARTS:-table small delete listing expired pipelines}; do
     cluster_start "$part" 3 --redis 127.0.0.1:0 --memory 128M
     ports=$(sed -n 's/^redis=.*://p' "$cluster_dir"/n?.ports)
     python3 tests/bench/commands.py "$part" "$ports" "${cluster_pids[*]}" || exit 1

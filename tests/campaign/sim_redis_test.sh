@@ -11,6 +11,8 @@ seeds=25
 campaign_run --seeds $seeds --set mix=0,redis=4
 campaign_reached $((10 * seeds)) 'a leader committed a Redis program'
 campaign_reached $((50 * seeds)) ordered # commands that were checked for linearizability
+campaign_run --seeds $seeds --set mix=0,redis=1,redis-tags=1
+campaign_reached $((10 * seeds)) 'a Redis block across hash tags succeeded' 'a Redis block found a lock busy'
 campaign_run --seeds $((seeds / 5)) --set mix=0,redis=4,balance=1,upgraded=1
 campaign_reached 1 'a cluster was finalized for 1.2 during the faults'
 # Scripts and plain commands at `local`, in long partial partitions.

@@ -350,11 +350,14 @@ static void delivery_put(struct delivery *delivery)
         expires_ms = now_ms + TTL_MS_MAX;
     if (!expires_ms && delivery->default_ttl_ms)
         expires_ms = now_ms + delivery->default_ttl_ms;
+    if (!expires_ms && options.ttl_ms && delivery->kind != GROUP_TEXT)
+        expires_ms = now_ms + options.ttl_ms;
     if (delivery->count > 1)
         options.blind = QUORATE_BLIND_SIBLINGS;
     // A TTL would end later by the put's delay. But an exact time raises the limit on siblings.
     is_exact |= expires_ms && !writer->sends_ttl &&
                 !(writer->blind && options.blind == QUORATE_BLIND_SIBLINGS);
+    is_exact |= expires_ms && delivery->kind != GROUP_TEXT; // nodes refuse an entry's TTL
     if (expires_ms)
         options.ttl_ms = is_exact ? 0 : expires_ms - now_ms;
     options.context = quorate_bytes(delivery->context.data, delivery->context.size);

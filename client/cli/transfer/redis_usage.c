@@ -36,8 +36,8 @@ static const struct {
                 {" flushall flushdb ", "commands in use that need --redis-flush yes"},
                 {" eval eval_ro evalsha evalsha_ro watch ",
                  "commands in use that need one key, or keys with one hash tag"},
-                {" multi ", "MULTI is in use, and quorate isolates a block only if its keys share "
-                            "a hash tag; --redis-isolated-only yes refuses other blocks"}};
+                {" multi ", "MULTI is in use, and a fault can stop a block between two hash tags; "
+                            "give related keys one tag"}};
 
 enum { FINDINGS = sizeof findings / sizeof *findings };
 

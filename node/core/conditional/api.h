@@ -69,8 +69,12 @@ int premises_protect(struct node *node, const struct request **request, bool is_
 // ---- levels.c -----------------------------------------------------------------------------------
 
 // Whether a program should go to the leader, given its consistency levels.
-bool leader_suits(const struct node *node, const struct request *request, uint32_t shard,
+bool leader_suits(const struct node *node, const struct request *request,
                   const struct bucket_properties *properties);
+
+// Whether a request at these levels may read and write at the leader, with a majority.
+bool levels_suit_leader(const struct node *node, int r, int w,
+                        const struct bucket_properties *properties);
 
 // ---- region_relay.c -----------------------------------------------------------------------------
 
@@ -91,8 +95,23 @@ bool task_holds_lock(const struct op *op); // of an OP_TASK
 // ---- term.c -------------------------------------------------------------------------------------
 
 // The number of operations that count against the node's limit. Terms do not count, because a node
-// keeps one for each shard that it leads, even while it is idle.
+// keeps one for each shard that it leads, even while it is idle. Nor do guarded lock sets, of which
+// one block can have thousands; their memory is counted.
 size_t ops_load(const struct node *node);
+
+void ops_count_guarded(struct node *node, int change);
+
+// The term in which this node leads the shard. ERR_AGAIN: one is about to begin.
+int term_require(struct node *node, uint32_t shard, struct term *out, const char **out_text);
+
+// False if this node knows that another one has led the shard after the term *since, which may be
+// none. Otherwise advances *since to the latest own term for which that is certain.
+bool term_is_unbroken(const struct node *node, uint32_t shard, struct term *since);
+
+// Whether this node has run programs of the shard in a later term than `since`, which may be none.
+bool term_has_executed(const struct node *node, uint32_t shard, struct term since);
+
+#define LOCK_LOST_TEXT "the keys' locks were lost in a fault: nothing was written"
 
 // ---- batch.c ------------------------------------------------------------------------------------
 

@@ -287,7 +287,7 @@ bool batch_is_barred(const struct leading *leading, struct batch *batch)
 bool batch_meets_levels(const struct node *node, const struct batch *batch, const struct task *task)
 {
     return batch->state == BATCH_APPLIES
-               ? program_is_replicated(node, &task->levels, &batch->poll)
+               ? program_may_write(node, &task->levels, &batch->poll)
                : !task->levels.write.replicas && !task->levels.write.is_each;
 }
 

@@ -58,6 +58,8 @@ void leader_start(struct node *node, const struct origin *origin, const struct r
     }
     if (!term_leads(node, key->shard))
         task_withdraw(node, task);
+    else if (request->lock.is_guarded)
+        task->lock_term = term_find(node, key->shard)->term;
     if (request_is_program(request))
         termless_watch(node, task);
     if (batch) {

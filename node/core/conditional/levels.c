@@ -2,15 +2,10 @@
 // A plain request at `local` uses a majority of one region, which need not overlap the leader's
 // majority. Both the read and the apply round of a program therefore include the client's region.
 // Otherwise a script could miss its client's last write, and the next read could miss the script's.
-//
-// Only owners decide a commit. For a level above a majority, fallback nodes then store it in place
-// of missing owners, as they do a plain write. No write may rest on a fallback node's answer, so
-// the read round only checks that enough of them are reachable.
 #include "node/core/conditional/levels.h"
 
 #include "node/core/conditional/api.h"
 #include "node/core/conditional/round.h"
-#include "node/core/quorum/guest.h"
 #include "node/core/quorum/levels.h"
 #include "node/core/runtime/operation.h"
 #include "node/core/runtime/owners.h"
@@ -20,14 +15,17 @@
 #include "node/data/program.h"
 #include "node/data/region.h"
 
-enum { SILENT_US = 250000 }; // after which a fallback node may replace an owner
-
 static bool is_weak(int r, int w, const struct bucket_properties *properties, uint32_t replicas)
 {
     int majority = level_resolve(LEVEL_QUORUM, replicas);
 
     return level_resolve(level_pick(r, properties->r, LEVEL_QUORUM), replicas) < majority ||
            level_resolve(level_pick(w, properties->w, LEVEL_QUORUM), replicas) < majority;
+}
+
+static bool is_regional(const struct node *node, int level)
+{
+    return node->topology->regions.count > 1 && (level == LEVEL_LOCAL || level == LEVEL_EACH);
 }
 
 // Whether the client's plain commands run at the first owner in its region (bucket/locality.c), and
@@ -50,15 +48,13 @@ struct program_levels program_levels(const struct node *node, const struct reque
     bool has_regions = node->topology->regions.count > 1;
     uint32_t replicas = replicas_count(node);
     struct program_levels levels = {
-        .is_sloppy = guests_allowed(node, properties->strict),
         .is_weak = has_regions && is_weak_in_region(program.r, request->w, properties, replicas)};
 
     for (int i = 0; i < 4; i++) {
         int level = level_pick(chosen[i], defaults[i], 0), count = level_resolve(level, replicas);
         struct level_need *need = i < 2 ? &levels.read : &levels.write;
-        bool counts_owners = i % 2;
 
-        levels.is_regional |= has_regions && (level == LEVEL_LOCAL || level == LEVEL_EACH);
+        levels.is_regional |= is_regional(node, level);
         if (program.need == NEED_CONDITIONAL && chosen[i] == LEVEL_DEFAULT)
             continue;
         // At `local`, pr and pw count only within the region.
@@ -68,13 +64,8 @@ struct program_levels program_levels(const struct node *node, const struct reque
             continue;
         levels.is_invalid |= count < 0;
         need->is_each |= has_regions && level == LEVEL_EACH;
-        levels.is_sloppy &= !(counts_owners && level == LEVEL_EACH);
-        if (count <= (int)replicas / 2 + 1)
-            continue;
-        if (count > need->replicas)
+        if (count > (int)replicas / 2 + 1 && count > need->replicas)
             need->replicas = (uint8_t)count;
-        if (counts_owners)
-            need->owners = (uint8_t)count;
     }
     // That owner passes a lock on before the previous holder's write has reached other replicas.
     levels.awaits_first = levels.is_weak || (levels.is_regional && request->lock.id);
@@ -83,42 +74,25 @@ struct program_levels program_levels(const struct node *node, const struct reque
 
 // ---- at the client's node -----------------------------------------------------------------------
 
-// Whether only fallback nodes can complete a quorum. A node in a region without replicas has none,
-// but its coordinator does. That owner may reach live owners that this node cannot, so only gossip
-// can tell that they are down.
-static bool needs_fallbacks(const struct node *node, uint32_t shard, uint32_t majority)
+bool levels_suit_leader(const struct node *node, int r, int w,
+                        const struct bucket_properties *properties)
 {
-    uint32_t reachable = owners_reachable(node, shard), alive = 0;
-    uint64_t owners[REPLICAS_MAX];
-
-    if (reachable >= majority || guests_allowed(node, false))
-        return reachable < majority;
-    for (uint32_t rank = owners_list(node, shard, owners); rank-- > 0;) {
-        const struct peer *owner = peer_find(node, owners[rank]);
-
-        alive += !owner || !state_is_gone(owner->view.state);
-    }
-    return reachable && alive < majority;
+    return !is_weak(r, w, properties, replicas_count(node)) &&
+           !is_regional(node, level_pick(r, properties->r, 0)) &&
+           !is_regional(node, level_pick(w, properties->w, 0));
 }
 
-bool leader_suits(const struct node *node, const struct request *request, uint32_t shard,
+bool leader_suits(const struct node *node, const struct request *request,
                   const struct bucket_properties *properties)
 {
     const struct program_levels levels = program_levels(node, request, properties);
     const struct program program = program_of(request);
-    uint32_t replicas = replicas_count(node);
-    int majority = level_resolve(LEVEL_QUORUM, replicas);
 
     if (levels.is_invalid)
         return false;
-    if (program.need == NEED_ALWAYS || program.need == NEED_CONDITIONAL)
-        return true;
-    if (levels.is_regional || is_weak(program.r, request->w, properties, replicas))
-        return false;
-    if (program.need == NEED_IF_STRICT)
-        return properties->strict;
-    return program.need == NEED_AT_QUORUM || properties->strict || !guests_exist(node) ||
-           !needs_fallbacks(node, shard, (uint32_t)majority);
+    return program.need == NEED_ALWAYS || program.need == NEED_CONDITIONAL ||
+           !(levels.is_regional ||
+             is_weak(program.r, request->w, properties, replicas_count(node)));
 }
 
 // ---- at the leader ------------------------------------------------------------------------------
@@ -133,23 +107,14 @@ static bool has_majority_of(uint32_t answered, uint32_t ranks)
     return 2 * count_of(ranks & answered) > count_of(ranks);
 }
 
-// Whether these owners are enough, if so many fallback nodes replace others.
-static bool need_is_met(const struct node *node, struct level_need need, const struct poll *round,
-                        uint32_t ranks, uint32_t fallbacks)
+static bool need_is_met(const struct node *node, struct level_need need, const struct poll *round)
 {
     uint8_t regions[REGIONS_MAX];
     uint32_t count =
         need.is_each ? topology_region_groups(node->topology, round->key.shard, regions) : 0;
+    uint32_t ranks =
+        round->quorum.ok & ((1u << round->owner_count) - 1) & ~(uint32_t)round->relayed;
 
-    ranks &= ((1u << round->owner_count) - 1) & ~(uint32_t)round->relayed;
-    if (count_of(ranks) < need.owners)
-        return false;
-    for (uint32_t rank = 0; rank < round->owner_count && fallbacks; rank++) {
-        if (!(ranks >> rank & 1) && answer_is_replaceable(node, round, rank)) {
-            ranks |= 1u << rank;
-            fallbacks -= 1;
-        }
-    }
     for (uint32_t i = 0; i < count; i++) {
         if (!has_majority_of(ranks, regions[i]))
             return false;
@@ -157,71 +122,22 @@ static bool need_is_met(const struct node *node, struct level_need need, const s
     return count_of(ranks) >= need.replicas;
 }
 
-static bool need_can_be_met(struct node *node, struct level_need need, bool is_sloppy,
-                            const struct poll *round)
-{
-    return !(need.replicas || need.is_each) ||
-           need_is_met(node, need, round, round->quorum.ok,
-                       is_sloppy ? guests_available(node, round) : 0);
-}
-
-bool program_may_run(struct node *node, const struct program_levels *levels,
+bool program_may_run(const struct node *node, const struct program_levels *levels,
                      const struct poll *round)
 {
-    return need_can_be_met(node, levels->read, levels->is_sloppy, round);
+    return need_is_met(node, levels->read, round);
 }
 
-bool program_may_write(struct node *node, const struct program_levels *levels,
+bool program_may_write(const struct node *node, const struct program_levels *levels,
                        const struct poll *round)
 {
-    return need_can_be_met(node, levels->write, levels->is_sloppy, round);
+    return need_is_met(node, levels->write, round);
 }
 
-bool program_is_replicated(const struct node *node, const struct program_levels *levels,
-                           const struct poll *round)
+// A silent owner must not make the other programs of the slot time out.
+static bool may_wait(const struct node *node, const struct op *task)
 {
-    uint32_t answered = round->quorum.ok;
-
-    return need_is_met(node, levels->write, round, answered,
-                       levels->is_sloppy ? count_of(answered >> round->owner_count) : 0);
-}
-
-// A silent owner must not make the other programs of the slot time out. A task that relies on
-// fallback nodes gets the time to use them, though.
-static bool may_wait(const struct node *node, const struct program_levels *levels,
-                     const struct poll *round, const struct op *task)
-{
-    uint64_t left_us = op_left_us(node, task);
-
-    if (op_age_us(node, task) < left_us)
-        return true;
-    return levels->is_sloppy &&
-           (levels->read.replicas || levels->write.replicas || levels->write.is_each) &&
-           round_silence_us(node, round) < left_us;
-}
-
-bool program_add_fallbacks(struct node *node, const struct program_levels *levels,
-                           struct poll *round)
-{
-    uint32_t before = round->answer_count;
-
-    if (!levels->is_sloppy || program_is_replicated(node, levels, round))
-        return false;
-    round->quorum.needed_owners = round->quorum.needed;
-    round->sloppy = true;
-    for (uint32_t rank = 0; rank < before; rank++) {
-        struct answer *answer = &round->answers[rank];
-        bool is_missing = answer_is_guest(round, rank) ? answer->busy
-                                                       : round_silence_us(node, round) >= SILENT_US;
-
-        if (answer->state == ANSWER_OK || answer->replaced ||
-            !answer_is_replaceable(node, round, rank))
-            continue;
-        if (answer->state == ANSWER_FAILED || is_missing)
-            answer->replaced = guest_take(node, round) >= 0;
-    }
-    round->sloppy = false;
-    return round->answer_count > before;
+    return op_age_us(node, task) < op_left_us(node, task);
 }
 
 // The ranks of the client's region that have not answered, unless enough of them have.
@@ -253,7 +169,7 @@ uint32_t program_lacks_in_region(const struct node *node, const struct program_l
     return region_lacks(node, levels, round, client, false);
 }
 
-// A fallback node may have replaced one owner of a plain write, so a majority is better than half.
+// A fallback node may have replaced one owner of a native write, so a majority is better than half.
 // A task does not wait twice: region_wait.c sets `has_read`, and the time for which the client's
 // node has waited counts towards the half of the timeout.
 static bool region_is_awaited(const struct node *node, const struct program_levels *levels,
@@ -266,22 +182,16 @@ static bool region_is_awaited(const struct node *node, const struct program_leve
     return region_lacks(node, levels, round, &task->origin, true) & ~round->quorum.failed;
 }
 
-bool program_read_waits(struct node *node, const struct program_levels *levels,
+bool program_read_waits(const struct node *node, const struct program_levels *levels,
                         const struct poll *round, const struct op *task)
 {
-    if (!may_wait(node, levels, round, task))
-        return false;
-    return !need_can_be_met(node, levels->read,
-                            levels->is_sloppy && round_silence_us(node, round) >= SILENT_US,
-                            round) ||
-           !program_may_write(node, levels, round) || region_is_awaited(node, levels, round, task);
+    return program_apply_waits(node, levels, round, task) ||
+           (may_wait(node, task) && !program_may_run(node, levels, round));
 }
 
 bool program_apply_waits(const struct node *node, const struct program_levels *levels,
                          const struct poll *round, const struct op *task)
 {
-    if (!may_wait(node, levels, round, task))
-        return false;
-    return !program_is_replicated(node, levels, round) ||
-           region_is_awaited(node, levels, round, task);
+    return may_wait(node, task) && (!program_may_write(node, levels, round) ||
+                                    region_is_awaited(node, levels, round, task));
 }

@@ -7,14 +7,12 @@
 
 // All zero: a majority of the owners is enough.
 struct level_need {
-    uint8_t replicas; // including fallback nodes
-    uint8_t owners;
+    uint8_t replicas;
     bool is_each; // a majority in every region
 };
 
 struct program_levels {
     struct level_need read, write;
-    bool is_sloppy;    // fallback nodes may replace the owners beyond a majority
     bool is_regional;  // a majority in the client's region, as far as its owners are up
     bool awaits_first; // the first owner in the client's region, if it is up
     bool is_invalid;
@@ -24,18 +22,14 @@ struct program_levels {
 struct program_levels program_levels(const struct node *node, const struct request *request,
                                      const struct bucket_properties *properties);
 
-// After the read round: whether the program may run, and whether it may write.
-bool program_may_run(struct node *node, const struct program_levels *levels,
+// Whether the owners that have answered the round are enough for the program to read, and to write.
+bool program_may_run(const struct node *node, const struct program_levels *levels,
                      const struct poll *round);
-bool program_may_write(struct node *node, const struct program_levels *levels,
+bool program_may_write(const struct node *node, const struct program_levels *levels,
                        const struct poll *round);
 
-// Whether the answers to the apply round are enough to report success.
-bool program_is_replicated(const struct node *node, const struct program_levels *levels,
-                           const struct poll *round);
-
 // Whether a round that has its majority should wait for more answers on behalf of this task.
-bool program_read_waits(struct node *node, const struct program_levels *levels,
+bool program_read_waits(const struct node *node, const struct program_levels *levels,
                         const struct poll *round, const struct op *task);
 bool program_apply_waits(const struct node *node, const struct program_levels *levels,
                          const struct poll *round, const struct op *task);
@@ -44,10 +38,5 @@ bool program_apply_waits(const struct node *node, const struct program_levels *l
 // write that the others lack, or serve a read without them.
 uint32_t program_lacks_in_region(const struct node *node, const struct program_levels *levels,
                                  const struct poll *round, const struct origin *client);
-
-// Adds fallback nodes to the apply round, for the owners that have failed or are late. Returns
-// whether it has added any.
-bool program_add_fallbacks(struct node *node, const struct program_levels *levels,
-                           struct poll *round);
 
 #endif

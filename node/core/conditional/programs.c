@@ -136,7 +136,7 @@ static void part_next(struct node *node, struct batch *batch)
     const struct task *task = batch_first(batch);
 
     if (!leading || leading->phase != TERM_LEADS || !task || !task->dot.counter ||
-        !program_is_replicated(node, &task->levels, &batch->poll)) {
+        !program_may_write(node, &task->levels, &batch->poll)) {
         programs_abandon_parts(node, batch);
         return;
     }
@@ -150,13 +150,8 @@ static void part_next(struct node *node, struct batch *batch)
 static void apply_end(struct node *node, struct batch *batch)
 {
     struct leading *leading = batch_term(node, batch);
-    struct poll *poll = &batch->poll;
     bool has_more = batch->parts_at < batch->parts.size;
 
-    for (const struct task *task = batch_first(batch); task; task = task_next(task)) {
-        if (task->dot.counter && program_add_fallbacks(node, &task->levels, poll))
-            propose_ask(node, batch);
-    }
     if (awaits_owners(node, batch))
         return;
     // The next part needs a number, and only the oldest open proposal frees one.

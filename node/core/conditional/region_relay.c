@@ -64,7 +64,7 @@ bool region_relay_is_possible(const struct node *node, const struct task *task)
 {
     const struct peer *client = peer_find(node, task->poll.op.origin.peer);
 
-    return task->poll.properties.strict && client && member_is(node, client->id);
+    return client && member_is(node, client->id);
 }
 
 static void question_send(struct node *node, struct batch *batch, uint64_t to, uint64_t owner)

@@ -15,7 +15,7 @@ bool owner_is_lost(const struct node *node, const struct peer *owner, uint64_t f
 
 // ---- at the leader
 
-// Whether the task is strict, and came from another member that can relay.
+// Whether the task came from another member that can relay.
 bool region_relay_is_possible(const struct node *node, const struct task *task);
 
 // Sends the batch's diff or commit to these ranks, through the task's node. Repeats are paced.

@@ -10,9 +10,8 @@
 //
 // Half of the region's owners suffice, because they overlap each of its majorities. The task's
 // timeout grows meanwhile. It does not wait for owners that are down, so scripts remain available
-// in a region that has lost its replicas. A sloppy database prefers availability, so there the
-// owners get only the time that healthy ones need. In a strict one, an owner that the leader cannot
-// reach is down only if the client's node cannot reach it either (region_relay.c).
+// in a region that has lost its replicas. An owner that the leader cannot reach is down only if the
+// client's node cannot reach it either (region_relay.c).
 #include "node/core/conditional/region_wait.h"
 
 #include "node/core/conditional/moved.h"
@@ -105,13 +104,6 @@ static bool is_down(const struct node *node, uint32_t rank, const struct task *t
            op_age_us(node, &task->poll.op) >= OWNER_DOWN_US;
 }
 
-static bool is_skipped(const struct node *node, uint32_t rank, const struct task *task)
-{
-    return !task->poll.properties.strict &&
-           (is_late(node, rank, task) ||
-            peer_is_overdue(node, task->rounds->answers[rank].node, OWNER_ANSWER_US));
-}
-
 // The ranks in the region of the task's node, or all if that node is no member.
 static uint32_t region_ranks(const struct node *node, const struct task *task)
 {
@@ -150,7 +142,7 @@ static uint32_t awaited_by(const struct node *node, const struct task *task)
     if (task->levels.awaits_first && region_relay_is_possible(node, task))
         ranks |= hidden_firsts(node, task);
     for (uint32_t rank = 0; rank < round->owner_count; rank++) {
-        if (ranks >> rank & 1 && (is_down(node, rank, task) || is_skipped(node, rank, task)))
+        if (ranks >> rank & 1 && is_down(node, rank, task))
             ranks &= ~(1U << rank);
     }
     return ranks;
@@ -369,7 +361,7 @@ static void wait_settle(struct node *node, struct op *op)
         } else {
             struct origin *origin = &task->poll.op.origin;
 
-            origin->has_read = is_current || (origin->rereads && !task->poll.properties.strict);
+            origin->has_read = is_current;
             if (origin->rereads < REREADS_MAX)
                 origin->rereads += 1;
             task_restart(node, task);

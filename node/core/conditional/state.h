@@ -22,6 +22,7 @@ struct conditional_state {
     uint64_t term_number;       // the highest that was seen or chosen
     uint64_t leftover_due_us;   // when it is looked for what leaders left open
     uint64_t rest_until_us;     // no long program starts before this time
+    uint32_t guarded_sets;      // see ops_load
     bool terms_changed;         // in this step: batches may have to start again
     struct buffer elections;    // ids of the terms that have begun or failed in this step
     struct buffer turns;        // ids of the batches that continue at the end of this step

@@ -22,6 +22,7 @@ struct task {
     struct buffer held;    // the reply that is true if the batch's proposal is decided, or empty
     struct dot dot;        // of its write in that proposal; counter 0: it has none
     uint64_t claim;        // see task_keep_claim
+    struct term lock_term; // in which its guarded lock was found intact; or none
     struct program_levels levels;
     bool has_withdrawn; // from its lock, so it must restart before it runs
     struct relaying relay;

@@ -75,14 +75,19 @@ struct leading *term_find(const struct node *node, uint32_t shard)
 
 size_t ops_load(const struct node *node)
 {
-    return node->ops.count - node->conditional->terms.count;
+    return node->ops.count - node->conditional->terms.count - node->conditional->guarded_sets;
+}
+
+void ops_count_guarded(struct node *node, int change)
+{
+    node->conditional->guarded_sets += (uint32_t)change;
 }
 
 // Batches follow at the end of the step (leader_step).
 static void phase_set(struct node *node, struct leading *leading, enum term_phase phase)
 {
     if (phase == TERM_LEADS && leading->phase != phase) {
-        leading->led_us = node->now_us;
+        leading->led_us = leading->confirmed_us = node->now_us;
         leading->pause_us = 0;
         leading->begun_epoch = leading->fenced_epoch = ++node->conditional->premise_epoch;
         leading->fenced_number = leading->number;
@@ -282,6 +287,61 @@ void term_take_found(struct node *node, struct leading *leading, struct acceptor
     phase_set(node, leading, TERM_LEADS);
 }
 
+// ---- guarded locks ------------------------------------------------------------------------------
+
+// An idle leader does not learn that another node has led while it was paused or cut off.
+static bool may_be_deposed(const struct node *node, const struct leading *leading)
+{
+    bool may_be = node->resumed_us > leading->confirmed_us ||
+                  acceptor_refusal(node, leading->poll.key.shard, leading->term);
+
+    for (uint32_t rank = 0; rank < leading->poll.answer_count; rank++) {
+        const struct peer *owner = peer_find(node, leading->poll.answers[rank].node);
+
+        may_be |= owner && (owner->changed_us > leading->confirmed_us ||
+                            owner->returned_us > leading->confirmed_us);
+    }
+    return may_be;
+}
+
+int term_require(struct node *node, uint32_t shard, struct term *out, const char **out_text)
+{
+    struct leading *leading = term_find(node, shard);
+    int err = ERR_AGAIN;
+
+    if (!leading && !(leading = term_begin(node, shard, &err, out_text)))
+        return err;
+    leading->used_us = node->now_us;
+    leading->wanted = true;
+    if (leading->phase != TERM_LEADS)
+        return ERR_AGAIN;
+    if (!may_be_deposed(node, leading)) {
+        *out = leading->term;
+        return 0;
+    }
+    if (leading->settled == leading->number) // or else an open proposal will decide it
+        term_start(node, leading);
+    return ERR_AGAIN;
+}
+
+bool term_is_unbroken(const struct node *node, uint32_t shard, struct term *since)
+{
+    const struct leading *leading = since->number ? term_find(node, shard) : NULL;
+
+    if (leading && term_compare(*since, leading->base) < 0)
+        return false;
+    if (leading && term_compare(*since, leading->promised) < 0)
+        *since = leading->promised;
+    return true;
+}
+
+bool term_has_executed(const struct node *node, uint32_t shard, struct term since)
+{
+    const struct leading *leading = term_find(node, shard);
+
+    return since.number && leading && term_compare(since, leading->executed) < 0;
+}
+
 // ---- open writes --------------------------------------------------------------------------------
 
 bool term_has_room(const struct node *node, const struct leading *leading, size_t value)
@@ -308,6 +368,7 @@ void term_applied(struct node *node, struct leading *leading, uint64_t number, s
 {
     check(number > leading->settled && number <= leading->number && leading->open_bytes >= bytes);
     leading->open_bytes -= bytes;
+    leading->confirmed_us = node->now_us;
     leading->done[number / 8 % sizeof leading->done] |= bit_of(number);
     for (uint64_t next = leading->settled + 1;
          leading->done[next / 8 % sizeof leading->done] & bit_of(next); next++) {
@@ -335,6 +396,9 @@ static void found_join(struct node *node, struct leading *leading)
             check(acceptor_decode(&reader, &node->arena, &all[count++]) == 0);
     }
     acceptors_join(all, count, &node->arena, &joined);
+    if (joined.begun.life != leading->term.life || !leading->promised.number)
+        leading->base = joined.begun;
+    leading->promised = leading->term;
     for (uint32_t i = 0; i < joined.count; i++) {
         joined.opens[i].number = i + 1;
         leading->open_bytes += joined.opens[i].bytes.size;

@@ -27,6 +27,10 @@ struct leading {
     struct poll poll;
     enum term_phase phase;
     struct term term;
+    struct term base;            // only this node has led since then, as far as it knows
+    struct term promised;        // its latest term that a majority has promised
+    struct term executed;        // its latest term that has run programs
+    uint64_t confirmed_us;       // when a majority last accepted something in `term`
     uint64_t begun_epoch;        // see premise.c
     uint64_t fenced_epoch;       // premises must have been verified since
     uint64_t fenced_number;      // of the last write before that

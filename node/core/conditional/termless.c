@@ -25,7 +25,7 @@ void termless_watch(struct node *node, struct task *task)
 
     if (task->poll.op.method == METHOD_GET ||
         (!term_leads(node, task->poll.key.shard) && program.need != NEED_CONDITIONAL &&
-         program.need != NEED_IF_STRICT && !(program.retry & RETRY_AWAITS_TERM) &&
+         program.need != NEED_INCREMENT && !(program.retry & RETRY_AWAITS_TERM) &&
          (!peer || peer_is_linked(node, peer))))
         op_look_at(node, &task->poll.op, node->now_us + TERM_LOOK_US);
 }

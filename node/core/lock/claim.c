@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/core/lock/claim.h"
 
+#include "node/core/conditional/api.h"
 #include "node/core/lock/state.h"
 #include "node/core/relay/transition.h"
 #include "node/core/runtime/operation.h"
@@ -21,35 +22,41 @@ static struct wait_queue *queue_of(const struct claim *claim)
     return claim->is_exclusive ? &claim->lock->waiting_exclusive : &claim->lock->waiting_shared;
 }
 
+static enum company company_of(const struct claim *claim)
+{
+    return claim->is_joint ? COMPANY_PROGRAMS : claim->is_reader ? COMPANY_READERS : COMPANY_NONE;
+}
+
 static void claim_grant(struct node *node, struct claim *claim)
 {
     queue_remove(&claim->turn);
     claim->is_granted = true;
     claim->lock->holders += 1;
-    claim->lock->is_joint = claim->is_joint;
+    claim->lock->company = company_of(claim);
     queue_wake(node, &holder_of(claim)->op.waiters, 0, NULL);
 }
 
-static void joint_grant(struct node *node, struct key_lock *lock)
+static void company_grant(struct node *node, struct key_lock *lock, enum company company)
 {
     for (struct claim *claim = (struct claim *)queue_first(&lock->waiting_exclusive), *next; claim;
          claim = next) {
         next = (struct claim *)queue_next(&claim->turn);
-        if (claim->is_joint)
+        if (company_of(claim) == company)
             claim_grant(node, claim);
     }
 }
 
-// The oldest claim is next. If it is shared or joint, all claims of its kind are granted with it.
+// The oldest claim is next. If it is shared or has company, all of its kind are granted with it.
 static void lock_pass(struct node *node, struct key_lock *lock)
 {
     struct claim *shared = (struct claim *)queue_first(&lock->waiting_shared);
     struct claim *exclusive = (struct claim *)queue_first(&lock->waiting_exclusive);
     bool is_next =
         exclusive && (!shared || exclusive->is_urgent || exclusive->op.id < shared->op.id);
+    enum company company = is_next ? company_of(exclusive) : COMPANY_NONE;
 
-    if (is_next && exclusive->is_joint && (!lock->holders || lock->is_joint))
-        joint_grant(node, lock);
+    if (company && (!lock->holders || lock->company == company))
+        company_grant(node, lock, company);
     if (lock->holders && lock->exclusive)
         return;
     if (is_next) {
@@ -65,6 +72,8 @@ static void claim_ended(struct node *node, struct op *op)
     struct claim *claim = (struct claim *)op;
     struct key_lock *lock = claim->lock;
 
+    if (claim->is_guarded)
+        ops_count_guarded(node, -1);
     if (claim->name)
         table_remove(&node->locks->claims, claim->name);
     for (uint32_t i = 0; i < claim->member_count; i++)
@@ -122,6 +131,12 @@ struct claim *claim_begin(struct node *node, uint32_t shard, uint64_t name)
     return claim;
 }
 
+void set_guard(struct node *node, struct claim *set)
+{
+    set->is_guarded = true;
+    ops_count_guarded(node, 1);
+}
+
 void set_reserve(struct node *node, struct claim *set, uint32_t key_count)
 {
     set->key_count = key_count;
@@ -137,6 +152,7 @@ void member_enqueue(struct node *node, struct claim *set, uint64_t name, uint64_
                              .name = name,
                              .is_exclusive = set->is_exclusive,
                              .is_joint = set->is_joint || set->is_for_program,
+                             .is_reader = set->is_reader,
                              .set = set};
     if (name)
         table_set(&node->locks->claims, name, member);
@@ -241,8 +257,10 @@ void locks_done(struct node *node)
 // An exported claim has the holder's node and the name (u64), its kind (u8), and the rest of its
 // lease and its number of members (varints). Its key follows, or the name and key of each member.
 // A key is its group (u64) and its lock_time (varints).
+//
+// After the claims come two zeros (u64), and the name and term (u64 each) of each guarded set.
 
-enum { EXPORTED_JOINT = 2 }; // 0 is shared and 1 exclusive
+enum { EXPORTED_JOINT = 2, EXPORTED_READER }; // 0 is shared and 1 exclusive
 
 static bool is_held(const struct claim *claim)
 {
@@ -263,7 +281,9 @@ static void claim_export(const struct node *node, const struct claim *claim, str
 {
     buffer_add_u64(out, claim->peer ? claim->peer : node->settings.self.id);
     buffer_add_u64(out, claim->name);
-    buffer_add_u8(out, claim->is_for_program ? EXPORTED_JOINT : claim->is_exclusive);
+    buffer_add_u8(out, claim->is_for_program ? EXPORTED_JOINT
+                       : claim->is_reader    ? EXPORTED_READER
+                                             : claim->is_exclusive);
     buffer_add_varint(out, claim->lease_us > node->now_us ? claim->lease_us - node->now_us : 0);
     buffer_add_varint(out, claim->member_count);
     if (!claim->members)
@@ -289,15 +309,27 @@ void claims_export(struct node *node, struct buffer *list, struct buffer *out)
 {
     uint64_t *ids = (void *)list->data;
     size_t count = list->size / sizeof *ids;
+    struct buffer terms = {0};
 
     if (count)
         ids_sort(ids, count, sizeof *ids);
     for (size_t i = 0; i < count; i++) {
-        const struct claim *claim = (struct claim *)op_find(node, ids[i]);
+        struct claim *claim = (struct claim *)op_find(node, ids[i]);
 
-        if (is_held(claim))
-            claim_export(node, claim, out);
+        if (!is_held(claim) || !term_is_unbroken(node, claim->shard, &claim->term))
+            continue;
+        claim_export(node, claim, out);
+        if (!claim->is_guarded)
+            continue;
+        buffer_add_u64(&terms, claim->name);
+        buffer_add_u64(&terms, claim->term.number);
+        buffer_add_u64(&terms, claim->term.life);
     }
+    if (terms.size) {
+        buffer_add(out, (uint64_t[2]){0}, 2 * sizeof(uint64_t));
+        buffer_add_slice(out, buffer_slice(&terms));
+    }
+    buffer_done(&terms);
     for (size_t i = 0; i < count; i++) // only now, because each end grants other claims
         op_end(node, op_find(node, ids[i]));
     list->size = 0;
@@ -330,43 +362,74 @@ static bool members_import(struct node *node, struct claim *set, struct reader *
     return true;
 }
 
-// Fails if the key is taken, which needs a fault. The remaining commands then lose their locks.
-static bool claim_import(struct node *node, uint32_t shard, struct reader *reader)
+// Fails the reader if the key is taken.
+static void claim_import(struct node *node, struct claim *claim, struct reader *reader)
 {
-    uint64_t holder = reader_u64(reader);
-    uint64_t name = reader_u64(reader);
     uint8_t kind = reader_u8(reader);
     uint64_t lease_us = reader_varint(reader);
     uint64_t count = reader_varint(reader);
-    struct claim *claim;
 
-    if (!name || count > LOCK_SET_KEYS_MAX || table_find(&node->locks->claims, name))
-        return false;
-    claim = claim_begin(node, shard, name);
-    claim->peer = holder == node->settings.self.id ? 0 : holder;
+    reader->failed |= count > LOCK_SET_KEYS_MAX;
     claim->ranks = RANKS_ALL;
     claim->is_portable = true;
     claim->is_exclusive = kind;
     claim->is_for_program = kind == EXPORTED_JOINT;
+    claim->is_reader = kind == EXPORTED_READER;
     claim->lease_us = node->now_us + (uint32_t)lease_us;
-    if (count)
+    if (count && !reader->failed)
         set_reserve(node, claim, (uint32_t)count);
-    else
+    else if (!reader->failed)
         claim_enqueue(node, claim, key_import(reader, &claim->time));
-    if (!members_import(node, claim, reader) || !is_held(claim) || reader->failed) {
-        op_end(node, &claim->op);
-        return false;
-    }
-    claim_review(node, claim);
-    return true;
+    reader->failed |= !members_import(node, claim, reader) || !is_held(claim);
 }
 
+static void terms_import(struct node *node, struct reader *reader)
+{
+    while (reader_left(reader) && !reader->failed) {
+        struct claim *set = table_find(&node->locks->claims, reader_u64(reader) | 1);
+        struct term term = {.number = reader_u64(reader)};
+
+        term.life = reader_u64(reader);
+        if (!set || !set->members || set->is_guarded)
+            continue;
+        set_guard(node, set);
+        set->term = term;
+        reader->failed |= term_has_executed(node, set->shard, term);
+    }
+}
+
+// If a key is taken, or this node has run programs since, it has led without these locks. That
+// needs a fault, and all their commands have then lost them.
 void claims_import(struct node *node, uint32_t shard, struct slice exported)
 {
     struct reader reader = reader_of(exported);
+    struct buffer ids = {0};
 
-    while (reader_left(&reader) && claim_import(node, shard, &reader))
-        continue;
+    while (reader_left(&reader) && !reader.failed) {
+        uint64_t holder = reader_u64(&reader), name = reader_u64(&reader);
+        struct claim *claim;
+
+        if (!name) {
+            terms_import(node, &reader);
+            break;
+        }
+        reader.failed |= table_find(&node->locks->claims, name) != NULL;
+        if (reader.failed)
+            break;
+        claim = claim_begin(node, shard, name);
+        claim->peer = holder == node->settings.self.id ? 0 : holder;
+        buffer_add_u64(&ids, claim->op.id);
+        claim_import(node, claim, &reader);
+    }
+    for (size_t at = 0; at < ids.size; at += sizeof(uint64_t)) {
+        struct op *op = op_find(node, bytes_u64(ids.data + at));
+
+        if (reader.failed)
+            op_end(node, op);
+        else
+            claim_review(node, (struct claim *)op);
+    }
+    buffer_done(&ids);
 }
 
 bool claims_await_export(const struct node *node)

@@ -23,6 +23,8 @@ struct claim {
     bool is_exclusive;
     bool is_joint;       // it counts as exclusive
     bool is_for_program; // a lock set with LOCK_JOINT, whose members are joint
+    bool is_reader;      // it counts as exclusive, but shares its key with other readers
+    bool is_guarded;     // a lock set with lock_use.is_guarded
     bool is_of_record;
     bool is_portable; // it moves to the next leader in a transition
     bool is_urgent;
@@ -39,15 +41,19 @@ struct claim {
     bool awaits_command; // a member has had the last request of a command
     struct claim *members;
     uint32_t key_count, member_count; // all members but the last have been granted
+    struct term term;                 // in which a leader has granted it; or none
     uint64_t busy_until_us;           // see PROGRESS_US
 };
+
+// Exclusive claims with the same company hold a key together.
+enum company { COMPANY_NONE, COMPANY_PROGRAMS, COMPANY_READERS };
 
 struct key_lock {
     uint64_t group;
     uint32_t holders;
-    bool is_joint;      // so are its holders
-    uint32_t exclusive; // claims, granted or waiting
-    uint32_t sets;      // members of lock sets, granted or waiting
+    enum company company; // of its holders
+    uint32_t exclusive;   // claims, granted or waiting
+    uint32_t sets;        // members of lock sets, granted or waiting
     struct wait_queue waiting_shared;
     struct wait_queue waiting_exclusive;
 };
@@ -63,6 +69,8 @@ static inline struct claim *holder_of(struct claim *claim)
 // A new claim is in no queue. It expires at once, unless the caller sets its deadline.
 struct claim *claim_begin(struct node *node, uint32_t shard, uint64_t name);
 void claim_enqueue(struct node *node, struct claim *claim, uint64_t group);
+
+void set_guard(struct node *node, struct claim *set);
 
 // Makes the claim a lock set; initializes and enqueues the last member that the set has counted.
 void set_reserve(struct node *node, struct claim *set, uint32_t key_count);

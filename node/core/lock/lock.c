@@ -5,6 +5,7 @@
 //
 //     exclusive   a command that writes in several requests
 //     shared      a read of several records, a plain expire, and a plain write that has to wait
+//      reader      a read that must see one state of its keys. It excludes all but other reads.
 //      joint       a program. It excludes all but other programs, which the leader orders itself.
 //
 // A plain write changes one record in one step, so it needs no claim unless an exclusive one
@@ -21,6 +22,11 @@
 // order of their names, as RENAME does, so none deadlock. Requests with the set's id run under
 // it and keep all of it alive, and their own releases have no effect. If the set is lost, they lock
 // their keys as they would outside a block.
+//
+// The requests of a guarded set fail instead, and nothing can bring a lost set back. A block across
+// hash tags acquires its sets within terms (conditional/term.c), and its programs run only if no
+// other node has led since. Such a block is therefore isolated under all faults, although its locks
+// are not replicated. tests/model/block_locks.py models that.
 //
 // In a bucket that locks records, the lock only queues the competitors for a compare-and-set at the
 // shard's leader. Only reads acquire it, their wait is limited, and writes never wait. An update
@@ -46,6 +52,7 @@ enum {
     URGENT_WAIT_US = 3500000, // the same for an urgent one, which must outlast the holder
     // A request's age before the first heartbeat; with UPKEEP_US, well below FORWARD_SILENT_US.
     HEARTBEAT_US = 50000,
+    TERM_POLL_US = 500,
     PROGRESS_US = 250000, // a lock set that has started a request this recently is making progress
     PROLONG_US = 1200000, // a request behind a lock set then gets more time if it has less left
 };
@@ -58,11 +65,18 @@ static struct slice set_groups(const struct request *request)
 static struct claim *claim_new(struct node *node, const struct request *request,
                                const struct key *key, uint64_t name)
 {
+    const struct key_lock *lock = table_find(&node->locks->keys, key->low);
     struct claim *claim = claim_begin(node, key->shard, name);
 
+    if (request->lock.is_guarded)
+        set_guard(node, claim);
     claim->is_of_record = bucket_class_of(key->bucket)->locks_records;
     claim->is_joint = request_is_program(request);
-    claim->is_exclusive = request->lock.mode >= LOCK_EXCLUSIVE || claim->is_joint;
+    claim->is_reader = request->lock.mode == LOCK_SHARED && !claim->is_joint &&
+                       (request->lock.is_guarded || (lock && lock->company == COMPANY_READERS &&
+                                                     !method_writes(request->method)));
+    claim->is_exclusive =
+        request->lock.mode >= LOCK_EXCLUSIVE || claim->is_joint || claim->is_reader;
     claim->is_for_program = request->lock.is_set && request->lock.mode == LOCK_JOINT;
     claim->is_urgent = request->lock.is_urgent;
     if (request->lock.is_set || claim->is_joint) {
@@ -109,13 +123,13 @@ static void claim_enter(struct node *node, struct claim *claim, struct origin *o
     claim->open += 1;
     if (claim->members && !claim->is_joint && (!request->lock.is_bare || claim->is_for_program))
         claim->busy_until_us = node->now_us + PROGRESS_US;
-    if (program_is_in_parts(request))
+    if (program_is_in_parts(request) || (request->lock.is_guarded && request->lock.is_set))
         claim->busy_until_us = due_us;
     if (claim->members && !claim->is_joint)
         claim->is_released |= request->lock.is_set && request->lock.releases;
     else
         claim->is_released = !claim->name || request->lock.releases;
-    if (request->lock.is_bare && !claim->members)
+    if (request->lock.is_bare && (!claim->members || request->lock.is_guarded))
         claim->lease_us = due_us;
     if (due_us > claim->op.deadline.item.key)
         op_expire_at(node, &claim->op, due_us);
@@ -310,6 +324,20 @@ static bool set_extend(struct node *node, struct claim *set, const struct origin
     return false;
 }
 
+// Returns false if the request has failed, or waits for a term to begin.
+static bool term_admit(struct node *node, const struct origin *origin,
+                       const struct request *request, uint32_t shard, struct term *out)
+{
+    const char *text = NULL;
+    int err = term_require(node, shard, out, &text);
+
+    if (err == ERR_AGAIN)
+        park_for(node, origin, request, TERM_POLL_US + (node->now_us - origin->since_us) / 4);
+    else if (err)
+        reply_error(node, origin, request->method, err, text);
+    return !err;
+}
+
 // Acquires or releases a lock set, or only keeps it alive if the request has no keys.
 static void set_admit(struct node *node, struct origin *origin, const struct request *request,
                       const struct key *key)
@@ -317,20 +345,46 @@ static void set_admit(struct node *node, struct origin *origin, const struct req
     uint64_t name = claim_name(node, origin, request, ~key->low);
     struct claim *set = table_find(&node->locks->claims, name);
     bool acquires = request->write.value.size;
+    struct term term = {0};
 
+    if (request_locks_at_leader(request) && !term_admit(node, origin, request, key->shard, &term))
+        return;
     if (!set && acquires)
         set = claim_new(node, request, key, name);
     if (set && origin->claim != set->op.id)
         claim_enter(node, set, origin, request);
-    if (acquires && !set->is_released && !set_extend(node, set, origin, request))
-        park_in(node, origin, request, &set->op.waiters);
-    else if (acquires && set->is_released)
+    if (acquires && set->is_released) {
         reply_error(node, origin, request->method, ERR_UNAVAILABLE,
                     "the wait for the keys' locks was interrupted: nothing was done");
-    else
+    } else if (!acquires || set_extend(node, set, origin, request)) {
+        if (acquires && !set->term.number)
+            set->term = term;
         reply_send(node, origin, reply_new(node, request->method));
+    } else if (request->lock.tries) {
+        set->is_released = true;
+        reply_error(node, origin, request->method, ERR_CONFLICT, "the keys are locked");
+    } else {
+        park_in(node, origin, request, &set->op.waiters);
+    }
     if (set && request->lock.releases)
         queue_wake(node, &set->op.waiters, 0, NULL);
+}
+
+// For a request under a guarded set. A program needs a term, in which the set is checked here;
+// conditional/execute.c checks the later ones.
+static bool guard_admit(struct node *node, const struct origin *origin,
+                        const struct request *request, const struct key *key)
+{
+    uint64_t name = claim_name(node, origin, request, request->lock.is_set ? ~key->low : key->low);
+    struct claim *set = holder_of(table_find(&node->locks->claims, name));
+
+    if (set && set->term.number && request_is_program(request) &&
+        !term_admit(node, origin, request, key->shard, &(struct term){0}))
+        return false;
+    if (set && term_is_unbroken(node, key->shard, &set->term))
+        return true;
+    reply_error(node, origin, request->method, ERR_UNAVAILABLE, LOCK_LOST_TEXT);
+    return false;
 }
 
 // A program claims its keys like a lock set, unless it runs under the set of a block.
@@ -385,6 +439,9 @@ bool lock_admit(struct node *node, struct origin *origin, const struct request *
     bool only_releases = request->lock.is_bare && request->lock.releases;
     uint64_t name;
 
+    if (request->lock.is_guarded && !(request->lock.is_set && request->write.value.size) &&
+        !guard_admit(node, origin, request, key))
+        return false;
     if (request->lock.is_set) {
         set_admit(node, origin, request, key);
         return false;

@@ -96,6 +96,9 @@ void overlay_purge(struct overlay *overlay, struct execution *execution);
 // Issues dots for the changes, beginning with store_mint, and appends the commit (data/term.h).
 void overlay_seal(struct overlay *overlay, struct buffer *out);
 
+// False if the changes exceed one commit and store values in several keys.
+bool overlay_may_seal(const struct overlay *overlay);
+
 // If the changes of an enlarged overlay exceed one commit, seals them as parts and returns true.
 bool overlay_seal_parts(struct overlay *overlay, struct buffer *out);
 

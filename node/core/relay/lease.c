@@ -24,6 +24,7 @@
 #include "node/core/runtime/reply.h"
 #include "node/core/runtime/send.h"
 #include "node/core/time/api.h"
+#include "node/data/program.h"
 
 #include <stdlib.h>
 
@@ -82,7 +83,8 @@ uint64_t lease_grant(struct node *node, struct forward *forward, uint64_t to)
 {
     const struct request *request = &forward->request;
     const struct peer *peer = peer_find(node, to);
-    bool locks = request->lock.mode >= LOCK_EXCLUSIVE && !request->lock.releases;
+    bool locks = (request->lock.mode >= LOCK_EXCLUSIVE && !request->lock.releases) ||
+                 request_locks_at_leader(request);
 
     forward->lease_end_us = 0;
     forward->is_cut = false;

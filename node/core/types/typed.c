@@ -61,6 +61,12 @@ static const char *record_wrong(const struct request *request)
                "for members";
     if (request->method == METHOD_ADD && has_kinds && rest.size && rest.data[0] != GROUP_HASH)
         return "add: a set member cannot be incremented";
+    // Later entries would take such a deadline for the key's. Tools copy keys with exact ones.
+    if (request->method == METHOD_PUT && has_kinds && rest.size && request->write.ttl_ms &&
+        !request->lock.mode && !request->lock.releases) // the Redis API's cache of scripts may
+        return "a field or member cannot have its own TTL: expire the whole key with quorate "
+               "expire "
+               "or the Redis command EXPIRE, or store the entry under its own key";
     if (request->method == METHOD_PUT && !typed_is_text(request->write.value) &&
         !put_renews(request) && !request->write.is_program)
         return "a value in a typed bucket must be a zero byte followed by a string";

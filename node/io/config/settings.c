@@ -397,8 +397,7 @@ const struct option_row settings_table[] = {
      option_word, AT(redis_cluster), "no", .words = cluster_words, .rare = true,
      .repeat = OPTION_LAST},
     {"redis-isolated-only", "yes|no|atomic",
-     "Refuse MULTI blocks that cannot run in isolation; atomic also refuses those that a fault "
-     "could tear",
+     "With atomic, refuse Redis blocks that a fault could stop half way; yes and no are the same",
      option_word, AT(redis_isolated_only), "no", .words = isolation_words, .rare = true,
      .repeat = OPTION_LAST},
     {"redis-block-overlap", "yes|no",

@@ -14,15 +14,20 @@
 
 // ---- what a block contains ----------------------------------------------------------------------
 
-bool block_next(const struct session *session, size_t *at, struct resp_args *out)
+size_t block_parse(struct slice bytes, struct resp_args *out)
 {
     struct resp_scan scan = {.bulk_max = SIZE_MAX, .size_max = SIZE_MAX};
-    struct slice rest = slice_of(session->queued.data + *at, session->queued.size - *at);
+    size_t size;
 
-    if (rest.size == 0)
+    check(resp_command_read(&scan, bytes, out, &size) == 0);
+    return size;
+}
+
+bool block_next(const struct session *session, size_t *at, struct resp_args *out)
+{
+    if (*at == session->queued.size)
         return false;
-    check(resp_command_read(&scan, rest, out, &rest.size) == 0);
-    *at += rest.size;
+    *at += block_parse(slice_of(session->queued.data + *at, session->queued.size - *at), out);
     return true;
 }
 
@@ -37,6 +42,12 @@ bool block_selects(const struct command *command, const struct resp_args *args, 
     return true;
 }
 
+static bool own_has_key(const struct resp_args *args)
+{
+    return word_is(args->items[1], "get") || word_is(args->items[1], "put") ||
+           word_is(args->items[1], "del");
+}
+
 struct block_survey block_survey(struct task *task)
 {
     const struct session *session = task->session;
@@ -49,19 +60,22 @@ struct block_survey block_survey(struct task *task)
     for (size_t at = 0; block_next(session, &at, &args);) {
         const struct command *command = command_for(&args);
         bool uses_all = command->flags & COMMAND_ALL && strcmp(command->name, "wait") != 0;
+        bool is_own = strcmp(command->name, "quorate") == 0;
         // The others can change the user or the consistency levels.
         bool is_unfit =
-            uses_all || command->flags & COMMAND_OPEN || strcmp(command->name, "quorate") == 0;
+            uses_all || command->flags & COMMAND_OPEN || (is_own && !own_has_key(&args));
         size_t before = keys.size;
 
         keys_collect(task, &args, &keys);
         survey.database = before ? survey.database : database;
         survey.accesses += uses_all || keys.size > before;
         survey.writes |= command->flags & COMMAND_WRITES;
-        survey.fits_program &= !is_unfit && (keys.size == before || database == survey.database);
+        survey.fits_program &=
+            !is_unfit && !is_own && (keys.size == before || database == survey.database);
         survey.is_like_script &= command_is_scriptable(command);
-        if ((is_unfit || block_selects(command, &args, &database)) && !survey.obstacle)
-            survey.obstacle = arena_text(&task->arena, "it contains '%s'", command->name);
+        (void)block_selects(command, &args, &database);
+        if (is_unfit && !survey.obstacle)
+            survey.obstacle = command->name;
     }
     resp_args_done(&args);
     survey.list = key_list_make(task, &keys);
@@ -113,10 +127,9 @@ const struct command *block_command(const struct session *session, const struct 
 
 // ---- the program --------------------------------------------------------------------------------
 
-// Caches the text of EVAL or SCRIPT LOAD, and turns the EVALSHA of a known script into EVAL.
-static void script_resolve(const struct session *session, const struct command *command,
-                           struct resp_args *args)
+bool block_resolve(const struct session *session, struct resp_args *args)
 {
+    const struct command *command = command_for(args);
     struct slice *items = args->items, text = items[args->count > 1];
 
     if (command->start == script_command && args->count == 3 && word_is(text, "load")) {
@@ -126,6 +139,7 @@ static void script_resolve(const struct session *session, const struct command *
         items[0] = slice_of_text(command->flags & COMMAND_WRITES ? "eval" : "eval_ro");
         items[1] = text;
     }
+    return is_for_leader(command, args);
 }
 
 static void program_submit(struct task *task)
@@ -136,10 +150,7 @@ static void program_submit(struct task *task)
 
     for (size_t at = 0;
          code.size <= submission_size_max(submission) && block_next(task->session, &at, &args);) {
-        const struct command *command = command_for(&args);
-
-        script_resolve(task->session, command, &args);
-        if (is_for_leader(command, &args)) {
+        if (block_resolve(task->session, &args)) {
             code_add_command(args.items, args.count, &code);
         } else {
             submission->kind = CODE_PARTS;
@@ -152,7 +163,7 @@ static void program_submit(struct task *task)
     buffer_done(&code);
 }
 
-static void scripts_fetch(struct task *task)
+static void scripts_fetch(struct task *task, void (*then)(struct task *task))
 {
     struct resp_args args = {0};
     struct buffer digests = {0};
@@ -168,7 +179,7 @@ static void scripts_fetch(struct task *task)
     }
     resp_args_done(&args);
     distinct = key_list_make(task, &digests);
-    shared_fetch(task, distinct.keys, distinct.count, program_submit);
+    shared_fetch(task, distinct.keys, distinct.count, then);
 }
 
 // Scripts may have to be fetched, and some commands need the connection. Such blocks run alone.
@@ -184,19 +195,18 @@ struct prepared block_prepare(struct task *task)
     for (size_t at = 0; fits && block_next(task->session, &at, &args);) {
         const struct command *command = command_for(&args);
 
-        script_resolve(task->session, command, &args);
+        fits = block_resolve(task->session, &args);
         code_add_command(args.items, args.count, &code);
-        fits = is_for_leader(command, &args) && code.size <= CODE_SIZE_MAX &&
+        fits = fits && code.size <= CODE_SIZE_MAX &&
                (command->start != script_evalsha || command_for(&args) != command);
     }
     if (fits)
         prepared = submit_prepare(
-            task,
-            &(struct submission){.kind = CODE_BLOCK,
-                                 .commands = buffer_slice(&code),
-                                 .need = survey.is_like_script ? NEED_ALWAYS : NEED_WITH_MAJORITY,
-                                 .writes = survey.writes,
-                                 .list = survey.list});
+            task, &(struct submission){.kind = CODE_BLOCK,
+                                       .commands = buffer_slice(&code),
+                                       .need = survey.is_like_script ? NEED_ALWAYS : NEED_AT_QUORUM,
+                                       .writes = survey.writes,
+                                       .list = survey.list});
     resp_args_done(&args);
     buffer_done(&code);
     return prepared;
@@ -211,10 +221,10 @@ static void start(struct task *task)
 
     *submission = (struct submission){
         .kind = CODE_BLOCK,
-        .need = session->watch || survey.is_like_script ? NEED_ALWAYS : NEED_WITH_MAJORITY,
+        .need = session->watch || survey.is_like_script ? NEED_ALWAYS : NEED_AT_QUORUM,
         .writes = survey.writes,
         .list = survey.list,
-        .declined = session->watch ? NULL : locked_block};
+        .declined = session->watch ? NULL : locked_block_declined};
     session->queued_at = session->queued.size;
     if (survey.fits_program && survey.list.count)
         task->scope.database = survey.database;
@@ -226,9 +236,9 @@ static void start(struct task *task)
         return;
     task->state = submission;
     if (session->watch || (survey.fits_program && key_list_fits_program(session, submission->list)))
-        scripts_fetch(task);
+        scripts_fetch(task, program_submit);
     else
-        locked_block(task, submission->list);
+        scripts_fetch(task, locked_block_start);
 }
 
 const struct command command_block = {.name = "exec", .flags = COMMAND_WRITES, .start = start};

@@ -105,8 +105,10 @@ static void ask(void *client, uint32_t id, const struct request *request)
     struct reply reply = {.method = request->method};
     const char *why;
 
-    if (id == TASK_ID_NONE)
+    if (id == TASK_ID_NONE) {
+        session_reply(&self->session, id, &reply);
         return;
+    }
     reply.err = request->is_authorized ? 0 : refusal(self, request, &why);
     if (reply.err)
         reply.text = slice_of_text(why);

@@ -31,7 +31,7 @@ static inline size_t submission_size_max(const struct submission *submission)
 
 static inline bool key_list_fits_program(const struct session *session, struct key_list list)
 {
-    return list.count == 1 || (list.count && !lock_set_obstacle(session, list));
+    return list.count == 1 || (list.count && key_list_is_one_set(session, list));
 }
 
 // The task keeps its arguments, and its state is taken over.
@@ -64,7 +64,6 @@ void submit_request(struct task *task, const struct prepared *prepared, struct r
 void submit_deliver(struct task *task, const struct reply *reply);
 
 // Whether a command that writes would run as a program, even alone.
-bool submit_is_wanted(const struct session *session, uint8_t database,
-                      const struct command *command, const struct resp_args *args);
+bool submit_is_wanted(const struct command *command, const struct resp_args *args);
 
 #endif

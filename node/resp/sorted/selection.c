@@ -3,6 +3,7 @@
 #include "node/resp/sorted/selection.h"
 
 #include "node/resp/gather.h"
+#include "node/resp/lock_sets.h"
 
 enum { PAGE_EXTRA = 32, GONE_MAX = 1024, POPS_MAX = 1000000 };
 
@@ -165,7 +166,8 @@ static void page_take(struct task *task, uint32_t part, const struct reply *repl
 
 static void page_end(struct task *task)
 {
-    selection_run(task, task->state);
+    if (is_complete(task->state) || !task_read_again_locked(task))
+        selection_run(task, task->state);
 }
 
 // Expired members make a page short, so each page is at least twice as large as the previous one.

@@ -82,6 +82,9 @@
     X(FEED_RESYNC, "a shard was sent to a watcher again")                                          \
     X(FEED_COMPARED, "a watcher's mirror was compared with a replica")                             \
     X(PROGRAM_COMMITTED, "a leader committed a Redis program")                                     \
+    X(BLOCK_ACROSS_TAGS, "a Redis block across hash tags succeeded")                               \
+    X(BLOCK_LOCK_BUSY, "a Redis block found a lock busy")                                          \
+    X(BLOCK_LOCK_LOST, "a Redis block lost a lock")                                                \
     X(TRANSACTED, "a DynamoDB transaction committed")                                              \
     X(PREMISE_VERIFIED, "a DynamoDB table was verified for a leader")                              \
     X(FINALIZED_1_2, "a cluster was finalized for 1.2 during the faults")                          \

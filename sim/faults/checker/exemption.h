@@ -43,8 +43,6 @@
       "a mark or resync misses a write after an owner was restored or declared dead")              \
     X(FEED_GAP_MOVED, "feed-gap-moved", DESIGN,                                                    \
       "a gap has no other cause than a move or a full transfer of its shard")                      \
-    X(REDIS_SLOPPY, "redis-sloppy", LEVEL,                                                         \
-      "a command at a sloppy quorum misses a write after a fault has reached its key")             \
     X(REDIS_LOCAL, "redis-local", LEVEL,                                                           \
       "a `local` command misses a write: the key has two regions, or its region was down")         \
     X(REDIS_INTERLEAVED, "redis-interleaved", DESIGN,                                              \

@@ -163,8 +163,8 @@ struct program_run *incidents_add_program(struct incidents *incidents, struct sl
 }
 
 // Without a reply, nothing was recorded about the end of the run.
-bool incidents_bypassed_region(const struct incidents *incidents, uint64_t hash, bool is_sloppy,
-                               uint64_t from, uint64_t to)
+bool incidents_bypassed_region(const struct incidents *incidents, uint64_t hash, uint64_t from,
+                               uint64_t to)
 {
     const struct program_use *use = incidents ? table_find(&incidents->programs, hash) : NULL;
 
@@ -172,7 +172,7 @@ bool incidents_bypassed_region(const struct incidents *incidents, uint64_t hash,
         const struct program_run *run = use->run;
 
         if (run->began <= to && (run->ended ? run->ended : run->began) >= from &&
-            (!run->ended || run->region_was_down || (is_sloppy && run->region_was_late)))
+            (!run->ended || run->region_was_down))
             return true;
     }
     return false;

@@ -55,7 +55,7 @@ struct incident_times {
 struct program_run {
     uint64_t began, ended; // `ended` is 0 until its node has replied
     bool region_was_down;  // most of the region's owners, as the client's node saw them
-    bool region_was_late;  // any owner as any node saw it, which suffices in a sloppy database
+    bool region_was_late;  // any owner as any node saw it
 };
 
 // Zero it before use.
@@ -115,7 +115,7 @@ struct program_run *incidents_add_program(struct incidents *incidents, struct sl
                                           uint64_t now);
 
 // Whether a program on the key, within an interval, may have run without its client's region.
-bool incidents_bypassed_region(const struct incidents *incidents, uint64_t hash, bool is_sloppy,
-                               uint64_t from, uint64_t to);
+bool incidents_bypassed_region(const struct incidents *incidents, uint64_t hash, uint64_t from,
+                               uint64_t to);
 
 #endif

@@ -12,6 +12,7 @@ struct exposed_request {
     uint64_t began_us;
     uint32_t node;
     bool is_program;
+    bool locks_at_leader;
     bool awaits_repair;      // a corrupt or lagging leader must not cost that program its atomicity
     bool is_ignored;         // it concerns no keys
     struct program_run *run; // of a program in a cluster with regions, or NULL

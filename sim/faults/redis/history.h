@@ -82,7 +82,6 @@ bool redis_may_compare_and_set(const struct redis_key *key, const struct redis_o
 
 // The levels that the clients have chosen.
 struct redis_rules {
-    bool is_sloppy;     // fallback nodes count towards quorums
     bool spans_regions; // the clients use `local` in several regions
 };
 

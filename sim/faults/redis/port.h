@@ -30,7 +30,6 @@ struct redis_link {
     void *data;
     struct buffer output; // all that the node has written
     size_t received;      // bytes of it that have arrived
-    bool ran_unisolated;  // for some command of this connection
     bool lacked_leader;   // a program was declined
     bool met_lag;         // a leader had missed too much to run a program
     bool is_pausing;      // the session waits for an overloaded node

@@ -124,8 +124,6 @@ static bool miss_is_exempt(const struct redis_renames *renames)
              (renames->rounds[renames->at].has_left_home ||
               round_had(renames, INCIDENT_DISTURBED)) &&
              verdict_exempts(verdict, EXEMPT_REDIS_LOCAL)) ||
-            (rules->is_sloppy && round_had(renames, INCIDENT_DISTURBED | INCIDENT_FALLBACK) &&
-             verdict_exempts(verdict, EXEMPT_REDIS_SLOPPY)) ||
             (round_had(renames, INCIDENT_QUORUM_BROKEN | INCIDENT_DECLARED_DEAD) &&
              verdict_exempts(verdict, EXEMPT_QUORUM_LOST_DISK)));
 }

@@ -17,8 +17,8 @@ struct redis_run {
     uint64_t epoch_ms; // the wall clock at the start
     // What the seed chooses.
     struct redis_rules rules;
-    bool is_strict;
-    bool has_locks; // some keys are used as locks, which need intact disks and clocks
+    bool has_strict_bucket; // which must not matter to Redis clients
+    bool has_locks;         // some keys are used as locks, which need intact disks and clocks
     bool flushes;
     bool flushes_all;  // then nothing is renamed, because FLUSHALL would remove those keys
     bool checks_users; // authentication is on from FRONTEND_HEALTHY onwards
@@ -38,6 +38,7 @@ struct redis_run {
     struct redis_committers *committers;
     struct redis_pipeliner *pipeliner;
     struct redis_tagged *tagged;
+    struct redis_cross_tag *cross_tag;
     uint64_t beat;
     uint32_t turns; // taken in that beat
     uint32_t busy;  // clients that have not finished the phase

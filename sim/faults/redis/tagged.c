@@ -244,8 +244,7 @@ static void check_reply(struct tagged_client *self, const struct redis_reply *re
         if (reply->items[i].type != TYPE_ERROR)
             continue;
         outcome = OUTCOME_UNKNOWN;
-        if (!self->link->ran_unisolated)
-            complain(self, self->number, "a block went on after one of its commands had failed");
+        complain(self, self->number, "a block went on after one of its commands had failed");
     }
     if (self->number)
         tag->writes[self->number].outcome = outcome;
@@ -262,7 +261,7 @@ static void check_write(const struct tagged_client *self, uint32_t number)
     const struct tag *tag = &self->all->tags[self->tag];
     const struct tagged_write *write = &tag->writes[number];
     struct verdict *verdict = self->all->run->frontend->setup.verdict;
-    unsigned needed = write->traces & IN_SET && !write->link->ran_unisolated ? IN_HASH : 0;
+    unsigned needed = write->traces & IN_SET ? IN_HASH : 0;
 
     if (write->has_entries &&
         (write->outcome == OUTCOME_ANSWERED || (write->traces && has_only_programs(self))))
@@ -368,7 +367,7 @@ static const char *increment_draw(struct tagged_client *self)
     self->is_weak = self->is_plain && rng_below(rng, 2);
     if (self->is_plain)
         return self->is_weak ? WEAK_INCREMENT : PLAIN_INCREMENT;
-    return pipelines[INCREMENTS_FROM + (self->all->run->is_strict && rng_below(rng, 4))];
+    return pipelines[INCREMENTS_FROM + (rng_below(rng, 4) > 0)];
 }
 
 static const char *request_draw(struct tagged_client *self)
@@ -383,10 +382,8 @@ static const char *request_draw(struct tagged_client *self)
     tag = &self->all->tags[self->tag];
     if (only_counts(self))
         return increment_draw(self);
-    do
-        text = pipelines[rng_below(
-            &self->client.rng, self->tag % 2 ? PROGRAMS : sizeof pipelines / sizeof *pipelines)];
-    while (self->tag % 2 && !run->is_strict && strcmp(text, "incr $c") == 0);
+    text = pipelines[rng_below(&self->client.rng,
+                               self->tag % 2 ? PROGRAMS : sizeof pipelines / sizeof *pipelines)];
     if (strstr(text, "$n")) {
         self->number = ++tag->sent;
         check(self->number < WRITES_MAX);

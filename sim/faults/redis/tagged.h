@@ -14,8 +14,8 @@
 //   - Every read finds one number in all three strings.
 //   - No two acknowledged writes have replaced the same number.
 //
-// With has_tag_counters, half of the tags get only increments: by scripts, by INCR in a strict
-// database, and plain ones at weaker levels. Under all faults:
+// With has_tag_counters, half of the tags get only increments: by scripts, by INCR, and plain
+// ones at weaker levels. Under all faults:
 //
 //   - No two proposed increments return the same number.
 //   - The final total counts each acknowledged increment once, and none that was refused.

@@ -86,10 +86,9 @@ static bool resets_ttl(const struct redis_op *op)
 
 static bool allows(const struct sight *sight, enum exemption exemption)
 {
-    bool needs_disturbance = exemption == EXEMPT_REDIS_SLOPPY || exemption == EXEMPT_REDIS_LOCAL ||
-                             exemption == EXEMPT_REDIS_REWRITE_RACE ||
-                             exemption == EXEMPT_COORDINATOR_TOTAL ||
-                             exemption == EXEMPT_REDIS_TWO_TYPES;
+    bool needs_disturbance =
+        exemption == EXEMPT_REDIS_LOCAL || exemption == EXEMPT_REDIS_REWRITE_RACE ||
+        exemption == EXEMPT_COORDINATOR_TOTAL || exemption == EXEMPT_REDIS_TWO_TYPES;
 
     if (needs_disturbance && !sight->is_disturbed)
         return false;
@@ -217,14 +216,12 @@ static bool may_have_bypassed_region(const struct sight *sight, const struct red
                                      const struct redis_op *write)
 {
     return has_crossed_regions(sight->key, op, op->ended) ||
-           incidents_bypassed_region(sight->incidents, sight->key->hash, sight->rules->is_sloppy,
-                                     write->began, op->ended) ||
+           incidents_bypassed_region(sight->incidents, sight->key->hash, write->began, op->ended) ||
            key_had(sight, INCIDENT_DISK_LOST | INCIDENT_MOVED, write->began, op->ended);
 }
 
-// Whether a command may miss a write that was acknowledged before it began. Even at a sloppy
-// quorum, a removal reads from a majority of the owners. A member that is declared dead may keep
-// running.
+// Whether a command may miss a write that was acknowledged before it began. A member that is
+// declared dead may keep running.
 static bool may_miss(const struct sight *sight, const struct redis_op *op,
                      const struct redis_op *write)
 {
@@ -235,9 +232,6 @@ static bool may_miss(const struct sight *sight, const struct redis_op *op,
     if (sight->rules->spans_regions && allows(sight, EXEMPT_REDIS_LOCAL) &&
         (!op->is_local || may_have_bypassed_region(sight, op, write)) &&
         (!is_removal || was_in_transit(sight, write, op)))
-        return true;
-    if (sight->rules->is_sloppy && allows(sight, EXEMPT_REDIS_SLOPPY) &&
-        (!is_removal || element_had(sight, INCIDENT_FALLBACK, write->began, op->ended)))
         return true;
     return allows(sight, EXEMPT_QUORUM_LOST_DISK) &&
            (key_had(sight, INCIDENT_QUORUM_BROKEN, write->began, op->ended) ||

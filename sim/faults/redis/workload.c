@@ -5,6 +5,7 @@
 #include "base/err.h"
 #include "sim/cluster/world/host.h"
 #include "sim/faults/redis/committers.h"
+#include "sim/faults/redis/cross_tag.h"
 #include "sim/faults/redis/keys.h"
 #include "sim/faults/redis/liveness.h"
 #include "sim/faults/redis/optimists.h"
@@ -71,6 +72,7 @@ static void start_clients(void *data, uint64_t has_waited)
     redis_renames_start(run->renames);
     redis_rankers_start(run->rankers);
     redis_tagged_start(run->tagged);
+    redis_cross_tag_start(run->cross_tag);
     redis_optimists_start(run->optimists);
     redis_renewers_start(run->renewers);
     redis_committers_start(run->committers);
@@ -151,17 +153,6 @@ static void set_up(struct redis_run *run, const struct request *requests, size_t
 
 // ---- the workload -------------------------------------------------------------------------------
 
-// If several owners are slow at once, fallback nodes can answer a read alone. The final reads must
-// show what the owners have, so the database becomes strict for them.
-static bool becomes_strict(const struct redis_run *run)
-{
-    const struct frontend_setup *setup = &run->frontend->setup;
-
-    if (run->is_strict)
-        return run->phase == FRONTEND_PREPARE;
-    return run->phase == FRONTEND_FINAL && !setup->keeps_up;
-}
-
 static void enter(void *data, enum frontend_phase phase)
 {
     struct redis_run *run = data;
@@ -174,7 +165,7 @@ static void enter(void *data, enum frontend_phase phase)
         sim_call(run->frontend->setup.sim, redis_now_us(run) + WARM_UP_US, start_clients, run,
                  true);
     }
-    if (becomes_strict(run)) {
+    if (run->has_strict_bucket && phase == FRONTEND_PREPARE) {
         run->unverified = members_of(run->frontend->setup.sim);
         set_up(run, strict_setup, sizeof strict_setup);
     } else if (phase == FRONTEND_HEALTHY && run->checks_users) {
@@ -195,12 +186,9 @@ static void *create(struct frontend *frontend)
     run->frontend = run->ports.frontend = frontend;
     rng_init(rng, rng_mix(rng_mix(setup->seed) ^ 0x4ed15));
     run->epoch_ms = host_wall_ms(setup->sim, 0);
-    // A write that only a fallback node and a lost disk have acknowledged may be lost.
-    run->is_strict = rng_below(rng, 4) || setup->loses_disks;
-    run->rules =
-        (struct redis_rules){.is_sloppy = !run->is_strict, .spans_regions = setup->is_everywhere};
-    run->has_locks =
-        run->is_strict && !setup->loses_disks && !setup->skews_clocks && !run->rules.spans_regions;
+    run->has_strict_bucket = rng_below(rng, 4) == 0;
+    run->rules = (struct redis_rules){.spans_regions = setup->is_everywhere};
+    run->has_locks = !setup->loses_disks && !setup->skews_clocks && !run->rules.spans_regions;
     run->flushes = rng_below(rng, 4) == 0;
     run->flushes_all = run->flushes && rng_below(rng, 3) == 0 && !setup->is_shared;
     run->checks_users = rng_below(rng, 5) == 0 && !setup->is_shared;
@@ -209,6 +197,7 @@ static void *create(struct frontend *frontend)
     run->renames = redis_renames_new(run);
     run->rankers = redis_rankers_new(run);
     run->tagged = redis_tagged_new(run);
+    run->cross_tag = redis_cross_tag_new(run);
     run->optimists = redis_optimists_new(run);
     run->renewers = redis_renewers_new(run);
     run->committers = redis_committers_new(run);
@@ -225,6 +214,7 @@ static void destroy(void *data)
     redis_renames_free(run->renames);
     redis_rankers_free(run->rankers);
     redis_tagged_free(run->tagged);
+    redis_cross_tag_free(run->cross_tag);
     redis_optimists_free(run->optimists);
     redis_renewers_free(run->renewers);
     redis_committers_free(run->committers);

@@ -99,11 +99,6 @@ static bool has_lock_sets(void *client)
     return node_has_lock_sets(node_of(client));
 }
 
-static bool may_be_strict(void *client, struct slice bucket)
-{
-    return node_may_be_strict(node_of(client), bucket);
-}
-
 static void note(void *client, const char *name, const char *why)
 {
     buffer_add_format(&((struct stage_client *)client)->notes, "'%s' is not atomic: %s\n", name,
@@ -120,8 +115,6 @@ static const struct session_calls calls = {.ask = ask,
                                            .log_out = log_out,
                                            .user = user,
                                            .has_lock_sets = has_lock_sets,
-                                           .may_be_strict = may_be_strict,
-                                           .note_unisolated = note,
                                            .note_nonatomic = note};
 
 // ---- the connection -----------------------------------------------------------------------------
@@ -245,9 +238,9 @@ static bool serve(struct stage_client *self)
         session_work(session);
     size = session_take(session, buffer_slice(&self->input));
     buffer_drop(&self->input, size);
-    if (session->is_paused && !self->is_pausing)
+    if ((session->is_paused || session->leases) && !self->is_pausing)
         call_after(self, PAUSE_US, on_pause_end);
-    self->is_pausing = session->is_paused;
+    self->is_pausing |= session->is_paused || session->leases;
     if (session->is_abandoned ? session_may_end(session)
                               : session_is_idle(session) && !size && !was_due)
         client_finish(self);

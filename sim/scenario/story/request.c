@@ -370,6 +370,12 @@ void request_make(struct stage *stage, struct phrase *words, enum method method,
         out->set = PUT_SET_EXPIRES;
     else if (method == METHOD_PUT || method == METHOD_EXPIRE)
         out->write.ttl_ms = ms_read(stage, words, "ttl", "0", TTL_MS_MAX);
+    if (method == METHOD_PUT && out->write.ttl_ms &&
+        (phrase_value(words, "field", NULL) || phrase_value(words, "member", NULL))) {
+        out->set = PUT_SET_EXPIRES; // one entry can have only an exact deadline, as in a restore
+        out->write.expires_ms = host_wall_ms(stage->sim, 0) + out->write.ttl_ms;
+        out->write.ttl_ms = 0;
+    }
 }
 
 struct asked *stage_asked_new(struct stage *stage, const struct phrase *words, uint32_t node,

@@ -103,11 +103,13 @@ done
 has 'warning: no owner'
 
 # A level applies to its command, and not to the next one on the connection.
+for key in $(seq 200); do # finds one that has an owner left
+    resp 'QUORATE LEVEL one one' "SET $key v"
+    [[ $out == *CLUSTERDOWN* ]] || break
+done
 for command in 'PUT k v W all' 'PUT k v W 1 PW all' 'DEL k W all' 'GET k R all' 'GET k R 1 PR all'; do
-    for key in k "{s$i}k"; do # The second has no owner left.
-        resp "QUORATE ${command/k/"$key"}" "QUORATE PUT $key v" "QUORATE GET $key"
-        [[ $out == -CLUSTERDOWN*' +OK *'*' v +OK ' ]] || fail "$command for $key: $out"
-    done
+    resp 'QUORATE LEVEL one one' "QUORATE ${command/k/"$key"}" "QUORATE PUT $key v" "QUORATE GET $key"
+    [[ $out == '+OK -CLUSTERDOWN'*' +OK *'*' v +OK ' ]] || fail "$command for $key: $out"
 done
 
 mkdir "$TMPDIR/node_modules" && ln -s "$PWD" "$TMPDIR/node_modules/quorate"

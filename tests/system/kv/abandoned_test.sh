@@ -38,11 +38,12 @@ net_wait 'a first write' 60 says OK MSET string first renewed first
 printf '%s\n' 'HSET hash a 1' 'SADD block a' 'SADD retyped a' | redis
 net_wait 'a settled coordinator' 60 writes_without_reading
 
-# The first owner still receives the writes, but can send nothing.
+# The first owner still receives the writes, but can send nothing. At a majority, it would
+# notice that before it writes.
 echo 0 | net_in "$first" tee /proc/sys/net/ipv4/conf/{all,e0}/rp_filter
 routes add
-printf '%s\r\n' 'SET string old' 'SET renewed old' 'SET new old' 'HSET hash b 2' 'SADD block b' \
-    'SADD retyped b' | redis --pipe
+printf '%s\r\n' 'QUORATE LEVEL one one' 'SET string old' 'SET renewed old' 'SET new old' \
+    'HSET hash b 2' 'SADD block b' 'SADD retyped b' | redis --pipe
 printf '%s\n' 'DEL string hash new' 'EXPIRE renewed 1000' MULTI 'DEL block' EXEC 'SET retyped v' |
     redis
 kill -KILL "${net_pids[first]}" "${net_pids[via]}"

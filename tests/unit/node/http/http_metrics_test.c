@@ -68,7 +68,7 @@ static void make(const struct status *status, struct buffer *out)
     metrics_write_figures(&figures, out);
     metrics_write_failures("n4", 3, out);
     metrics_write_connections(5, 1, 3, out);
-    metrics_write_redis(3, 70, 4, 5, out);
+    metrics_write_redis(3, 70, 5, out);
     metrics_write_refused("lpush", 2, out);
     metrics_write_process(
         &(struct process_use){1700000000123, 2500000, 4096, 1800000000000, 1000, 250}, out);

@@ -247,14 +247,14 @@ static void test_one_after_another(void **state)
     struct typed_store *store = *state;
 
     store->holds = true;
-    expect(store, "MULTI\r\nSET a 1\r\nSET b 2\r\nEXEC\r\n", "+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n");
+    expect(store, "MULTI\r\nSET a 1\r\nSET b 2\r\nEXEC\r\n", "+OK\r\n+QUEUED\r\n+QUEUED\r\n");
     assert_int_equal(store->held_count, 1); // b waits though it is another key
     assert_false(session_is_idle(&store->session));
     typed_store_release(store, 0);
-    assert_string_equal(typed_store_heard(store), "+OK\r\n");
+    assert_string_equal(typed_store_heard(store), "");
     assert_int_equal(store->held_count, 1);
     typed_store_release(store, 0);
-    assert_string_equal(typed_store_heard(store), "+OK\r\n");
+    assert_string_equal(typed_store_heard(store), "*2\r\n+OK\r\n+OK\r\n");
     assert_true(session_is_idle(&store->session));
     assert_true(session_may_take(&store->session));
 }
@@ -371,7 +371,7 @@ static void test_last_of_equal_keys(void **state)
     struct typed_store *store = *state;
 
     expect(store, "MSET a 1 b 2 a 3 a 4\r\nMGET a b\r\n", "+OK\r\n*2\r\n$1\r\n4\r\n$1\r\n2\r\n");
-    assert_int_equal(store->asked, 4);
+    assert_int_equal(store->asked, 8); // with two locks and their releases
 }
 
 // A round without requests, behind a reply.

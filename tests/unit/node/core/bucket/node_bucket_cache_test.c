@@ -20,12 +20,14 @@ static void get_in(struct world *world, const char *prefix, int number)
     assert_int_equal(query(world, 0, &request).err, 0);
 }
 
-static bool is_cached(const struct node *node, int number)
+static bool is_cached(struct node *node, int number)
 {
+    struct key key;
     char name[32];
 
     (void)snprintf(name, sizeof name, "used%d", number);
-    return !node_may_be_strict(node, slice_of_text(name));
+    return bucket_key(node, slice_of_text(name), &key) == 0 &&
+           bucket_merge_cached(node, &key, &(struct object){.rest = clock_in(&node->arena)});
 }
 
 // In a partition, the node could not read them again.

@@ -61,6 +61,7 @@ static void put_many(enum shape shape, int count, uint32_t ttl_ms)
         if (shape != NATIVE)
             put.bucket = slice_of_text(typed_bucket);
         put.write.ttl_ms = ttl_ms;
+        put.lock.releases = shape != NATIVE; // as the Redis API sends it
         assert_int_equal(query(world, 0, &put).err, 0);
     }
 }

@@ -244,9 +244,9 @@ static void commit_in_parts_at(uint32_t ms)
     sim_run(play.cluster.sim, leader()->next_upkeep_us + MS);
     node_force_slow(leader(), 0);
     pass(ms);
-    command_send(THIRD, "EVAL redis.call('set',KEYS[1],string.rep('a',2100000));"
-                        "redis.call('set',KEYS[2],string.rep('b',2100000));"
-                        "return(redis.call('incr',KEYS[3])) 3 {k}a {k}b k");
+    command_send(THIRD, "EVAL redis.call('hset',KEYS[1],1,string.rep('a',2100000));"
+                        "redis.call('hset',KEYS[1],2,string.rep('b',2100000));"
+                        "return('OK') 1 {k}a");
     pass(213 - ms);
     play.writes_conditionally = true;
     pass(300);
@@ -290,6 +290,10 @@ static void a_deposed_leader_meets_the_level_of_its_script(void **state)
 static void step_aside_during_a_script(const char *command, bool is_late)
 {
     begin();
+    if (is_late) { // at this level, an increment is a plain write
+        command_send(THIRD, "QUORATE LEVEL one one");
+        pass(STEP_MS);
+    }
     command_send(SUBSTITUTE, SCRIPT);
     command_send(THIRD, command);
     pass(300);

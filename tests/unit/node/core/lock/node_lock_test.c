@@ -514,6 +514,7 @@ static void test_sweep_waits_for_a_command(void **state)
     struct request lease = locked(typed_request(METHOD_GET, "s", ""), 7, false);
 
     a.write.ttl_ms = 100;
+    a.lock.releases = true;
     ask_ok(world, 0, a);
     ask_ok(world, 0, b);
     lease.lock.is_bare = true;
@@ -547,6 +548,7 @@ static void test_replicas_keep_expired_members_for_a_while(void **state)
     struct request put = typed_put("s", "sa", "");
 
     put.write.ttl_ms = 100;
+    put.lock.releases = true;
     ask_ok(world, 0, put);
     world_run(world, 1000000);
     assert_int_equal(versions_stored(world, owner(world, 1), "sa"), 1);
@@ -610,6 +612,7 @@ static void test_member_inherits_expiry_past_expired_ones(void **state)
     }
     put = typed_put("s", "slive", "");
     put.write.ttl_ms = HOUR_MS;
+    put.lock.releases = true;
     world_request(world, owner(world, 0), &put);
     ask_ok(world, owner(world, 0), typed_put("s", "snew", ""));
     assert_int_equal(expiry_of(world, "s", "snew"), expiry_of(world, "s", "slive"));

@@ -159,6 +159,8 @@ static void expiry(void **state)
 
     (void)state;
     put.write.ttl_ms = HOUR_MS;
+    assert_int_equal(query(world, 0, &put).err, ERR_INVALID);
+    put.lock.releases = true; // as the Redis API sends it
     ask_ok(world, 0, &put);
     expires_ms = expiry_of(world, "h", "ha");
     assert_true(expires_ms != 0);
@@ -198,6 +200,7 @@ static void field_lapse(struct world *world, uint32_t node, int number)
     snprintf(field, sizeof field, "h%d", number);
     put = typed_put("h", field, "1");
     put.write.ttl_ms = 10;
+    put.lock.releases = true; // as the Redis API sends it
     ask_ok(world, node, &put);
     world_run(world, 20000);
 }
@@ -220,6 +223,7 @@ static struct world *world_with_periods(int count)
         snprintf(name, sizeof name, "hsaved%d", i);
         put = typed_put("h", name, "1");
         put.write.ttl_ms = 19;
+        put.lock.releases = true; // as the Redis API sends it
         ask_ok(world, 0, &put);
         assert_int_equal(hash_renew(world), 0);
         field_lapse(world, 0, i);

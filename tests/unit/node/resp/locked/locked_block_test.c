@@ -103,7 +103,7 @@ static void a_fault_ends_a_tagged_block(void **state)
     run_to_write(TAGGED_BLOCK, 1);
     assert_string_equal(fail_write(ERR_UNAVAILABLE),
                         "-ERR INCOMPLETE 'exec' may have been applied in part: its command 2 of 3 "
-                        "('set') failed (UNAVAILABLE), and no later one has run\r\n");
+                        "('set') failed (UNAVAILABLE); check the keys before you repeat it\r\n");
     assert_int_equal(store.count, 1);
     say("SETRANGE {t}a 70000 x\n");
     store.holds = true;
@@ -113,7 +113,7 @@ static void a_fault_ends_a_tagged_block(void **state)
     assert_true(store.output.size > 70000); // a long answer is not held back
     store.output.size = 0;
     assert_string_equal(fail_write(ERR_UNAVAILABLE),
-                        "-CLUSTERDOWN the test says so\r\n-ERR not run\r\n");
+                        "-CLUSTERDOWN the test says so\r\n-CLUSTERDOWN the test says so\r\n");
 }
 
 static void a_block_that_has_written_waits_out_an_overload(void **state)

@@ -187,7 +187,7 @@ static void watch_sees_commits(void **state)
 static void expect_nonatomic(struct fronts *fronts, char count)
 {
     struct slice info = run(fronts, "info stats", slice_of_text(""), "");
-    static const char counts[] = "unisolated_blocks:0\r\nnonatomic_requests:";
+    static const char counts[] = "nonatomic_requests:";
     const char *found = memmem(info.data, info.size, counts, sizeof counts - 1);
 
     assert_true(found && found[sizeof counts - 1] == count);
@@ -232,14 +232,18 @@ static void an_oversized_script_is_counted_or_refused(void **state)
 {
     static const char script[] =
         "eval redis.call('del',KEYS[1])for\ti=1,17000\tdo\tredis.call('sadd',KEYS[1],i)end;"
-        "redis.call('expireat',KEYS[1],4e9)return(redis.call('incr',KEYS[2])) 2 {t}s {t}n";
+        "redis.call('expireat',KEYS[1],4e9)return(redis.call('del',KEYS[2])) 2 {t}s {t}n";
+    static const char two_keys[] = "eval for\ti=1,17000\tdo\tredis.call('sadd',KEYS[1],i)end;"
+                                   "return(redis.call('incr',KEYS[2])) 2 {t}x {t}n";
 
     expect(*state, "hincrby {t}s f 1|incr {t}n", ":1\r\n");
     fronts_session(*state)->all->requires_atomicity = true;
     expect(*state, script, "too large for one commit: nothing was written\r\n");
     fronts_session(*state)->all->requires_atomicity = false;
-    expect(*state, script, ":2\r\n");
-    expect(*state, "scard {t}s|expiretime {t}s|get {t}n", ":17000\r\n:4000000000\r\n$1\r\n2\r\n");
+    expect(*state, two_keys, "or use MULTI without WATCH: nothing was written\r\n");
+    expect(*state, "exists {t}x|get {t}n", ":0\r\n$1\r\n1\r\n");
+    expect(*state, script, ":1\r\n");
+    expect(*state, "scard {t}s|expiretime {t}s|get {t}n", ":17000\r\n:4000000000\r\n$-1\r\n");
     expect_nonatomic(*state, '1');
 }
 

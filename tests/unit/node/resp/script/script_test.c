@@ -305,25 +305,25 @@ static void a_watched_block_with_a_second_key_writes_nothing(void **state)
     }
 }
 
-static void blocks_without_isolation_are_counted_or_refused(void **state)
+static void only_blocks_that_no_lock_isolates_are_refused(void **state)
 {
-    static const char *const rows[][2] = {{"INCR a\nINCR b", "hash tag"},
-                                          {"MSET c 1 d 1", "hash tag"},
-                                          {"INCR {t}a\nSELECT 1\nINCR {t}b\nSELECT 0", "'select'"},
-                                          {"INCR {t}a\nDBSIZE", "'dbsize'"},
-                                          {"INCR {t}a\nMGET {t}a {t}b", "16384 shards"}};
+    static const char *const isolated[] = {"INCR a\nINCR b",
+                                           "MSET c 1 d 1",
+                                           "INCR {t}a\nSELECT 1\nINCR {t}b\nSELECT 0",
+                                           "INCR {t}a\nMGET {t}a {t}b",
+                                           "INCR a\nQUORATE GET b",
+                                           "DBSIZE",
+                                           "PING"};
+    static const char *const refused[] = {"DBSIZE", "FLUSHDB", "KEYS *", "QUORATE LEVEL one"};
 
     (void)state;
-    say(TAGGED_BLOCK "MULTI\nINCR a\nPING\nEXEC\nMULTI\nDBSIZE\nEXEC\nMULTI\nEXEC\nMSET a 1 b 1\n");
-    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
-        say("FLUSHALL\n");
-        can_lock_sets = !strstr(rows[i][1], "shards");
-        session->all->requires_isolation = true;
-        assert_has(say("MULTI\n%s\nEXEC\n", rows[i][0]), rows[i][1]);
+    for (size_t i = 0; i < sizeof refused / sizeof *refused; i++) {
+        assert_has(say("MULTI\nINCR a\nINCR b\n%s\nEXEC\n", refused[i]), "cannot be isolated");
         assert_string_equal(say("DBSIZE\r\n"), ":0\r\n");
-        session->all->requires_isolation = false;
-        assert_null(strstr(say("MULTI\n%s\nEXEC\n", rows[i][0]), "\n-"));
-        assert_int_equal(session->all->unisolated, i + 1);
+    }
+    for (size_t i = 0; i < 2 * sizeof isolated / sizeof *isolated; i++) {
+        can_lock_sets = i % 2;
+        assert_null(strstr(say("MULTI\n%s\nEXEC\n", isolated[i / 2]), "\n-"));
     }
 }
 
@@ -473,7 +473,7 @@ int main(void)
         TEST(permissions_apply_to_each_call),
         TEST(nothing_commits_after_a_failed_watch),
         TEST(a_watched_block_with_a_second_key_writes_nothing),
-        TEST(blocks_without_isolation_are_counted_or_refused),
+        TEST(only_blocks_that_no_lock_isolates_are_refused),
         TEST(refusals_are_counted_in_a_bounded_table),
         TEST(scripts_read_and_change_a_large_hash),
         TEST(a_script_on_many_entries_gets_more_time),

@@ -66,7 +66,7 @@ struct event_row {
     const char *reply;
 };
 
-enum cluster { HEALTHY, STRICT, SLOPPY, SPARED }; // SPARED: faults reach only other keys
+enum cluster { HEALTHY, STRICT, SPARED }; // SPARED: faults reach only other keys
 enum { BLOCK = 50 };      // the commands that begin at this time are one MULTI block
 enum { HEALED = 100 };    // from this time on, the replicas have converged
 enum { CALM = 20000000 }; // from this time on, clients write to the healed cluster
@@ -114,7 +114,7 @@ static void record(struct redis_target *pair, enum cluster cluster, const struct
 static bool is_accepted(enum redis_role role, enum cluster cluster, const struct event_row *events)
 {
     struct redis_target pair[2] = {{.key.role = role}, {.key.role = role}};
-    struct redis_rules rules = {.is_sloppy = cluster == SLOPPY};
+    struct redis_rules rules = {0};
     struct incidents incidents = {0};
     struct verdict verdict = {.incidents = &incidents};
     bool is_clean;
@@ -123,8 +123,6 @@ static bool is_accepted(enum redis_role role, enum cluster cluster, const struct
     pair->is_volatile = strcmp(events->command, "set $k $v px $u") == 0;
     if (cluster == STRICT)
         incidents_add(&incidents, INCIDENT_DISTURBED, ALL_SLOTS, 0);
-    if (cluster == SLOPPY)
-        incidents_add(&incidents, INCIDENT_FALLBACK, ALL_SLOTS, events->ended);
     for (; events->command; events++)
         record(pair, cluster, events);
     redis_check_truth(&pair->key, &rules, &verdict);
@@ -221,7 +219,6 @@ static void reads_are_regular(void **state)
     events[3] = (struct event_row){"get $k", 10, 11, "+A"};
     assert_false(is_accepted(ROLE_TEXT, HEALTHY, events));
     assert_false(is_accepted(ROLE_TEXT, STRICT, events));
-    assert_true(is_accepted(ROLE_TEXT, SLOPPY, events));
 }
 
 static void a_retryable_error_has_no_effect(void **state)
@@ -229,17 +226,17 @@ static void a_retryable_error_has_no_effect(void **state)
     struct event_row events[] = {{"set $k $v", 1, 2, "-TRYAGAIN"}, {"get $k", 3, 4, "+A"}, {0}};
 
     (void)state;
-    assert_false(is_accepted(ROLE_TEXT, SLOPPY, events));
+    assert_false(is_accepted(ROLE_TEXT, STRICT, events));
     events[0].reply = "-ERR TIMEOUT";
-    assert_true(is_accepted(ROLE_TEXT, SLOPPY, events));
+    assert_true(is_accepted(ROLE_TEXT, STRICT, events));
 }
 
 static void a_condition_fails_only_if_the_key_can_exist(void **state)
 {
     (void)state;
-    assert_false(is_accepted(ROLE_TEXT, SLOPPY, HISTORY({"setnx $k $v", 1, 2, ":0"})));
+    assert_false(is_accepted(ROLE_TEXT, STRICT, HISTORY({"setnx $k $v", 1, 2, ":0"})));
     assert_true(
-        is_accepted(ROLE_TEXT, SLOPPY,
+        is_accepted(ROLE_TEXT, STRICT,
                     HISTORY({"set $k $v", 1, 2, "-ERR TIMEOUT"}, {"setnx $k $v", 3, 4, ":0"})));
 }
 
@@ -257,10 +254,10 @@ static void each_increment_counts_once(void **state)
     events[3].reply = "+129";
     assert_false(is_accepted(ROLE_COUNTER, STRICT, events));
     events[3].reply = "+194";
-    assert_false(is_accepted(ROLE_COUNTER, SLOPPY, events));
+    assert_false(is_accepted(ROLE_COUNTER, STRICT, events));
 }
 
-static void only_a_sloppy_write_can_be_missed_by_a_later_rewrite(void **state)
+static void a_rewrite_sees_what_was_acknowledged(void **state)
 {
     struct event_row events[] = {{"set $k $v", 1, 2, "+OK"},
                                  {"append $k $v", 3, 4, ":1"},
@@ -269,10 +266,9 @@ static void only_a_sloppy_write_can_be_missed_by_a_later_rewrite(void **state)
 
     (void)state;
     assert_false(is_accepted(ROLE_TEXT, STRICT, events));
-    assert_true(is_accepted(ROLE_TEXT, SLOPPY, events));
     events[1] = (struct event_row){"expire $k $s", 3, 4, ":0"};
     events[2].reply = "_";
-    assert_false(is_accepted(ROLE_TEXT, SLOPPY, events));
+    assert_false(is_accepted(ROLE_TEXT, STRICT, events));
 }
 
 static void a_removal_sees_what_was_acknowledged(void **state)
@@ -282,7 +278,6 @@ static void a_removal_sees_what_was_acknowledged(void **state)
 
     (void)state;
     assert_false(is_accepted(ROLE_HASH, STRICT, events));
-    assert_true(is_accepted(ROLE_HASH, SLOPPY, events));
     events[1].reply = "-CLUSTERDOWN";
     assert_true(is_accepted(ROLE_HASH, STRICT, events));
     events[2].reply = ":0";
@@ -358,7 +353,7 @@ static void a_script_keeps_acknowledged_increments(void **state)
                                  {0}};
 
     (void)state;
-    assert_false(is_accepted(ROLE_COUNTER, SLOPPY, events));
+    assert_false(is_accepted(ROLE_COUNTER, STRICT, events));
     events[1].command = SCRIPT_LIMIT;
     assert_false(is_accepted(ROLE_COUNTER, STRICT, events));
     events[1] = (struct event_row){SCRIPT_LIMIT, 5, 6, ":192"};
@@ -393,7 +388,7 @@ int main(void)
         cmocka_unit_test(a_retryable_error_has_no_effect),
         cmocka_unit_test(a_condition_fails_only_if_the_key_can_exist),
         cmocka_unit_test(each_increment_counts_once),
-        cmocka_unit_test(only_a_sloppy_write_can_be_missed_by_a_later_rewrite),
+        cmocka_unit_test(a_rewrite_sees_what_was_acknowledged),
         cmocka_unit_test(a_removal_sees_what_was_acknowledged),
         cmocka_unit_test(an_expired_value_stays_removed),
         cmocka_unit_test(a_plain_set_ends_an_earlier_time_to_live),
