@@ -18,7 +18,7 @@ class CatchUpDrill(Drill):
     """The node `source` is killed while the node `receiver` is catching up on `shard`."""
 
     def __init__(self, cluster, *shape):
-        """Forms a cluster with so many nodes, replicas and shards, unless a saved one will start."""
+        """Forms a cluster with so many nodes, replicas and shards, if those are given."""
         super().__init__(cluster)
         if not shape:
             return
