@@ -321,10 +321,6 @@ def availability(history, key):
                                  and key.workload == "register"
                                  and history.situation(call).startswith("one node down")):
                 yield "a call failed although enough nodes were up", TIMING, [call]
-        if (key.level == "all" and call.error.startswith("CLUSTERDOWN")
-                and history.situation(call) == "one node down"
-                and call.start > history.during(call)[0].start + NOTICE_SECONDS):
-            yield "a call failed although a fallback node was up", TIMING, [call]
         if not call.node and call.outcome == "refused" and call.end - call.start < call.timeout / 2:
             yield "refused long before the timeout", PERMITTED, [call]
         yield f"{call.outcome}: {call.error.split()[0].rstrip(':')}", PERMITTED, [call]

@@ -16,7 +16,7 @@ node_count=4
 
 ports=() regions=('' eu eu us us) runs=0
 small="return redis.call('incr', KEYS[1])"
-large="local v = ('x'):rep(1000):rep(900) for i = 2, 7 do redis.call('set', KEYS[i], v) end $small"
+large="local v = ('x'):rep(1000):rep(900) for i = 2, 7 do redis.call('hset', KEYS[1], i, v) end return 1"
 
 start() {
     node_start "$1" "$2/quorate-node" --redis "127.0.0.1:${ports[$1]}" --region "${regions[$1]}" \

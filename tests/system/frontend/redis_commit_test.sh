@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Clients of one node contend for a few keys while the other two restart, first gracefully and then
-# after SIGKILL. No transfer is torn, and no update, pop or strict increment is repeated.
+# after SIGKILL. No transfer is torn, and no update, pop or increment is repeated.
 set -u
 cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=tests/lib/says.sh
@@ -41,8 +41,6 @@ restart() { # SIGNAL NODE
     until (($(wc -l <"$TMPDIR/results") > lines + 400)); do sleep 0.1; done
 }
 
-soon 0 bucket set "\$redis.0" --strict yes
-QUORATE_ENDPOINTS=127.0.0.1:${node_clients[3]} soon 0 bucket show "\$redis.0"
 : >"$TMPDIR/results"
 trap 'touch "$TMPDIR/stop"; nodes_end' EXIT
 for tag in "${tags[@]}"; do at 3 <<<"SADD {$tag}q $(seq -s ' ' 400)" >/dev/null; done
