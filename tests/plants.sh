@@ -141,7 +141,7 @@ fault-ms=500,fault-length-ms=500,isolate=50,halves=50,detect-ms=200,break-ms=200
         ;;
     redis-chain-*) echo "redis=1,redis-tags=1,$small,fault-ms=500,loss=30000,seconds=10" ;;
     redis-regional-refused) echo "redis=1,regions=2,$healthy,seconds=1" ;;
-    redis-tags-first) echo "redis=1,redis-tags=1,$small,$healthy,seconds=3" ;;
+    redis-tags-first | redis-block-*) echo "redis=1,redis-tags=1,$small,$healthy,seconds=3" ;;
     redis-commit-*) echo "redis=1,redis-tags=1,$small,fault-ms=3600000,loss=100000,seconds=20" ;;
     redis-sorted-*) echo redis=1,redis-sorted=1,nodes=3,replicas=3,seconds=5,moves-ms=0 ;;
     redis-renewal-*) echo "redis=1,redis-watch=1,balance=1,nodes=3,native=0,$healthy" ;;

@@ -8,7 +8,7 @@ import statistics
 import subprocess
 from collections import Counter, namedtuple
 
-from history import NOTICE_SECONDS, PLANNED, RATE_SECONDS, READS, TTL_SECONDS
+from history import PLANNED, RATE_SECONDS, READS, TTL_SECONDS
 
 SAFETY = "violation"
 TIMING = "violation, unless the machine was overloaded"  # Overload is a fault that is not recorded.
