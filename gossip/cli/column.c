@@ -294,6 +294,16 @@ static void write_counts(const struct report *report, bool is_terminal, struct b
     if (report->stalled_disks)
         buffer_add_format(out, "%zu disk%s stalled; ", report->stalled_disks,
                           plural(report->stalled_disks));
+    if (report->full_disks)
+        buffer_add_format(out, "%zu disk%s full%s; ", report->full_disks,
+                          plural(report->full_disks),
+                          report->may_refuse_writes ? ", so shards may lack a write quorum" : "");
+    if (report->incomplete)
+        buffer_add_format(out, "%zu member%s with incomplete replicas%s; ", report->incomplete,
+                          plural(report->incomplete),
+                          report->may_have_lost && !report->diagnosis.lost
+                              ? ", so shards may be lost: see quorate cluster status"
+                              : "");
     buffer_add_format(out, "%zu member%s, %zu alive", report->count, plural(report->count),
                       report->counts[MEMBER_ALIVE]);
     for (int state = MEMBER_SUSPECT; state <= MEMBER_LEFT; state++) {

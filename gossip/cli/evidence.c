@@ -152,7 +152,7 @@ void report_diagnose(struct report *report)
         else if (row->seen->was_asked)
             member->contact = row->seen->has_refused ? CONTACT_REFUSED : CONTACT_SILENT;
         member->host = row->meta.host;
-        member->cannot_write = row->meta.disk_stalled || (row->load && row->load->disk_full);
+        member->cannot_write = row->meta.disk_stalled || row_is_full(row);
         member->slow = row->seen->state <= MEMBER_SUSPECT ? row->meta.slow : 0;
         for (size_t k = 0; newest && member->name && k < report->count; k++)
             member->has_namesake |= !diagnosis->members[k].name &&

@@ -110,6 +110,8 @@ static void add_counts(struct buffer *out, const struct report *report)
     json_number(out, "disputed", report->disputed);
     json_number(out, "absent", report->absent);
     json_number(out, "short_shards", report->short_shards);
+    json_number(out, "incomplete", report->incomplete);
+    json_number(out, "full_disks", report->full_disks);
     json_number(out, "epoch_min", report->epoch_min);
     json_number(out, "epoch_max", report->epoch_max);
     json_bool(out, "digests_differ", report->digests_differ);

@@ -38,6 +38,17 @@ bool row_is_stalled(const struct row *row)
     return row->seen->state == MEMBER_ALIVE && row->meta.disk_stalled;
 }
 
+static bool row_has_trouble(const struct row *row, uint32_t trouble)
+{
+    return row->seen->state <= MEMBER_SUSPECT && row->meta.shards && row->meta.troubles & trouble;
+}
+
+bool row_is_full(const struct row *row)
+{
+    return row->load ? row->load->disk_full && row->meta.shards
+                     : row_has_trouble(row, META_DISK_FULL);
+}
+
 static void take_view(struct row *row, const struct node_view *view)
 {
     if (!row->has_age) {
@@ -154,6 +165,7 @@ static void count_across_sides(struct report *report)
 
 static void count_rows(struct report *report)
 {
+    uint32_t replicas = report->diagnosis.replicas; // 0: unknown
     const struct row *first = NULL;
 
     for (size_t i = 0; i < report->count; i++) {
@@ -163,13 +175,19 @@ static void count_rows(struct report *report)
         report->observers += row->observer;
         report->disputed += row->seen->disputed;
         report->stalled_disks += row_is_stalled(row);
+        report->full_disks += row_is_full(row);
+        report->incomplete += row_has_trouble(row, META_INCOMPLETE);
         count_epoch(report, row, &first);
     }
     report->epochs_differ = report->epoch_min != report->epoch_max;
+    // Members send the owners of the shards only while links are faulty, so any may share a shard.
+    report->may_have_lost = report->incomplete && report->incomplete + report->absent >= replicas;
+    report->may_refuse_writes = report->full_disks && 2 * report->full_disks >= replicas;
     report->healthy = report->survey->answered == report->survey->count && report->count > 0 &&
                       report->counts[MEMBER_SUSPECT] == 0 && report->counts[MEMBER_DEAD] == 0 &&
                       report->absent == 0 && report->disputed == 0 && !report->epochs_differ &&
                       !report->digests_differ && report->stalled_disks == 0 &&
+                      !report->may_have_lost && !report->may_refuse_writes &&
                       !report->diagnosis.faults;
 }
 

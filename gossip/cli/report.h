@@ -43,13 +43,17 @@ struct report {
     size_t observers;
     size_t disputed;
     size_t stalled_disks;
-    size_t wanted; // shown, alive, undisputed, and known to all who answered
+    size_t full_disks;
+    size_t incomplete; // members that own a replica that is not complete
+    size_t wanted;     // shown, alive, undisputed, and known to all who answered
     bool epochs_differ;
     bool digests_differ; // two topologies with one epoch
     uint64_t epoch_min;  // of the alive
     uint64_t epoch_max;
-    uint64_t absent;       // members that own shards and are down
-    uint64_t short_shards; // without a quorum; in a partition, on the side that has the fewest
+    uint64_t absent;        // members that own shards and are down
+    uint64_t short_shards;  // without a quorum; in a partition, on the side that has the fewest
+    bool may_have_lost;     // so many members are incomplete that a shard may have no replica left
+    bool may_refuse_writes; // so many disks are full that a shard may have no write quorum
     bool healthy;
     struct arena arena;
     struct diagnosis diagnosis; // by row
@@ -74,6 +78,9 @@ const char *row_build(const struct row *row);
 
 // Whether the member is alive and reports that its disk is hung or very slow.
 bool row_is_stalled(const struct row *row);
+
+// Whether the member owns shards, and refuses puts for lack of space.
+bool row_is_full(const struct row *row);
 
 // A teller by its name if the member is known, else by its address.
 const char *report_teller_name(const struct report *report, const struct teller *teller);

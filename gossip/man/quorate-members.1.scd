@@ -38,7 +38,8 @@ members disagree, or a member that some of them do not know; a terminal omits it
 topology keeps its row for as long as it is down.
 
 An _impact_ line counts the shards _without a quorum_ of running owners. If full or stalled disks affect more shards, it also
-counts all those that _cannot take writes_. Another line names each such disk, even if the summary says _healthy_. A full disk may show only with *--all*.
+counts all those that _cannot take writes_. Another line names each such disk, even if the summary says _healthy_.
+The summary is _degraded_ once enough members have incomplete replicas, or full disks, that a shard may be lost or lack a write quorum.
 
 # COLUMNS
 
@@ -139,7 +140,7 @@ dropped from the end of this list. Without a terminal, the width is COLUMNS, or
 
 The summary
 	_healthy_; the addresses _asked_ and _answered_; the numbers of members _count_, _alive_, _suspect_,
-	_dead_, _left_, _observers_, _disputed_ and _absent_ (owners that are down); _short_shards_ (without a
+	_dead_, _left_, _observers_, _disputed_, _incomplete_, _full_disks_ and _absent_ (owners that are down); _short_shards_ (without a
 	majority; in a partition, on the side that has the fewest, as in *quorate cluster status*);
 	_epoch_min_, _epoch_max_, and _digests_differ_ (two topologies have one epoch).
 

@@ -114,6 +114,9 @@ bool node_knows_era(const struct node *node);
 // How many of this node's writes the region that is furthest behind is not known to have.
 uint64_t node_region_lag(struct node *node);
 
+// Whether this node owns a replica that is not complete.
+bool node_has_incomplete(const struct node *node);
+
 // Like status.lost_shards. The text is valid until the next step.
 struct slice node_lost_shards(struct node *node);
 

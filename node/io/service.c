@@ -113,6 +113,14 @@ static void ports_release(struct service *service)
         service->code = EXIT_FAILURE_CODE;
 }
 
+static uint32_t troubles_of(const struct service *service)
+{
+    const struct node *node = service->loop.turn.node;
+
+    return (node && node_has_incomplete(node) ? META_INCOMPLETE : 0) |
+           (service->loop.disk_full ? META_DISK_FULL : 0);
+}
+
 static void describe_cluster(struct service *service, const struct topology *topology)
 {
     int index = topology_member(topology, service->self.id);
@@ -125,6 +133,7 @@ static void describe_cluster(struct service *service, const struct topology *top
     service->meta.digest = topology_digest(topology);
     service->is_member = index >= 0;
     service->meta.shards = index < 0 ? 0 : topology_owned(topology, index);
+    service->meta.troubles = troubles_of(service); // an empty disk never looks complete
     if (service->settings->dev)
         ports_release(service);
     redis_learn(&service->redis, topology);
@@ -292,10 +301,13 @@ static uint64_t thread_cpu_us(void)
 static void announce_health(struct service *service)
 {
     const struct node *node = service->loop.turn.node;
+    uint32_t troubles = troubles_of(service);
 
-    if (!node || (service->meta.disk_stalled == node_disk_is_stalled(node) &&
-                  service->meta.slow == node_slow_reason(node)))
+    if (!node ||
+        (service->meta.disk_stalled == node_disk_is_stalled(node) &&
+         service->meta.slow == node_slow_reason(node) && service->meta.troubles == troubles))
         return;
+    service->meta.troubles = troubles;
     service->meta.disk_stalled = node_disk_is_stalled(node);
     service->meta.slow = node_slow_reason(node);
     announce(service);

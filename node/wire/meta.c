@@ -10,13 +10,13 @@
 
 enum {
     META_VERSION = 1,
-    META_FIELDS = 21,
+    META_FIELDS = 22,
     META_VALUES_MAX = 128, // room for what later versions add
     TOLD_VALUES_MAX = META_VIEWS_MAX * 16 + META_VALUES_MAX,
     // What the limits allow at worst: keys of 3 bytes, integers of 1, 9 or 5, texts with a length
-    // of up to 3 in front. The build gets what is left.
-    WORST = 3 + META_FIELDS * 3 + 4 + 6 * 9 + 4 * 5 + 3 * (3 + META_NAME_MAX) +
-            2 * (3 + META_ADDRESS_MAX) + 1 + META_REGION_MAX + 3
+    // of up to 3 in front. The build gets what is left, and may be left out.
+    WORST = 3 + (META_FIELDS - 1) * 3 + 5 + 6 * 9 + 4 * 5 + 3 * (3 + META_NAME_MAX) +
+            2 * (3 + META_ADDRESS_MAX) + 1 + META_REGION_MAX
 };
 static_assert((int)WORST <= (int)META_SIZE_MAX, "the meta fits what gossip carries");
 // A view at worst: five keys of 3 to 9 bytes, integers of 9.
@@ -61,6 +61,7 @@ static const struct number meta_numbers[] = {
     {"bs", offsetof(struct node_meta, bootstrap), UINT32_MAX},
     {"ds", offsetof(struct node_meta, disk_stalled), UINT32_MAX},
     {"sl", offsetof(struct node_meta, slow), UINT32_MAX},
+    {"tr", offsetof(struct node_meta, troubles), UINT32_MAX},
     {"st", offsetof(struct node_meta, disk), UINT64_MAX},
     {NULL, 0, 0},
 };
@@ -122,7 +123,8 @@ static void encode_texts(const struct node_meta *meta, struct buffer *out, uint3
     for (size_t i = 0; i < TEXTS; i++) {
         const char *text = (const char *)meta + texts[i].at;
         size_t size = strnlen(text, texts[i].max);
-        size_t room = META_SIZE_MAX - 3 - out->size - 3 - 3; // heads of map and text, and the key
+        size_t used = 3 + out->size + 3 + 3; // with the heads of map and text, and the key
+        size_t room = used < META_SIZE_MAX ? META_SIZE_MAX - used : 0;
 
         size = size < room ? size : room;
         if (size == 0)

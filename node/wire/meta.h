@@ -14,6 +14,7 @@
 //      tl  takes TLS           re  region
 //      np  processes of its node                       bs  summary of the bootstrap settings
 //      ds  its disk is stalled                         sl  why it is slow
+//      tr  troubles of its replicas
 //
 // A member whose meta is something else (a Go program, a Serf agent) is an observer: it takes part
 // in gossip and never holds data.
@@ -30,6 +31,11 @@ enum {
     META_BUILD_MAX = 32,
     META_LINK_SIZE = 9,   // of an entry of node_load.links
     META_VIEWS_MAX = 3072 // members in one user state
+};
+
+enum {
+    META_INCOMPLETE = 1, // it owns a replica that is not complete
+    META_DISK_FULL = 2   // it refuses puts for lack of space
 };
 
 // Texts are terminated and hold no control characters.
@@ -53,7 +59,8 @@ struct node_meta {
     uint32_t disk_stalled; // 1: hung or very slow
     uint64_t disk;         // the id of its store: the disk's, whatever runs on it
     char build[META_BUILD_MAX + 1];
-    uint32_t slow; // enum slow_reason
+    uint32_t slow;     // enum slow_reason
+    uint32_t troubles; // a set of META_INCOMPLETE and META_DISK_FULL
 };
 
 // Appends the encoded map, at most META_SIZE_MAX bytes whatever the values. The build is cut short

@@ -178,6 +178,15 @@ uint64_t node_region_lag(struct node *node)
                : 0;
 }
 
+bool node_has_incomplete(const struct node *node)
+{
+    for (uint32_t shard = 0; node->topology && shard < node->topology->shards; shard++) {
+        if (!replica_born(node, shard) && owner_is_self(node, shard))
+            return true;
+    }
+    return false;
+}
+
 struct slice node_lost_shards(struct node *node)
 {
     return lost_list(node, &(uint32_t){0});

@@ -32,6 +32,8 @@ struct told {
 
 enum { ON_LOOPBACK = 127 }; // a node
 
+static uint32_t troubles[ON_LOOPBACK + 1]; // of each node, in the next answers
+
 static struct swim_address address_of(unsigned node)
 {
     if (node == ON_LOOPBACK)
@@ -56,6 +58,7 @@ static void write_record(const struct told *told, struct buffer *out)
     char name[SWIM_NAME_MAX + 1];
     struct buffer bytes = {0};
 
+    meta.troubles = troubles[told->node % (ON_LOOPBACK + 1)];
     snprintf(meta.name, sizeof meta.name, "n%u", told->node);
     snprintf(meta.zone, sizeof meta.zone, "%s", told->zone ? told->zone : "");
     snprintf(meta.build, sizeof meta.build, "0.1.0");
@@ -557,6 +560,43 @@ static void test_malformed_owners_are_ignored(void **state)
     }
 }
 
+static void test_troubles_of_members_that_were_not_asked(void **state)
+{
+    static const uint8_t links[] = {1, [8] = REACH_LINKED,  2, [17] = REACH_LINKED,
+                                    3, [26] = REACH_LINKED, 4, [35] = REACH_LINKED};
+    static const struct {
+        uint32_t trouble, count;
+        const char *verdict;
+    } cases[] = {
+        {META_INCOMPLETE, 2, "healthy: 2 members with incomplete replicas; 4 members"},
+        {META_INCOMPLETE, 3, "degraded: 3 members with incomplete replicas, so shards may be lost"},
+        {META_DISK_FULL, 1, "healthy: 1 disk full; 4 members"},
+        {META_DISK_FULL, 2, "degraded: 2 disks full, so shards may lack a write quorum; 4 members"},
+    };
+    struct buffer out = {0};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct survey survey = {0};
+        struct report report;
+
+        for (uint32_t k = 0; k < cases[i].count; k++)
+            troubles[2 + k] = cases[i].trouble;
+        TAKE(&survey, 1,
+             {{1, MEMBER_ALIVE, 1, "a", 7, NULL},
+              {2, MEMBER_ALIVE, 1, "a", 7, NULL},
+              {3, MEMBER_ALIVE, 1, "a", 7, NULL},
+              {4, MEMBER_ALIVE, 1, "a", 7, NULL}});
+        memset(troubles, 0, sizeof troubles);
+        survey.tellers[0].load.links = slice_of(links, sizeof links);
+        survey.tellers[0].load.replicas = 3;
+        make(&survey, NULL, &report);
+        assert_memory_equal(shown(&report, 200, &out), cases[i].verdict, strlen(cases[i].verdict));
+        drop(&survey, &report);
+    }
+    buffer_done(&out);
+}
+
 // --- The rest ------------------------------------------------------------------------------------
 
 static void test_json(void **state)
@@ -654,6 +694,7 @@ int main(void)
         cmocka_unit_test(test_long_names),
         cmocka_unit_test(test_tags),
         cmocka_unit_test(test_refusal),
+        cmocka_unit_test(test_troubles_of_members_that_were_not_asked),
         cmocka_unit_test(test_partition_by_gossip),
         cmocka_unit_test(test_malformed_owners_are_ignored),
     };

@@ -150,6 +150,10 @@ static void the_dead_count_for_nothing(void **state)
     assert_has(text, "\"degraded\":false");
     assert_has(text, "\"short\":[1,2],");
     assert_has(text, "\"role\":\"dead\"");
+    scene.members[1].role =
+        ROLE_DEAD; // Shard 1 has no owner left, and is not reported as lost yet.
+    scene_read(&scene, 0, text, sizeof text);
+    assert_has(text, "\"degraded\":true");
 }
 
 static void a_broken_link_is_attributed_to_the_end_with_more_of_them(void **state)
