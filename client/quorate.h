@@ -357,8 +357,8 @@ struct quorate_result {
     struct quorate_quota quota;            /* of `bucket` */
 
     /* Reads: only fallback nodes answered, and they hold only what was written while the owners
-       were unreachable. The key may exist even if it was not found. With pr = 1, a get fails with
-       QUORATE_UNAVAILABLE instead. */
+       were unreachable. If they have nothing, the read also fails with QUORATE_UNAVAILABLE,
+       unless pr is QUORATE_LEVEL_NONE. With pr = 1, it always fails. */
     bool fallback_only;
     /* How many of `replies` or `acks` are fallback nodes; the others are owners. */
     uint32_t fallbacks;

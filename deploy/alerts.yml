@@ -88,7 +88,7 @@ groups:
         expr: max by (job) (quorate_shards_lost) > 0
         labels: {severity: critical}
         annotations:
-          summary: "Some shards of the job {{ $labels.job }} have no complete replica, so their keys appear absent or fail."
+          summary: "Some shards of the job {{ $labels.job }} have no complete replica, so reads of their keys fail."
           action: Check that all volumes are mounted. Then run quorate cluster accept-loss, which lists the shards and changes nothing.
           manual: docs/guide/recover.md#recover-lost-shards
       - alert: QuorateWritesUnfound

@@ -25,9 +25,14 @@ func (b *Bucket) path(key string) string {
 	return "/kv/" + b.name + "/" + url.PathEscape(key)
 }
 
-// Get reads a key. A missing key is not an error: its entry has no values.
+// Get reads a key. A missing key is not an error: its entry has no values. If fallback nodes
+// alone answer and have no value, Get fails with [ErrUnavailable], unless PR is "0".
 func (b *Bucket) Get(ctx context.Context, key string, options *ReadOptions) (*Entry, error) {
 	entry, _, err := b.get(ctx, key, options)
+	if err == nil && entry.FallbackOnly && len(entry.Values) == 0 &&
+		(options == nil || options.PR != "0") {
+		return nil, errNoOwner
+	}
 	return entry, err
 }
 
@@ -41,6 +46,10 @@ func (c *Client) read(ctx context.Context, req request) (*Entry, *node, error) {
 	res, err := c.do(ctx, req)
 	if err != nil {
 		return nil, nil, err
+	}
+	if res.body == nil && res.isFallbackOnly() {
+		seen := CausalContext(res.header.Get("Quorate-Context"))
+		return &Entry{Context: seen, FallbackOnly: true, Answered: res.replicas()}, res.node, nil
 	}
 	entry, err := parseEntry(res.body, res.replicas())
 	return entry, res.node, err

@@ -82,8 +82,8 @@ If you set *QUORATE_ENDPOINTS* for one command only, set it for the pasted one t
 	If the first missing key exists in the typed bucket _$redis.0_ (with *--bucket* NAME: _$redis.NAME_),
 	standard error gives the command that reads it.
 
-	If only fallback nodes answer, a key may exist although it is not found. *get* then warns on standard
-	error, and its JSON has _fallback_only_. With *--pr* 1, it fails instead.
+	If only fallback nodes answer, *get* warns on standard error, and its JSON has _fallback_only_.
+	It fails if they have no value, unless you give *--pr* 0.
 
 	*--latest* reads each key in turn from its shard's leader, and so reflects every conditional write
 	that was acknowledged before the read.

@@ -227,8 +227,8 @@ export interface Entry {
     /** Whether all of those replicas held the same values. */
     readonly unanimous: boolean;
     /**
-     * No owner of the key answered, so the key may exist although it was not found. With `pr: 1`,
-     * such a read throws UNAVAILABLE instead.
+     * No owner of the key answered, so stored values may be missing. Such a read throws
+     * UNAVAILABLE if it finds nothing, unless `pr` is 0, and always with `pr: 1`.
      */
     readonly fallbackOnly: boolean;
     /** How many of the `replies` came from fallback nodes rather than owners. */

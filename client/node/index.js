@@ -194,7 +194,12 @@ class Bucket {
     }
 
     async get(key, options) {
-        return this.entryOf(await this.ask('get', [key], options));
+        const all = this.optionsOf('get', options);
+        const entry = this.entryOf(await this.send('get', [key], all));
+        if (entry.fallbackOnly && !entry.found && all.pr !== 0)
+            throw new QuorateError('UNAVAILABLE', 'no owner of the key answered, and the ' +
+                'fallback nodes have no value, so the key may exist; pass { pr: 0 } to accept that');
+        return entry;
     }
 
     async getMany(keys, options) {

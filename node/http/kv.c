@@ -6,6 +6,7 @@
 #include "base/json.h"
 #include "base/json_tree.h"
 #include "base/text.h"
+#include "node/data/absence.h"
 #include "node/data/advice.h"
 #include "node/data/feed/feed_text.h"
 #include "node/data/group.h"
@@ -718,7 +719,8 @@ int kv_request(const struct http_request *http, struct arena *arena, struct requ
     *out_form = (wants_json ? KV_JSON : 0) | (bucket_is_redis(out->bucket) ? KV_TYPED : 0) |
                 (reading.collapse ? KV_COLLAPSE : 0) | (reading.has_tags ? KV_TAGS : 0) |
                 (route == ROUTE_SETS ? KV_SET : 0) | (route == ROUTE_HASHES ? KV_HASH : 0) |
-                (reading.method == PAGES && !out->list.after.size ? KV_FIRST_PAGE : 0);
+                (reading.method == PAGES && !out->list.after.size ? KV_FIRST_PAGE : 0) |
+                (method_has_key(out->method) && out->pr == 0 ? KV_ANY_REPLICAS : 0);
     return status;
 }
 
@@ -931,6 +933,10 @@ void kv_response(const struct reply *reply, unsigned form, struct buffer *header
                         &arena);
     if (form & KV_COLLAPSE)
         siblings_collapse(&shown.kv);
+    if (reply_is_inconclusive(&shown) && !(form & KV_ANY_REPLICAS)) {
+        shown.err = ERR_UNAVAILABLE; // The headers stay, so that an update can add its sibling.
+        shown.text = slice_of_text(ABSENCE_UNKNOWN);
+    }
     reply_response(&shown, form, headers, body, out);
     if (form & KV_NO_MATCH && out->status == HTTP_STATUS_OK)
         *out = (struct http_response){

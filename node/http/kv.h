@@ -28,7 +28,8 @@ enum {
     KV_NOT_MODIFIED = 32, // the same for If-None-Match
     KV_SET = 64,
     KV_HASH = 128,
-    KV_FIRST_PAGE = 256 // of a set or hash
+    KV_FIRST_PAGE = 256,  // of a set or hash
+    KV_ANY_REPLICAS = 512 // pr=0: an empty result counts even if no owner has answered
 };
 
 // Whether the path is one of the above.

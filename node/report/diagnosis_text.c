@@ -394,7 +394,7 @@ struct diagnosis_text diagnosis_describe(const struct diagnosis *diagnosis)
 
     if (diagnosis->lost)
         note_add(&text, "impact",
-                 "keys of lost shards appear absent or fail, even after acknowledged writes, and "
+                 "reads of lost shards fail, only fallback nodes take their writes, and "
                  "buckets or tables whose definitions were there can fail; stop the clients");
     if (*text.writes ||
         (diagnosis->shards && diagnosis->faults & ~(unsigned)FAULTS_BESIDE_QUORUMS)) {

@@ -47,7 +47,8 @@ class Shop:
         """Returns the IDs of the versions, the union of their items, and the context."""
         if self.strategy == "set":
             return [], {int(item) for item in await db.set_members(cart, r=r)}, None
-        entry = await db.get(cart, **{"latest": True} if self.strategy == "cas" else {"r": r})
+        entry = await db.get(cart, **{"latest": True} if self.strategy == "cas"
+                             else {"r": r, "pr": 0})
         if entry.fallback_only and self.strategy != "union":
             raise quorate.Error("UNAVAILABLE", "no owner answered")
         values = [json.loads(value) for value in entry.values]

@@ -45,6 +45,7 @@ void consumer_write(struct consumer *consumer, uint32_t node, int from, int to, 
         snprintf(key, sizeof key, "%d", i);
         request = *value ? query_put(key, value) : query_delete(key);
         request.write.blind = BLIND_OVERWRITE;
+        request.pw = 0; // A fallback node may delete what it has.
         assert_int_equal(query(consumer->world, node, &request).err, 0);
         snprintf(consumer->truth[i], VALUE_SIZE, "%s", value);
     }

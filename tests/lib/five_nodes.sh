@@ -65,7 +65,7 @@ five_outage() {
     five_kill 3 4 5
     export QUORATE_ENDPOINTS=127.0.0.1:${node_clients[1]}
     curl -s -o /dev/null -w '%{http_code} %header{quorate-fallback-only}\n' \
-        "${node_webs[1]}/kv/urls/[1-200]?timeout=30s" >"$TMPDIR/reads"
+        "${node_webs[1]}/kv/urls/[1-200]?timeout=30s&pr=0" >"$TMPDIR/reads"
     orphan=$(awk '$1 == 404 { print NR; exit }' "$TMPDIR/reads")
     survivor=$(awk '$1 == 200 { print NR; exit }' "$TMPDIR/reads")
     [[ $orphan && $survivor ]] || fail "no such links: $(sort "$TMPDIR/reads" | uniq -c)"

@@ -485,7 +485,7 @@ void warn_if_fallback_only(struct quorate_key key, const struct quorate_result *
 {
     struct buffer name = {0};
 
-    if (!result->fallback_only)
+    if (!result->fallback_only || result->err)
         return;
     text_add_shown(&name, slice_of(key.key.data, key.key.size));
     complain("warning: no owner of %.*s answered, only fallback nodes, so stored values may be "

@@ -28,6 +28,7 @@
 #include "client/lib/machine/region.h"
 #include "client/lib/machine/types.h"
 #include "client/lib/machine/why.h"
+#include "node/data/absence.h"
 #include "node/wire/client.h"
 
 #include <stdlib.h>
@@ -533,6 +534,12 @@ static void reply_take(struct operation *operation, struct result_box *box,
             return;
     }
     result_fill(box, reply);
+    if (reply_is_inconclusive(reply) && operation->request.pr != 0) {
+        refusal_note(operation, &(struct reply){.method = reply->method,
+                                                .err = ERR_UNAVAILABLE,
+                                                .text = slice_of_text(ABSENCE_UNKNOWN)});
+        box->result.err = ERR_UNAVAILABLE; // The rest stays, so that an update can continue.
+    }
     if (operation->is_record)
         box->keys = *reply;
     if (!reply->err && reply->method == METHOD_TOPOLOGY && !operation->wish.address)

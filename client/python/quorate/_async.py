@@ -166,6 +166,15 @@ class AsyncClient:
     def _entry(self, reply: dict[str, Any]) -> Entry:
         return Entry(shown_reply(reply) if self._is_typed else reply, self._merge)
 
+    def _found(self, reply: dict[str, Any], pr: Level | None) -> Entry:
+        """The entry of a get. Only an owner can tell that a key is missing."""
+        entry = self._entry(reply)
+        if entry.fallback_only and not entry.found and (
+                self._levels.get("pr") if pr is None else pr) != 0:
+            raise Error("UNAVAILABLE", "no owner of the key answered, and the fallback nodes have "
+                                       "no value, so the key may exist; pass pr=0 to accept that")
+        return entry
+
     async def _send(self, method: str, params: list[Any], timeout: Duration | None) -> Any:
         options = self._leveled(method, dict(params[-1]))
         return await self._cluster.request(method, [*params[:-1], options], timeout)
@@ -185,7 +194,7 @@ class AsyncClient:
                   explain: bool | None = None, timeout: Duration | None = None) -> Entry:
         params = self._params(key,
                               options_of(r=r, pr=pr, strict=strict, explain=explain, latest=latest))
-        return self._entry(await self._send("get", params, timeout))
+        return self._found(await self._send("get", params, timeout), pr)
 
     async def get_many(self, keys: Iterable[Bytes], *, r: Level | None = None,
                        pr: Level | None = None, strict: bool | None = None,
@@ -194,7 +203,7 @@ class AsyncClient:
         if not (names := list_of("keys", keys)):
             return []
         batch = Batch(self._cluster, self._bucket, options, self._cluster.seconds(timeout))
-        return await batch.read(map(self._record, names), self._entry)
+        return await batch.read(map(self._record, names), lambda reply: self._found(reply, pr))
 
     async def put(self, key: Bytes, value: Bytes, *, w: Level | None = None,
                   pw: Level | None = None, ttl: Duration | None = None,

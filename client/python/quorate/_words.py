@@ -190,8 +190,8 @@ class Entry:
     unanimous  whether all of those replicas held the same values
     explain    with explain=True, how the request was executed
 
-    `fallback_only` is true if no owner of the key answered. The key may then exist although it was
-    not found. With pr=1, such a read raises UNAVAILABLE instead.
+    `fallback_only` is true if no owner of the key answered. Stored values may then be missing.
+    Such a read raises UNAVAILABLE if it finds nothing, unless pr=0, and always with pr=1.
     """
 
     __slots__ = ("versions", "context", "replies", "r", "unanimous", "fallback_only", "explain",

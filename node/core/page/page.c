@@ -133,7 +133,8 @@ static void group_reply(struct node *node, struct get *get)
     if (get->is_removal && removal_awaits_majority(node, get, reply))
         return;
     get_mark_fallback_only(node, poll, reply);
-    reply_outcome(node, &poll->op, reply);
+    if (!get_refuses_absence(node, poll, reply))
+        reply_outcome(node, &poll->op, reply);
     poll_end(node, poll);
 }
 

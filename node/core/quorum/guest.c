@@ -187,6 +187,14 @@ static uint64_t stand_in_first(struct node *node, const struct poll *poll, uint3
     return first;
 }
 
+uint32_t guests_available(struct node *node, const struct poll *poll)
+{
+    uint32_t count;
+
+    (void)stand_in_first(node, poll, poll->owner_count, &count);
+    return count;
+}
+
 int guest_take(struct node *node, struct poll *poll)
 {
     uint32_t left;

@@ -24,6 +24,9 @@ bool answer_is_replaceable(const struct node *node, const struct poll *poll, uin
 // Without regions there is no such limit.
 uint32_t guests_wanted(const struct node *node, const struct poll *poll);
 
+// How many more fallback nodes guest_take could add.
+uint32_t guests_available(struct node *node, const struct poll *poll);
+
 // Adds the next stand-in in rendezvous order that can be reached: its rank, -1: there is none.
 int guest_take(struct node *node, struct poll *poll);
 

@@ -13,6 +13,9 @@
 #include "node/core/shard/lag.h"
 #include "node/core/time/api.h"
 #include "node/core/types/api.h"
+#include "node/data/absence.h"
+
+#include <inttypes.h>
 
 void get_reply_local(struct node *node, const struct origin *origin, const struct key *key,
                      const struct at_hand *local, const struct bucket_properties *properties)
@@ -59,6 +62,8 @@ void get_reply_merged(struct node *node, struct get *get, const struct object *m
     trace_winner(poll, reply, merged);
     reply->kv.token = context_token(node, poll->key.bucket, poll->key.key, &merged->rest);
     get_mark_fallback_only(node, poll, reply);
+    if (get_refuses_absence(node, poll, reply))
+        return;
     reply_explain(node, poll, reply);
     histogram_add(&node->get_us, op_age_us(node, &poll->op));
     reply_outcome(node, &poll->op, reply);
@@ -78,6 +83,31 @@ void get_mark_fallback_only(struct node *node, const struct poll *poll, struct r
     if (reply->fallbacks && poll->quorum.remote)
         reply->region = slice_of_text(region_own(node));
     node->counts.fallback_reads += reply->fallback_only;
+}
+
+// Whether every owner was removed, or has said that its replica cannot answer reads.
+static bool owners_are_incomplete(const struct node *node, const struct poll *poll)
+{
+    for (const struct answer *at = poll->answers; at < poll->answers + poll->owner_count; at++) {
+        if (at->err != ERR_NOT_SERVING && at->err != ERR_NO_CLUSTER &&
+            !member_is_dead(node, at->node))
+            return false;
+    }
+    return true;
+}
+
+bool get_refuses_absence(struct node *node, struct poll *poll, const struct reply *reply)
+{
+    const char *text;
+
+    if (!reply_is_inconclusive(reply) || !owners_are_incomplete(node, poll))
+        return false;
+    text = arena_text(&node->arena,
+                      "%s: no owner of shard %" PRIu32 " has a complete replica, so the key may "
+                      "exist: nothing was read; see quorate cluster status",
+                      method_title(poll->op.method), poll->key.shard);
+    reply_send(node, &poll->op.origin, reply_failure(node, poll, ERR_UNAVAILABLE, text));
+    return true;
 }
 
 bool get_may_have_expired(struct node *node, const struct get *get, const struct object *merged)

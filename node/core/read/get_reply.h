@@ -14,6 +14,11 @@ void get_reply_error(struct node *node, struct get *get, int err);
 // Tells the client if no owner has answered, because the key may then only seem to be missing.
 void get_mark_fallback_only(struct node *node, const struct poll *poll, struct reply *reply);
 
+// Fails the read with UNAVAILABLE and returns true if its marked reply is empty, and the shard has
+// no complete owner. If an owner is only unreachable, the reply stands: an update continues from
+// it, and clients turn it into an error for other callers.
+bool get_refuses_absence(struct node *node, struct poll *poll, const struct reply *reply);
+
 // Whether the result depends on the cluster's time, which this node does not know yet.
 bool get_may_have_expired(struct node *node, const struct get *get, const struct object *merged);
 

@@ -225,12 +225,20 @@ bool takeover_told(struct node *node, uint64_t from, const struct message *messa
 
 // ---- who asks -----------------------------------------------------------------------------------
 
+bool takeover_reaches_complete(const struct node *node, uint32_t shard)
+{
+    return replica_born(node, shard) || copy_has_source(node, own_copy_find(node, shard));
+}
+
 bool takeover_acknowledges(const struct node *node, uint32_t shard)
 {
     const struct own_copy *own = own_copy_find(node, shard);
     bool all = own;
 
     if (node->shards->listens)
+        return false;
+    // The shard may be lost. A found disk would then replace this one, and discard its writes.
+    if (owner_is_self(node, shard) && !takeover_reaches_complete(node, shard))
         return false;
     if (!takeover_waits(node, shard) || owner_since(node, shard) == 1) // nobody had it before us
         return true;

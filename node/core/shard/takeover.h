@@ -31,6 +31,9 @@ bool takeover_told(struct node *node, uint64_t from, const struct message *messa
 
 void takeover_turn(struct node *node); // those that have all words answer reads from now on
 
+// Whether this node has a complete replica, or reaches a member that has offered one.
+bool takeover_reaches_complete(const struct node *node, uint32_t shard);
+
 // Whether our acknowledgement of a write counts, as an owner's.
 bool takeover_acknowledges(const struct node *node, uint32_t shard);
 

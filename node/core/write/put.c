@@ -78,12 +78,33 @@ struct put *put_begin(struct node *node, const struct origin *origin, const stru
     return put;
 }
 
+// A node without a complete replica coordinates only after every owner was down or has refused. If
+// it knows of no complete replica either, no owner will acknowledge the write.
+static bool lacks_fallbacks(struct node *node, const struct poll *poll)
+{
+    struct quorum quorum = poll->quorum;
+
+    if (takeover_reaches_complete(node, poll->key.shard))
+        return false;
+    for (uint32_t rank = 0; rank < poll->owner_count; rank++)
+        quorum_fail(&quorum, rank);
+    quorum_set_spare(&quorum, poll->sloppy ? guests_available(node, poll) : 0);
+    return quorum_verdict(&quorum) == QUORUM_IMPOSSIBLE;
+}
+
 // A refusal now is better than a timeout later, because the client knows that nothing was written.
 const char *put_unavailable(struct node *node, struct put *put)
 {
     check(put->state == PUT_PREPARING);
     if (poll_verdict(node, &put->poll) == QUORUM_IMPOSSIBLE)
         return reply_shortfall(node, &put->poll, ERR_UNAVAILABLE);
+    if (lacks_fallbacks(node, &put->poll))
+        return arena_text(&node->arena,
+                          "%s: %s reaches no complete replica of shard %" PRIu32 ", and fallback "
+                          "nodes alone cannot form a write quorum: nothing was written; see "
+                          "quorate cluster status",
+                          method_title(put->poll.op.method), node->settings.self.name,
+                          put->poll.key.shard);
     if (!put_quorum_is_silent(node, &put->poll))
         return NULL;
     return arena_text(&node->arena,

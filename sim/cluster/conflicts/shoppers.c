@@ -203,7 +203,7 @@ static void page_arrived(void *data, const struct quorate_result *result)
     uint64_t think_us = (uint64_t)(shop->setup->think_ms * 1000 + 0.5);
 
     // If no owner has answered, only a write that becomes a sibling is safe.
-    if (result->err || (result->fallback_only && shop->setup->strategy != STRATEGY_UNION)) {
+    if (result->fallback_only ? shop->setup->strategy != STRATEGY_UNION : result->err != 0) {
         shopper_leave(shopper, UPDATE_REFUSED);
         return;
     }

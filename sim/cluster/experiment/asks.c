@@ -155,7 +155,8 @@ static void library_returned(void *data, const struct quorate_result *result)
 {
     struct library_call *call = data;
     struct ask *ask = &call->play->asks[call->slot];
-    struct reply reply = {.err = result->err,
+    // Like a client with pr=0, the experiments accept an empty answer of fallback nodes.
+    struct reply reply = {.err = result->fallback_only ? 0 : result->err,
                           .kv = {.version_count = (uint32_t)result->value_count,
                                  .token = slice_of(result->context.data, result->context.size),
                                  .dot = {result->dot.actor, result->dot.counter}}};

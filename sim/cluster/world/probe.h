@@ -39,6 +39,8 @@
     X(ROLLED_BACK, "a disk went back to an older image")                                           \
     X(SET_BACK, "a node found out that its disk had gone back")                                    \
     X(EMPTIED, "a disk was emptied")                                                               \
+    X(LOST_REFUSED, "a request for a lost shard failed")                                           \
+    X(LOST_SERVED, "fallback nodes served a request for a lost shard")                             \
     X(SHARD_LOST, "a run accepted the loss of a shard")                                            \
     X(LOST_IN_TRANSFER, "the last owner lost its disk during a shard transfer")                    \
     X(ALL_DOWN, "all processes were down at once")                                                 \

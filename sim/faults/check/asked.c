@@ -50,7 +50,7 @@ uint32_t users_wan_queue_ms(const struct users *users)
 
 // ---- keys ---------------------------------------------------------------------------------------
 
-static struct key users_key(const struct users *users, uint32_t number)
+struct key users_key(const struct users *users, uint32_t number)
 {
     static _Thread_local char name[16];
     struct key key;

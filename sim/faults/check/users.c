@@ -8,6 +8,7 @@
 #include "base/err.h"
 #include "base/table.h"
 #include "sim/cluster/world/host.h"
+#include "sim/faults/check/absence.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -184,9 +185,10 @@ static void send(struct users *users, struct asked *asked)
         request.pr = asked->owners;
     } else {
         request.w = asked->word ? asked->word : asked->level;
-        request.pw = asked->owners;
+        request.pw = lost_shard_pw(users, asked);
     }
     request.strict = asked->strict;
+    lost_shard_note(users, asked);
     request.write.ttl_ms = asked->ttl_ms;
     request.timeout_ms = timeout_ms(users, asked);
     sim_tell(users->sim, -1,
@@ -342,6 +344,7 @@ static void finish(struct users *users, struct asked *asked, int err, const stru
         (users_key_damaged(users, asked->op.key) || failed_on_corruption(asked, reply)))
         asked->op.within_reach = false;
     users->done += !err;
+    lost_shard_check(users, asked, reply);
     asked_record(users, asked, reply);
     table_remove(&users->asked, asked->number);
     user->in_flight -= 1;

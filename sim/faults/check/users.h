@@ -39,6 +39,7 @@ struct asked {
     bool context_told;
     struct asked *next_free;
     bool was_corrupt; // a replica of the key, while this request was in flight
+    bool was_lost;    // no node had a complete replica of the key when this request was sent
 };
 
 struct user_tokens {
@@ -93,6 +94,7 @@ struct users {
     const struct knobs *knobs;
     struct history *history;
     struct incidents *incidents; // may be NULL
+    struct verdict *verdict;     // likewise
     struct user *list;
     uint32_t count;
     uint32_t keys;  // the last ones are fought for
@@ -124,6 +126,9 @@ struct users {
 struct users *users_new(struct sim *sim, const struct knobs *knobs, uint64_t seed,
                         struct history *history);
 void users_free(struct users *users);
+
+// Its name is valid until the next call.
+struct key users_key(const struct users *users, uint32_t number);
 
 // From now on they ask, until `stopped`. What is in flight ends by itself.
 void users_start(struct users *users);

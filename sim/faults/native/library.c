@@ -96,6 +96,8 @@ static void call_done(void *data, const struct quorate_result *result)
         complain(all, "call %td has ended after its deadline", call - all->calls);
     if (result->err == ERR_INVALID)
         complain(all, "call %td was refused as invalid: %s", call - all->calls, result->message);
+    if (!result->err && result->fallback_only && !result->found)
+        complain(all, "call %td reports a missing key, but no owner answered", call - all->calls);
     if (!result->err && result->explain)
         counts_check(all, result);
     for (size_t i = 0; i < result->value_count; i++) {

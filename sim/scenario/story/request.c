@@ -172,7 +172,8 @@ static void outcome_say(struct stage *stage, const struct asked *asked, const st
         if (reply->kv.found)
             say_versions(stage, reply->kv.versions, reply->kv.version_count, out);
         else
-            buffer_add_format(out, "not found");
+            buffer_add_format(out,
+                              reply->fallback_only ? "unknown to fallback nodes" : "not found");
         say_total(reply->kv.versions, reply->kv.version_count, out);
         buffer_add_format(out, " (%" PRIu32 " answered%s)", reply->kv.replies,
                           reply->kv.unanimous ? ", all the same" : "");

@@ -92,7 +92,11 @@ answers 200 /metrics
 has "quorate_fallback_reads_total $(grep -c ^404 "$TMPDIR/reads")"$'\n'
 answers 503 "/kv/urls/$orphan?pr=1"
 answers 503 '/keys/urls?r=1'
-says 1 get -b urls "$orphan" --format json
+answers 503 "/kv/urls/$orphan"
+has 'the key may exist'
+says 3 get -b urls "$orphan"
+says 3 del -b urls "$orphan"
+says 1 get -b urls "$orphan" --pr 0 --format json
 has '"fallback_only":true'
 has "warning: no owner of $orphan answered"
 says 0 get -b urls "$survivor"
@@ -100,7 +104,7 @@ says 0 get -b urls "$survivor"
 for i in $(seq 200); do
     out=$("$QUORATE_BIN/quorate" set members "s$i" 2>&1) || break
 done
-has 'warning: no owner'
+has 'no owner of the key answered'
 
 # A level applies to its command, and not to the next one on the connection.
 for key in $(seq 200); do # finds one that has an owner left

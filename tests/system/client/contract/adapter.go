@@ -50,9 +50,9 @@ func increment(old []byte) ([]byte, error) {
 func call(ctx context.Context, command, name, key string) (outcome string, err error) {
 	bucket, counters := client.Bucket(name), client.Counters(strings.TrimPrefix(name, "$redis."))
 	switch outcome = "ok"; command {
-	case "get", "get_strict", "get_latest":
-		entry, err := bucket.Get(ctx, key,
-			&quorate.ReadOptions{Strict: command == "get_strict", Latest: command == "get_latest"})
+	case "get", "get_strict", "get_latest", "get_pr0":
+		entry, err := bucket.Get(ctx, key, &quorate.ReadOptions{Strict: command == "get_strict",
+			Latest: command == "get_latest", PR: map[string]quorate.Level{"get_pr0": "0"}[command]})
 		if err != nil || entry.FallbackOnly {
 			return "fallback", err
 		}

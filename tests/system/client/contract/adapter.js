@@ -25,6 +25,7 @@ async function first(items) {
 const calls = {
     get: (bucket, key) => bucket.get(key).then(judgeEntry),
     get_strict: (bucket, key) => bucket.get(key, { strict: true }).then(judgeEntry),
+    get_pr0: (bucket, key) => bucket.get(key, { pr: 0 }).then(judgeEntry),
     get_latest: (bucket, key) => bucket.get(key, { latest: true }).then(judgeEntry),
     get_many: async (bucket, key) => (await bucket.getMany(Array(8).fill(key))).map(judgeEntry)
         .find((outcome) => outcome !== 'ok') || 'ok',

@@ -55,6 +55,7 @@ async def call(command, bucket, key):
     start, *judges = {
         "get": [lambda: bucket.get(key), judge_entry],
         "get_strict": [lambda: bucket.get(key, strict=True), judge_entry],
+        "get_pr0": [lambda: bucket.get(key, pr=0), judge_entry],
         "get_latest": [lambda: bucket.get(key, latest=True), judge_entry],
         "get_many": [lambda: bucket.get_many([key] * 8),
                      lambda entries: min(map(judge_entry, entries), key="ok".__eq__)],

@@ -86,7 +86,9 @@ static void get_many(struct quorate_key key)
 // Returns whether the read found what is stored.
 static bool adapter_read(struct quorate_key key)
 {
-    struct quorate_get_options get = {.strict = is("get_strict"), .explain = is("where")};
+    struct quorate_get_options get = {.strict = is("get_strict"),
+                                      .explain = is("where"),
+                                      .pr = is("get_pr0") ? QUORATE_LEVEL_NONE : 0};
     struct quorate_keys_options keys = {.prefix = key.key};
     struct quorate_changes_options changes = {.bucket = key.bucket, .prefix = key.key};
 

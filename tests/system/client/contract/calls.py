@@ -30,7 +30,7 @@ CALLS = READS | WRITES | {
     "who": Call("who", "siblings", "100", "100 101"),
     "sequence": Call(None, "lww", "", None),  # several calls: see faults.py
     "burst": Call("burst", "crowded", "", None),
-} | {name: Call(name, "siblings", "100", "100") for name in ("keys", "watch", "where")}
+} | {name: Call(name, "siblings", "100", "100") for name in ("keys", "watch", "where", "get_pr0")}
 
 
 async def store(bucket, kind, key):

@@ -56,6 +56,7 @@ class CommandLine(Adapter):
 
     COMMANDS = {
         "get": "get @", "get_strict": "get @ --strict", "get_latest": "get @ --latest",
+        "get_pr0": "get @ --pr 0",
         "get_many": "get @ @ -f raw", "counter_get": "counter get @", "members": "set members @",
         "keys": "keys @", "put": "put @ 101", "put_strict": "put @ 101 --strict",
         "delete": "del @ --strict", "expire": "expire @ --ttl 1h", "add": "counter add @",
@@ -63,7 +64,7 @@ class CommandLine(Adapter):
         "read": "get @ -f json", "latest": "get @ --latest -f json", "count": "counter add @",
         "write": "put @ --blind overwrite %", "claim": "put @ --if-absent %", "remove": "del @"}
     READS = {"get", "get_strict", "get_latest", "get_many", "counter_get", "members", "keys",
-             "read", "latest"}
+             "read", "latest", "get_pr0"}
 
     async def ask(self, command, *words):
         if command == "open":

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Requests for keys over HTTP as the machine gets them, and its replies as responses.
+#include "node/data/absence.h"
 #include "node/http/kv.h"
 
 #include "base/err.h"
@@ -281,6 +282,13 @@ static void test_responses(void **state)
     assert_response(&reply, KV_JSON, 404, "Quorate-Replicas: 2\r\n",
                     "{\"found\":false,\"values\":[],\"context\":null,\"replies\":2,\"r\":2,"
                     "\"unanimous\":false}\n");
+    reply.fallback_only = true;
+    assert_response(&reply, KV_JSON, 503,
+                    "Quorate-Fallback-Only: true\r\nQuorate-Replicas: 2\r\nRetry-After: 1\r\n",
+                    "UNAVAILABLE " ABSENCE_UNKNOWN "\n");
+    assert_response(&reply, KV_ANY_REPLICAS, 404,
+                    "Quorate-Fallback-Only: true\r\nQuorate-Replicas: 2\r\n",
+                    "NOT_FOUND no owner of the key answered, so it may still exist\n");
     reply = (struct reply){.method = METHOD_PUT, .kv.acks = 3, .fallbacks = 1};
     assert_response(&reply, 0, 204, "Quorate-Replicas: 3\r\nQuorate-Fallbacks: 1\r\n", "");
     reply = (struct reply){.method = METHOD_PUT,

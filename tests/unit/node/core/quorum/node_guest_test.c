@@ -230,6 +230,8 @@ static void guests_keep_it_when_all_owners_are_gone(void **state)
     reply = stage_put(&stage, stage.guests[0], 3, 0);
     assert_int_equal(reply.err, ERR_UNAVAILABLE);
     assert_non_null(strstr(reply.text, "put k: too few replicas: 2 reachable, 3 needed"));
+    assert_int_equal(query(stage.world, stage.guests[0], &delete).err, ERR_UNAVAILABLE);
+    delete.pw = 0;
     assert_int_equal(query(stage.world, stage.guests[0], &delete).err, 0); // what it has seen
     world_run(stage.world, 10000);
     assert_int_equal(stage_copies(&stage), 0);
@@ -298,8 +300,8 @@ static void guests_have_room_for_so_many(void **state)
     world_free(world);
 }
 
-// All owners lost their disks: they take writes, but whoever is asked coordinates.
-static void owners_that_do_not_serve_take_writes_all_the_same(void **state)
+// All owners have lost their disks. They store writes, but only fallback nodes acknowledge them.
+static void owners_without_a_source_acknowledge_no_write(void **state)
 {
     struct stage stage;
     struct world_reply reply;
@@ -312,8 +314,11 @@ static void owners_that_do_not_serve_take_writes_all_the_same(void **state)
         world_restart(stage.world, stage.owners[rank]);
     }
     world_run(stage.world, 5000000); // they fetch the topology
-    reply = stage_put(&stage, stage.guests[0], 3, 2);
+    assert_int_equal(stage_put(&stage, stage.guests[0], 3, 1).err, ERR_UNAVAILABLE);
+    assert_int_equal(stage_copies(&stage), 0);
+    reply = stage_put(&stage, stage.guests[0], 3, 0);
     assert_int_equal(reply.err, 0);
+    assert_int_equal(reply.reply->fallbacks, 3);
     world_run(stage.world, 10000);
     for (uint32_t rank = 0; rank < 3; rank++)
         assert_true(stage_holds(&stage, stage.owners[rank]));
@@ -336,7 +341,7 @@ int main(void)
         cmocka_unit_test(guests_keep_it_when_all_owners_are_gone),
         cmocka_unit_test(a_guest_coordinates_for_three),
         cmocka_unit_test(guests_have_room_for_so_many),
-        cmocka_unit_test(owners_that_do_not_serve_take_writes_all_the_same),
+        cmocka_unit_test(owners_without_a_source_acknowledge_no_write),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
