@@ -78,6 +78,7 @@ writes_fail 'n2 stopped gracefully; n3 is unhealthy'
 members_agree
 start 2
 SOON_HAS='n3: the disk is full or stalled' soon 0 members --all
+SOON_HAS='healthy: 1 disk full;' soon 0 members # Gossip reports it, although only n1 is asked.
 rm "$TMPDIR/n3/filler"
 soon 0 cluster status
 
