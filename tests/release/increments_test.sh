@@ -28,6 +28,10 @@ has_counted() {
 share() {
     net_wait "$1/1000 of the increments" 600 has_counted $((wanted * $1 / 1000))
 }
+# In a partition, only the side with most of the owners counts, and its clients can finish first.
+partition_is_over() {
+    has_counted $((wanted * $1 / 1000)) || [ -s "$TMPDIR/a.counts" ] || [ -s "$TMPDIR/b.counts" ]
+}
 start() {
     net_node "$1" --redis "10.77.0.$1:6379"
 }
@@ -62,7 +66,8 @@ for ((round = 0; round < rounds; round++)); do
     start $victim
     share $((begin + 100))
     net_move b1 3 4 5 b
-    share $((begin + 150))
+    sleep 2
+    net_wait 'increments in the partition' 600 partition_is_over $((begin + 150))
     net_move b0 3 4 5 b
 done
 wait "${clients[@]}"
