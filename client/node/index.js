@@ -198,7 +198,7 @@ class Bucket {
         const entry = this.entryOf(await this.send('get', [key], all));
         if (entry.fallbackOnly && !entry.found && all.pr !== 0)
             throw new QuorateError('UNAVAILABLE', 'no owner of the key answered, and the ' +
-                'fallback nodes have no value, so the key may exist; pass { pr: 0 } to accept that');
+                'fallback nodes have no value, so the key may exist; { pr: 0 } accepts that');
         return entry;
     }
 
