@@ -26,4 +26,8 @@ bool users_changed_since(const struct node *node, uint64_t since_us);
 
 void users_status(const struct node *node, struct status *status);
 
+// For a driver whose ports must not be open. If this member refuses clients because it has no user
+// list, a first list in which access was never switched on then leaves authentication required.
+void users_stay_closed(struct node *node, bool stays_closed);
+
 #endif

@@ -11,6 +11,7 @@ struct auth_state {
     uint64_t changed_us;      // when they last changed
     uint64_t access_due_us;   // when the others are told its digest
     uint64_t access_alarm_us; // when a corrupt list or a refused non-member was last logged
+    bool stays_closed;        // see users_stay_closed
     uint32_t exposures;       // see node_set_exposures
     uint64_t seal_alarm_us;   // when a seal by another key was last reported
 };

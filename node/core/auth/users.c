@@ -44,6 +44,19 @@ void users_load(struct node *node)
     buffer_done(&bytes);
 }
 
+static const struct access_entry *switch_of(const struct access *access)
+{
+    return access_find(access, &(struct access_entry){0});
+}
+
+// Whether this node requires logins although the cluster has not switched access on.
+static bool is_held_closed(const struct node *node)
+{
+    const struct access *access = &node->auth->access;
+
+    return access->is_on && access->count && !switch_of(access);
+}
+
 int users_take(struct node *node, const struct access *news)
 {
     struct access merged = {0};
@@ -56,6 +69,8 @@ int users_take(struct node *node, const struct access *news)
         access_done(&merged);
         return err;
     }
+    if (node->auth->stays_closed && node->topology && node->self >= 0 && !switch_of(&merged))
+        merged.is_on = node->auth->access.is_on;
     if (merged.is_on != node->auth->access.is_on)
         node_log(node, LOG_INFO,
                  merged.is_on
@@ -107,7 +122,7 @@ void users_status(const struct node *node, struct status *status)
     struct access_key key;
 
     status->exposures = node->auth->exposures;
-    if (node->auth->access.is_on)
+    if (node->auth->access.is_on && !is_held_closed(node))
         status->exposures &= ~(EXPOSED(CLIENT_OPEN) | EXPOSED(HTTP_OPEN) | EXPOSED(REDIS_OPEN));
     else if (node->auth->exposures)
         status->exposures |= EXPOSED(ACCESS_OFF);
@@ -122,7 +137,7 @@ void users_status(const struct node *node, struct status *status)
 static void switch_send(struct node *node, uint64_t to)
 {
     static const struct access none;
-    const struct access_entry *entry = access_find(&node->auth->access, &(struct access_entry){0});
+    const struct access_entry *entry = switch_of(&node->auth->access);
     struct message message = {.kind = MESSAGE_ACCESS};
     struct access only;
 
@@ -211,6 +226,10 @@ void users_upkeep(struct node *node)
                  is_expected ? "this node has no user list (if the cluster has no users, unset "
                                "secrets and bootstrap-admin; beyond loopback, set insecure)"
                              : "the user list is corrupt on this disk");
+    if (is_held_closed(node) && node_once_in(node, &node->auth->access_alarm_us, ALARM_EVERY_US))
+        node_log(node, LOG_ALARM,
+                 "access is off, but this node requires logins, because it lacks insecure = yes: "
+                 "run quorate access on as an admin, or its next start is refused");
     if (!node->auth->access.digest || node->now_us < node->auth->access_due_us)
         return;
     node->auth->access_due_us = node->now_us + TELL_EVERY_US;
@@ -297,6 +316,11 @@ bool node_key_of(const struct node *node, struct slice id, struct access_key *ou
 bool node_key_after(const struct node *node, struct slice id, struct access_key *out)
 {
     return access_key_after(&node->auth->access, id, out);
+}
+
+void users_stay_closed(struct node *node, bool stays_closed)
+{
+    node->auth->stays_closed = stays_closed;
 }
 
 bool node_asks_who(const struct node *node)

@@ -2,6 +2,7 @@
 // A port that is bound to loopback counts like any other, since every local process can reach it.
 #include "node/io/auth/exposures.h"
 
+#include "node/core/auth/api.h"
 #include "node/data/security/exposure.h"
 #include "node/io/auth/certificates.h"
 #include "node/io/auth/insecure.h"
@@ -66,6 +67,7 @@ void exposures_sweep(struct exposures *exposures, struct loop *loop, struct pass
                      of_certificate(loop->hub.tls, now_ms);
     bool is_on = node_asks_who(loop->turn.node);
 
+    users_stay_closed(loop->turn.node, loop->settings->needs_access);
     if (password_files_sweep(files, loop->turn.node))
         found |= EXPOSED(PASSWORD_STORED);
     node_set_exposures(loop->turn.node, found, loop->hub.tls ? loop->hub.tls->end_ms : 0);

@@ -110,4 +110,23 @@ await 'the node warns' logged 2 'the next start needs insecure = yes'
 stop 2
 refused listen 2 "${by_hand[@]}"
 stop 1
+
+# ---- an open cluster gets secrets before it has a user -------------------------------------------
+
+unset QUORATE_USER QUORATE_PASSWORD
+rm -r n1 n2
+start 1 "${network[@]}" --insecure yes --bootstrap n1 --bootstrap-replicas 1 --bootstrap-shards 4
+soon 0 put -b b k v
+stop 1
+(umask 077 && echo admin:a-long-password >rescue)
+start 1 "${network[@]}" --secrets s/n1 --admin rescue
+await 'the admin is added' logged 1 'is now an admin'
+says 7 get -b b k --tls-ca s/ca/ca.crt
+await 'the node asks for access on' logged 1 'run quorate access on'
+SOON_HAS='access is off' soon 7 access check --secrets s/admin
+says 0 access on --secrets s/admin
+stop 1
+start 1 "${network[@]}" --secrets s/n1
+SOON_HAS=v soon 0 get -b b k --secrets s/admin
+stop 1
 [ "$failures" = 0 ]
