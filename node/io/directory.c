@@ -83,7 +83,7 @@ int directory_open(const struct directory *directory, struct store **out_store,
     struct slow_phase *phase;
     int err;
 
-    if (upgrade_check_peers(directory->settings->data, directory->known, directory->guard, why) ||
+    if (upgrade_check_peers(directory->settings, directory->known, directory->guard, why) ||
         place_find(directory, &place, why))
         return ERR_INVALID;
     phase = slow_phase_begin("opening the store");

@@ -9,6 +9,7 @@
 #include "node/io/config/processes.h"
 #include "node/io/directory.h"
 #include "node/io/loop/loop.h"
+#include "node/io/upgrade.h"
 
 #include <errno.h>
 #include <libgen.h>
@@ -131,6 +132,18 @@ static int process_check(struct preflight *preflight, const struct settings *nod
     return err;
 }
 
+static int peers_check(const struct preflight *preflight, const struct settings *settings,
+                       struct buffer *why)
+{
+    struct known known = {0};
+    int err;
+
+    known_load(&known, settings->data);
+    err = upgrade_check_peers(settings, &known, &preflight->guard, why);
+    known_done(&known);
+    return err;
+}
+
 // The file may be in the data directory, which a start creates first.
 static int port_file_check(const struct settings *settings, struct buffer *why)
 {
@@ -186,6 +199,8 @@ int preflight_run(const struct settings *settings, struct buffer *why)
             settings->tls_cert);
     if (!err)
         err = insecure_check(&judged, why);
+    if (!err)
+        err = peers_check(preflight, settings, why);
     if (!err)
         changes_print(settings);
     guard_done(&preflight->guard);

@@ -4,7 +4,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "gossip/query/survey.h"
-#include "node/data/topology.h"
+#include "node/data/process.h"
 #include "node/store/engine.h"
 
 #include <stdlib.h>
@@ -14,11 +14,12 @@
 enum { ASK_MS = 2000 };
 
 // A member's own answer counts, and no rumour, because a full stop leaves stale ones behind.
-static bool is_too_old(const struct observed *row, struct node_meta *meta)
+// During --check, the node's own old processes still answer.
+static bool is_too_old(const struct observed *row, const char *self, struct node_meta *meta)
 {
     return row->has_answered && meta_decode(slice_of(row->meta, row->meta_size), meta) == 0 &&
-           meta->cluster && strlen(meta->build) >= strlen(OLDEST_PEER) &&
-           strverscmp(meta->build, OLDEST_PEER) < 0;
+           !process_number(self, meta->name) && meta->cluster &&
+           strlen(meta->build) >= strlen(OLDEST_PEER) && strverscmp(meta->build, OLDEST_PEER) < 0;
 }
 
 static void members_ask(const struct known *known, const struct guard *guard, struct survey *out)
@@ -33,10 +34,10 @@ static void members_ask(const struct known *known, const struct guard *guard, st
     free(addresses);
 }
 
-int upgrade_check_peers(const char *directory, const struct known *known, const struct guard *guard,
-                        struct buffer *why)
+int upgrade_check_peers(const struct settings *settings, const struct known *known,
+                        const struct guard *guard, struct buffer *why)
 {
-    uint32_t format = engine_directory_format(directory);
+    uint32_t format = engine_directory_format(settings->data);
     struct survey survey = {0};
     struct node_meta meta;
     int err = 0;
@@ -45,7 +46,7 @@ int upgrade_check_peers(const char *directory, const struct known *known, const 
         return 0;
     members_ask(known, guard, &survey);
     for (size_t i = 0; i < survey.all.count && !err; i++)
-        err = is_too_old(&survey.all.rows[i], &meta) ? ERR_PRECONDITION : 0;
+        err = is_too_old(&survey.all.rows[i], settings->name, &meta) ? ERR_PRECONDITION : 0;
     if (err)
         buffer_add_format(why,
                           "%s runs release %s, but this release needs peers with " OLDEST_PEER

@@ -6,10 +6,11 @@
 
 #include "gossip/guard.h"
 #include "node/io/config/known.h"
+#include "node/io/config/settings.h"
 
 // Asks the members in `known` for their releases, if the directory has an earlier format. Writes
 // nothing. ERR_PRECONDITION: one that is too old has answered, and `why` gets a sentence.
-int upgrade_check_peers(const char *directory, const struct known *known, const struct guard *guard,
-                        struct buffer *why);
+int upgrade_check_peers(const struct settings *settings, const struct known *known,
+                        const struct guard *guard, struct buffer *why);
 
 #endif
