@@ -76,6 +76,25 @@ static int word_refuse(struct buffer *why, struct slice word, const char *cause)
     return option_refuse(why, ": %s", cause);
 }
 
+// A spreadsheet's error value, such as #DIV/0! or #N/A, if the line's comment begins with one.
+static struct slice error_value_of(struct slice line)
+{
+    struct slice value;
+
+    while (word_take(&line).size > 0)
+        continue;
+    for (value = slice_of(line.data, 0); value.size < line.size; value.size++) {
+        uint8_t byte = line.data[value.size];
+
+        if (is_gap(byte) || (byte >= 'a' && byte <= 'z'))
+            break;
+    }
+    if (value.size > 2 && (memchr("!?", value.data[value.size - 1], 2) ||
+                           memcmp(value.data, "#N/", 3) == 0 || slice_is(value, "#NV")))
+        return value;
+    return (struct slice){0};
+}
+
 static bool is_number(struct slice word, double *out)
 {
     return decimal_read(&word, out) && word.size == 0;
@@ -287,14 +306,18 @@ static int text_parse(struct reading *reading, struct slice text)
     for (uint64_t number = 1; text.size > 0; number++) {
         const uint8_t *end = memchr(text.data, '\n', text.size);
         struct slice line = slice_of(text.data, end ? (size_t)(end - text.data) : text.size);
-        struct slice rest = line, first = word_take(&rest);
+        struct slice rest = line, first = word_take(&rest), error = error_value_of(line);
         int err;
 
         text = slice_of(text.data + line.size + !!end, text.size - line.size - !!end);
-        if (first.size == 0 || slice_is(first, "sep="))
+        if (!error.size && (first.size == 0 || slice_is(first, "sep=")))
             continue;
         buffer_add_format(reading->why, "line %llu: ", (unsigned long long)number);
-        if (slice_is(first, "nodes"))
+        if (error.size)
+            err = word_refuse(reading->why, error,
+                              "correct this error of the spreadsheet, or begin a comment with # "
+                              "and a space");
+        else if (slice_is(first, "nodes"))
             err = heading_read(reading, rest);
         else if (!reading->tables->replicas && !reading->has_header && is_header(first, text))
             err = header_read(reading, line);

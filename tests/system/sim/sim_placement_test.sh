@@ -180,6 +180,9 @@ wrong_owners 'nodes 2\n1\nnodes 2\n' 'line 3' already
 wrong_owners 'nodes 2\n' 'no shards'
 wrong_owners '1 size=0\n' 'above 0'
 wrong_owners '# nothing\n' 'no shards'
+wrong_owners '#DIV/0!,2\n1,2\n2,3\n' 'line 1: #DIV/0!: ' 'error of the spreadsheet'
+wrong_owners '1;2\n"#N/A";"#N/A"\n2;3\n' 'line 2: #N/A: '
+wrong_owners '1,#NAME?\n2,#NAME?\n' 'line 1: #NAME?: '
 refused 2 'no table for this number' -- --owners owners.txt --nodes 5
 refused 2 --replicas -- --owners owners.txt --replicas 2
 refused 2 growth movement -- growth --owners owners.txt --keys 100
