@@ -5,6 +5,8 @@
 #include "client/cli/cli_suggest.h"
 #include "client/lib/api.h"
 
+#include <uv.h>
+
 // Each node makes a slow hash of a password before it answers for the first time.
 enum { STATUS_WAIT_MS = 1000, LOGIN_WAIT_MS = 3000, TOPOLOGY_TRIES = 3 };
 
@@ -133,18 +135,33 @@ bool cli_survey_briefly(struct cli *cli, struct survey *out)
     return !has_failed;
 }
 
-void survey_warn_if_behind(struct cli *cli, const char *command)
+static bool any_is_catching_up(struct cli *cli)
 {
     struct survey survey;
     bool has_result = cli_survey_briefly(cli, &survey), is_behind = false;
 
     for (uint32_t i = 0; has_result && i < survey.report.count; i++)
         is_behind |= survey.report.members[i].is_catching_up;
-    if (is_behind)
-        complain("warning: members are still fetching missed writes, so %s may miss keys; to be "
-                 "sure, repeat it after: %s",
-                 command, suggest_command("verify --wait 10m"));
     cli_survey_done(&survey);
+    return is_behind;
+}
+
+int survey_await_repair(struct cli *cli, const char *command)
+{
+    enum { WAIT_MS = 30000, POLL_MS = 250 };
+    uint32_t wait_ms = cli->timeout_ms ? cli->timeout_ms : WAIT_MS;
+    uint64_t start_ns = uv_hrtime();
+
+    while (any_is_catching_up(cli)) {
+        if ((uv_hrtime() - start_ns) / 1000000 >= wait_ms) {
+            complain("members are still fetching missed writes, so %s may miss keys; repeat it "
+                     "after: %s",
+                     command, suggest_command("verify --wait 10m"));
+            return err_exit(ERR_UNAVAILABLE);
+        }
+        uv_sleep(POLL_MS);
+    }
+    return 0;
 }
 
 void cli_survey_done(struct survey *survey)

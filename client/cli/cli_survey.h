@@ -30,9 +30,10 @@ void cli_survey_done(struct survey *survey);
 // delay, and prints no failure. Returns false after one. The caller frees the survey in any case.
 bool cli_survey_briefly(struct cli *cli, struct survey *out);
 
-// Warns if members are catching up, because they can form a quorum that lacks a key. Says nothing
-// if the survey fails.
-void survey_warn_if_behind(struct cli *cli, const char *command);
+// Waits while members are catching up, because they can form a quorum that lacks a key. Returns 0,
+// also if the survey fails, or the exit code for the timeout that it has reported. A repair can be
+// stuck, so the caller then still does what it can, and ends with that code.
+int survey_await_repair(struct cli *cli, const char *command);
 
 // The reply as the node sent it; NULL after a failure.
 const struct reply *result_reply_of(const struct quorate_result *result);

@@ -93,6 +93,7 @@ struct dump {
     uint64_t named;     // records of buckets other than the default one, unless -b names it
     uint64_t rules;     // buckets with properties
     bool has_users;     // or access control is on
+    bool is_behind;     // members were still catching up when it began
     struct buffer held; // the last line, which may get the end mark
     uint64_t lines;
     uint64_t shown_ms; // of progress
@@ -490,10 +491,11 @@ static bool users_exist(struct dump *dump)
 
 static int shards_dump(struct dump *dump)
 {
-    int code = verify_look(&dump->verify);
+    const char *command = dump->take ? "backup verify" : "dump";
+    int code;
 
-    if (!code && dump->names.r != QUORATE_LEVEL_ALL)
-        survey_warn_if_behind(dump->cli, dump->take ? "backup verify" : "dump");
+    dump->is_behind = !dump->cli->get.r && survey_await_repair(dump->cli, command);
+    code = verify_look(&dump->verify);
     dump->has_users = !code && users_exist(dump);
     for (uint32_t shard = 0; !code && shard < dump->verify.first_shards; shard++) {
         dump->shard = shard;
@@ -509,7 +511,7 @@ static int shards_dump(struct dump *dump)
     }
     if (shows_progress(dump))
         (void)fprintf(stderr, "\r\33[K");
-    lines_end(dump, !code && !dump->unread && !dump->partial);
+    lines_end(dump, !code && !dump->unread && !dump->partial && !dump->is_behind);
     return code;
 }
 
@@ -564,7 +566,7 @@ static int summary(const struct dump *dump)
         complain("dump: %" PRIu64
                  " set members and hash fields do not fit in TSV: use --format json",
                  dump->parts);
-    if (dump->unread || dump->partial)
+    if (dump->unread || dump->partial || dump->is_behind)
         return dump->code ? dump->code : err_exit(ERR_UNAVAILABLE);
     return dump->siblings || dump->parts ? err_exit(ERR_CONFLICT) : 0;
 }

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# Commands beside a member that has just returned: dump and bucket drop warn while it is catching
+# Commands beside a member that has just returned: dump and bucket drop wait while it is catching
 # up, and verify --wait outlasts a rebuilt node that has no topology yet. Without a quorum, only
 # commands that have --r or --w advise them.
 set -u
@@ -28,11 +28,15 @@ seq -f $'k%g\tv' 5000 >keys.tsv
 soon 0 load keys.tsv
 node_start 3 "$program" --repair-keys 100
 node_ready 3 || exit 1
-SOON_HAS="$warning, so dump may miss keys" soon 0 dump -b small
+SOON_HAS="$warning, so dump may miss keys" soon 3 dump -b small --timeout 1s
 has 'quorate verify --wait'
+has '"complete":false'
 says 0 dump -b small --r all
-[[ $out != *"$warning"* ]] || fail "a read of all replicas draws a warning: $out"
-SOON_HAS="$warning, so bucket drop" soon 0 bucket drop small --yes
+SOON_HAS="$warning, so bucket drop" soon 3 bucket drop small --yes --timeout 1s
+node_stop 3
+node_start 3 "$program"
+node_ready 3 || exit 1
+says 0 bucket drop small --yes --timeout 1m
 
 node_stop 2 3
 SOON_HAS='or use --r one' soon 3 keys -b small --timeout 1s
