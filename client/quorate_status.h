@@ -122,6 +122,7 @@ struct quorate_status {
     uint64_t unfound_writes;     /* that this node lacks, and only a removed member can have */
     const char *unfound_members; /* the names of those members, as in "n1, n2" */
     uint32_t shards_feed_paused; /* shards whose feed waits for the writes of a lost source */
+    uint32_t disk_is_new;        /* 1 until the topology names this node's current disk */
 };
 
 #endif

@@ -399,20 +399,14 @@ If you set *QUORATE_ENDPOINTS* for one command only, set it for the pasted one t
 
 *cluster accept-loss* [*--confirm*=ID]
 	Lists the lost shards, of which no member has had a complete replica for ten seconds. It also names the buckets whose
-	properties may be lost, prints an ID, and changes nothing. *--confirm* makes those shards work again with the writes that running
-	nodes still have. It succeeds once their replicas are complete, and prints the remaining steps. It fails with 3
+	properties may be lost and the members whose old disks it would write off, prints an ID, and changes nothing. *--confirm* makes those shards work again with the writes that running
+	nodes still have. It then waits until no replica moves, removes the removed members a second time, and starts a clock compaction if an owner was replaced.
+	Finally it prints the command that restores the shards. It fails with 3
 	after a minute without progress, and can be repeated. An ID is refused with 7 once a member has restarted or was removed.
 
 	Until the confirmation, the owners keep a lost shard's new writes in their dot logs. Once such a log has reached *sync-log-max*, its node
 	refuses those writes, and hinted writes of other shards too. The error is _OVERLOADED_. It names the lost shard if that node knows of the loss,
 	and can otherwise wrongly blame the disk or the owners. If the node was only a write's fallback node, the client gets _TIMEOUT_ without that cause.
-
-	A found disk that is mounted before the confirmation brings its shards back, but can lose the writes since its replacement.
-	Keep the replacement's disk, which has them. Otherwise, erase or detach the old disks before you confirm.
-
-	If a cancelled transfer has copied more of a shard than any owner or pending replica has, the list's line _keep_ gives a plan that
-	moves the shard back there. Commit it before you confirm. If such a node is leaving or has a weight of 0, put a *join* or
-	*weight* step first.
 
 	Both forms need admin permission for all buckets. They fail with 3 while a member that is not removed is down or has a stalled
 	disk, and with 7 while a removed member still answers.
@@ -964,7 +958,7 @@ _field_encoding_ for buckets and fields.
 
 *cluster accept-loss*
 	_lost_shards_ (a list such as 3,8-11), _shards_lost_ (their number), _id_ (if there are any), _accepted_, _continued_ (an earlier run
-	recovered further shards), _writes_at_risk_, _keep_command_ (if a plan can save some of those), _buckets_ (each with _bucket_), _buckets_approximate_ (small buckets may be missing),
+	recovered further shards), _writes_at_risk_ (0 unless a member runs 1.2), _written_off_ (member names), _buckets_ (each with _bucket_), _buckets_approximate_ (small buckets may be missing),
 	_defaults_ and _tables_ (whether the default properties and the DynamoDB table definitions are lost), and _steps_ (each with _text_ and _command_).
 
 *cluster status --moves*

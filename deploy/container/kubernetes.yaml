@@ -96,6 +96,8 @@ spec:
         - name: quorate
           image: localhost/quorate
           imagePullPolicy: IfNotPresent
+          # kubectl describe then shows why a node has exited, as after its disk was written off.
+          terminationMessagePolicy: FallbackToLogsOnError
           envFrom:
             - configMapRef: {name: quorate-bootstrap, optional: true}
           env:

@@ -61,6 +61,8 @@ struct node_settings {
     // Keeps what the change feed relies on: every repair has a dot, and departures are remembered.
     // Only tests and simulations without a feed turn it off.
     bool feeds;
+    bool readmits;              // a disk that another one has replaced counts as a restored backup
+    bool salvages;              // a disk that was written off serves, for a node that has no peers
     bool probes_disk;           // writes to an idle disk every few seconds, to notice a hang
     bool finalizes;             // false: it founds at format 6 and stays, to simulate an upgrade
     uint32_t features;          // FEATURE_* that this node has; all, unless it is told otherwise
@@ -116,6 +118,10 @@ uint64_t node_region_lag(struct node *node);
 
 // Whether this node owns a replica that is not complete.
 bool node_has_incomplete(const struct node *node);
+
+// NULL, or why the disk was written off and what to do. The node then ignores all events, and the
+// driver must stop it.
+const char *node_written_off(const struct node *node);
 
 // Like status.lost_shards. The text is valid until the next step.
 struct slice node_lost_shards(struct node *node);

@@ -115,7 +115,8 @@
     X(lost_shards, TEXT, "", REPAIR, "the first 4,096 of those shards, as in 3,8-11")              \
     X(unfound_writes, U64, "", REPAIR, "writes that it lacks and only a removed member can have")  \
     X(unfound_members, TEXT, "", REPAIR, "the names of those removed members")                     \
-    X(shards_feed_paused, U32, "", REPAIR, "shards whose feed waits for a lost source's writes")
+    X(shards_feed_paused, U32, "", REPAIR, "shards whose feed waits for a lost source's writes")   \
+    X(disk_is_new, U32, "", NONE, "1 until the topology names this node's current disk")
 
 enum { STATUS_PING = 7 };
 

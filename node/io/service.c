@@ -330,6 +330,16 @@ static void address_check(struct service *service)
         log_info("%s: this machine has the advertised address again", peer->text);
 }
 
+// Returns the exit code for a disk that was written off, or 0.
+static int fence_report(const struct service *service)
+{
+    const char *why = node_written_off(service->loop.turn.node);
+
+    if (why)
+        log_alarm("%s: %s", service->settings->data, why);
+    return why ? err_exit(ERR_PRECONDITION) : 0;
+}
+
 static void on_sweep(void *data)
 {
     struct service *service = data;
@@ -344,7 +354,9 @@ static void on_sweep(void *data)
     admin_sweep(&service->admin);
     access_keys_sweep(&service->logins.keys);
     known_saver_sweep(&service->saver, &service->known, service->loop.hub.now_ms);
-    if (report_ready(service))
+    if (!service->code)
+        service->code = fence_report(service);
+    if (service->code || report_ready(service))
         loop_stop(&service->loop);
     supervised_sweep(&service->process);
     exposures_sweep(&service->exposures, &service->loop, &service->admin.files);
@@ -620,6 +632,8 @@ static int start_machine(struct service *service)
     wanted.update = dynamo_update;
     wanted.execute = redis_execute;
     wanted.probes_disk = true;
+    wanted.readmits = settings->readmit;
+    wanted.salvages = settings->salvage;
     wanted.cpu_us = thread_cpu_us;
     wanted.build = version_text();
     wanted.gossip_address = service->places.gossip.text;
@@ -674,6 +688,8 @@ static int start(struct service *service)
     certificates_start(service->loop.hub.tls, service->settings, &service->places);
     describe_self(service);
     err = start_machine(service);
+    if (err == 0 && fence_report(service))
+        return err_exit(ERR_PRECONDITION);
     if (err == 0 &&
         (refuses_to_be_open(service) || supervised_verify(service->settings, &service->loop)))
         return err_exit(ERR_INVALID);

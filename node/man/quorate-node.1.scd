@@ -53,7 +53,7 @@ Give a setting as an option, *--name* _value_, or as a line of the configuration
 file, *name =* _value_. In the file, case does not matter in a name, and an
 underscore equals a hyphen. A value may be quoted, and may be followed by a comment
 that begins with a space and _#_ or _;_. The file cannot contain *config*, nor the
-options for one start: *--rebuild*, *--replace* and *--admin*.
+options for one start: *--rebuild*, *--replace*, *--readmit*, *--salvage* and *--admin*.
 
 Sizes are bytes, or have a suffix for a power of 1024: 64K, 8M, 1Gi. Times are
 milliseconds, or have a unit: 500ms, 10s, 5m. _true_ and _false_ stand for _yes_ and
@@ -506,6 +506,11 @@ copies its shards, as after *--rebuild*. If its address has changed, the cluster
 accepts it once the old node has been dead for 30 seconds. The option has no effect
 if the directory already has an identity, unless the node's log has asked for it.
 
+A disk is _written off_ once its member has been removed twice, or another disk has
+completely replaced it. The node then exits with 7, and keeps its data. *--rebuild*
+reuses the machine. *--salvage* starts the node without peers, for *quorate dump --r one*.
+*--readmit* lets a replaced disk serve again, like a restored backup.
+
 # CLOCKS
 
 Expiry, the displayed order of writes and last-write-wins (_lww_) buckets depend
@@ -564,7 +569,8 @@ is ready to serve, as a systemd unit with *Type=notify* expects.
 
 # EXIT STATUS
 
-0 after a clean shutdown, 2 for invalid settings, 8 for any other failure. If a write
+0 after a clean shutdown, 2 for invalid settings, 7 for a disk that was written off,
+8 for any other failure. If a write
 to the log fails or the node's files are corrupt, the node exits immediately with 8
 and acknowledges nothing more.
 

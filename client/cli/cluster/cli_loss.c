@@ -10,7 +10,7 @@
 #include "node/data/group.h"
 #include "node/dynamo/dynamo.h"
 
-enum { COUNT_POLLS = 30, COUNT_POLL_MS = 100, MOVES_TEXT_MAX = 4096 };
+enum { COUNT_POLLS = 30, COUNT_POLL_MS = 100 };
 
 // ---- what else is in the lost shards ------------------------------------------------------------
 
@@ -67,40 +67,6 @@ void loss_find_buckets(struct loss_summary *summary, struct quorate_client *clie
     }
 }
 
-// A recovery starts only from an owner or a pending replica. A former pending replica keeps what it
-// has copied while an owner is dead, so a move can make it the pending replica again. A later list
-// has the moves that do not fit into this plan.
-void loss_find_moves_back(struct loss_summary *summary, const struct shard_loss *shards)
-{
-    const struct topology *topology = summary->report->topology;
-    struct buffer steps = {0};
-
-    for (uint32_t shard = 0; shard < topology->shards && steps.size < MOVES_TEXT_MAX; shard++) {
-        const uint16_t *owners = topology_owners(topology, shard);
-        const struct shard_loss *loss = &shards[shard];
-        uint32_t rank = 0;
-
-        while (rank < topology->replicas && topology->members[owners[rank]].role != ROLE_DEAD)
-            rank++;
-        if (!shard_awaits_acceptance(loss) || loss->leftover_progress <= loss->progress ||
-            rank == topology->replicas)
-            continue;
-        buffer_add_format(&steps, "%smove %" PRIu32 " ", steps.size ? ";" : "", shard);
-        step_word_quote(topology->members[owners[rank]].name, &steps);
-        buffer_add_u8(&steps, ' ');
-        step_word_quote(topology->members[loss->leftover_member].name, &steps);
-    }
-    if (steps.size)
-        summary->moves_back =
-            arena_text(summary->report->arena, "%.*s", (int)steps.size, (const char *)steps.data);
-    buffer_done(&steps);
-}
-
-static const char *keep_command(const struct loss_summary *summary)
-{
-    return suggest_command("cluster plan commit --inline %s --dry-run", summary->moves_back);
-}
-
 // ---- the remaining steps ------------------------------------------------------------------------
 
 static void step_add(struct cli *cli, struct buffer *json, const char *text, const char *command)
@@ -132,7 +98,7 @@ const char *loss_restore_command(const struct loss_summary *summary)
     return command;
 }
 
-static bool has_replaced_owner(const struct loss_summary *summary)
+bool loss_has_replaced_owner(const struct loss_summary *summary)
 {
     const struct topology *topology = summary->report->topology;
 
@@ -144,36 +110,18 @@ static bool has_replaced_owner(const struct loss_summary *summary)
     return summary->is_continued;
 }
 
-// A clock compaction waits for removed members too, so it comes last.
 static void steps_add(const struct loss_summary *summary, struct cli *cli, struct buffer *json)
 {
-    const struct cluster_report *report = summary->report;
-    bool has_removed = false;
-
     if (summary->lost.count)
         step_add(cli, json,
                  "pause the clients, and restore a backup from before the loss, which also undoes "
                  "later deletes (keep this command, because later lists omit recovered shards)",
                  loss_restore_command(summary));
-    for (uint32_t i = 0; i < report->count; i++) {
-        const struct cluster_member *member = report->sorted[i];
+}
 
-        if (!member->view.owner || member->is_expected || member->first != member)
-            continue;
-        if (!has_removed)
-            step_add(cli, json, "wait until no replica is moving",
-                     suggest_command("cluster plan show --wait"));
-        has_removed = true;
-        step_add(cli, json,
-                 "stage and commit a second removal, after which the cluster discards the data of "
-                 "that node's old disk",
-                 suggest_command("cluster plan remove %s --dead", cluster_member_name(member)));
-    }
-    if (has_replaced_owner(summary))
-        step_add(cli, json,
-                 "stage and commit a clock compaction, after which the cluster discards the data "
-                 "of a replaced disk",
-                 suggest_command("cluster plan fold"));
+static bool is_written_off(const struct cluster_member *member)
+{
+    return member->view.owner && (!member->is_expected || member->status.disk_is_new);
 }
 
 // ---- the output ---------------------------------------------------------------------------------
@@ -206,13 +154,25 @@ static void losses_text(const struct loss_summary *summary, struct output *outpu
                         "a table again hides its surviving items");
     output_labelled(output, "warning",
                     "locks in these shards can be taken again, and their fencing tokens restart");
-    output_labelled(output, "warning",
-                    "once the loss is accepted, never start a node on an old disk: if all of a "
-                    "shard's old disks are mounted again, its later writes are lost");
-    if (!summary->is_accepted)
-        output_labelled(output, "warning",
-                        "mounting a found disk before the confirmation also loses the writes since "
-                        "its replacement: keep the replacement's disk, which has them");
+}
+
+static void write_offs_text(const struct loss_summary *summary, struct output *output)
+{
+    const struct cluster_report *report = summary->report;
+    const char *names = "";
+
+    for (uint32_t i = 0; i < report->count; i++) {
+        if (is_written_off(report->sorted[i]))
+            names = arena_text(report->arena, "%s%s%s", names, *names ? ", " : "",
+                               cluster_member_name(report->sorted[i]));
+    }
+    if (*names)
+        output_labelled(output, "lost",
+                        arena_text(report->arena,
+                                   "the old disks of %s are written off, with the writes that only "
+                                   "they have in any other shard; a node on such a disk exits, and "
+                                   "keeps its files",
+                                   names));
 }
 
 static void summary_text(const struct loss_summary *summary, struct cli *cli, const char *id)
@@ -230,18 +190,13 @@ static void summary_text(const struct loss_summary *summary, struct cli *cli, co
                       shard_set_text(&summary->lost, SHARDS_MAX, report->arena));
     if (summary->lost.count)
         losses_text(summary, output);
+    if (summary->lost.count || summary->is_continued)
+        write_offs_text(summary, output);
     if (summary->lost.count && !summary->is_accepted) {
         output_labelled(output, "first",
                         "look for the disks, unmounted volumes, disk images, files that --rebuild "
                         "set aside, and removed nodes that still run; any complete replica brings "
                         "its shard back");
-        if (summary->moves_back)
-            output_labelled(output, "keep",
-                            arena_text(report->arena,
-                                       "cancelled transfers have copied keys that the recovery "
-                                       "would delete; to keep them, commit this plan, and list the "
-                                       "loss again: %s",
-                                       keep_command(summary)));
         output_format(output, "to give up their data: %s\n",
                       suggest_command("cluster accept-loss --confirm %s", id));
     }
@@ -266,8 +221,13 @@ static void summary_json(const struct loss_summary *summary, struct cli *cli, co
     json_bool(&out, "accepted", summary->is_accepted);
     json_bool(&out, "continued", summary->is_continued);
     json_number(&out, "writes_at_risk", summary->at_risk);
-    if (summary->moves_back)
-        json_text(&out, "keep_command", keep_command(summary));
+    json_open(&out, "written_off", '[');
+    for (uint32_t i = 0; i < summary->report->count; i++) {
+        if ((summary->lost.count || summary->is_continued) &&
+            is_written_off(summary->report->sorted[i]))
+            json_text(&out, NULL, cluster_member_name(summary->report->sorted[i]));
+    }
+    json_close(&out, ']');
     json_open(&out, "buckets", '[');
     for (struct reader names = reader_of(buffer_slice(&summary->names)); reader_left(&names);) {
         json_open(&out, NULL, '{');

@@ -11,19 +11,18 @@ struct loss_summary {
     const struct cluster_report *report; // from before the loss was accepted
     struct shard_set lost;
     uint64_t id;
-    uint64_t at_risk;       // writes that running nodes have, and that the recovery may delete
-    const char *moves_back; // inline steps that keep the keys of cancelled transfers; NULL: none
-    bool is_continued;      // an earlier run with this ID has recovered further shards
-    bool is_accepted;       // the replicas are complete now
-    struct buffer names;    // of buckets whose properties are in lost shards: a u8 size, then bytes
+    uint64_t at_risk;    // writes that running nodes have, and that the recovery may delete
+    bool is_continued;   // an earlier run with this ID has recovered further shards
+    bool is_accepted;    // the replicas are complete now
+    struct buffer names; // of buckets whose properties are in lost shards: a u8 size, then bytes
     bool may_omit_names;
 };
 
 // Fills in the buckets. A failure only sets `may_omit_names`.
 void loss_find_buckets(struct loss_summary *summary, struct quorate_client *client);
 
-// Sets `moves_back` from a table with an entry for each shard.
-void loss_find_moves_back(struct loss_summary *summary, const struct shard_loss *shards);
+// Whether a lost shard has an owner whose disk was replaced.
+bool loss_has_replaced_owner(const struct loss_summary *summary);
 
 // The command that restores all of the lost shards.
 const char *loss_restore_command(const struct loss_summary *summary);

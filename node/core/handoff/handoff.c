@@ -72,7 +72,7 @@ static bool owners_have(const struct node *node, const struct own_copy *replica,
 }
 
 // Copied keys have dots that the shard clock lacks. Unless the owners have those dots, the replica
-// finishes its transfer, and publishes the keys under new dots, which it then hands off.
+// publishes the keys under new dots, which it then hands off.
 static enum handoff_state copies_state(struct node *node, const struct own_copy *replica)
 {
     struct clock ahead = clock_in(&node->arena), delivered = clock_in(&node->arena);
@@ -84,7 +84,7 @@ static enum handoff_state copies_state(struct node *node, const struct own_copy 
     clock_subtract(&ahead, store_clock(node->store, replica->shard));
     if (!ahead.count)
         return HANDOFF_DELIVERED;
-    if (!replica_born(node, replica->shard) || !orphans_unoffered(node, replica).count)
+    if (!orphans_unoffered(node, replica).count)
         return HANDOFF_HOLDING;
     return publish_is_pending(node, replica) ? HANDOFF_PUBLISHING : HANDOFF_DELIVERED;
 }

@@ -5,6 +5,7 @@
 #include "node/core/prune/prune.h"
 
 #include "node/core/prune/adopt.h"
+#include "node/core/repair/api.h"
 #include "node/core/shard/copies.h"
 #include "node/core/shard/reports.h"
 #include "node/core/types/api.h"
@@ -42,6 +43,8 @@ bool prune_turn(struct node *node, struct own_copy *own)
     check(own->owned);
     if (own->has_new_offers)
         dots_drain(node, own);
+    if (own_transfer_continue(node, own))
+        return false;
     may_settle = own->settles && lives_calm(node, own) && !removed_member_is_listed(node);
     may_adopt = adopt_wanted(node, own);
     if ((may_settle || may_adopt) && !repair_all_well(node))

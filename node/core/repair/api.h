@@ -25,9 +25,13 @@ bool repair_is_resting(const struct node *node);
 // The lost shards that this node owns or is to own, as a list in the node's arena.
 struct slice lost_list(struct node *node, uint32_t *out_count);
 
-// Ends a sole owner's transfer from its own records. Returns true while that is in progress.
+// Begins a transfer from the replica's own records, whose end adds `dots` to its clock at once.
+// The other owners then copy the shard. Errors are those of store_fill_begin.
 struct own_copy;
-bool lost_transfer_close(struct node *node, struct own_copy *own);
+int own_transfer_claim(struct node *node, struct own_copy *own, const struct clock *dots);
+
+// Passes the next page of such a transfer. Returns false if there is none.
+bool own_transfer_continue(struct node *node, struct own_copy *own);
 
 // Returns false if this node has no replica that matters for the shard's recovery.
 bool lost_describe(struct node *node, uint32_t shard, struct loss_line *out);

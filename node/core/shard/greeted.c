@@ -145,6 +145,14 @@ void greeted_upkeep(struct node *node)
         waiting_warn(node);
 }
 
+bool greeted_lags_behind(const struct node *node, uint64_t member)
+{
+    const struct peer *peer = peer_find(node, member);
+
+    return peer && peer->linked_epoch > node->topology->epoch &&
+           peer->linked_epoch > node->examined_epoch;
+}
+
 bool greeted_listens(const struct node *node)
 {
     return node->shards->listens;

@@ -17,4 +17,8 @@ void greeted_suspend(struct node *node, uint64_t from, uint64_t epoch);
 // Whether this node still waits for the other members to report their topologies.
 bool greeted_listens(const struct node *node);
 
+// Whether the member's link came up with a topology that this node has yet to see. That topology
+// may write this disk off, so the two exchange no keys until then.
+bool greeted_lags_behind(const struct node *node, uint64_t member);
+
 #endif

@@ -7,6 +7,7 @@
 #include "node/core/shard/copies.h"
 #include "node/core/shard/era.h"
 #include "node/core/shard/orphans.h"
+#include "node/core/shard/reports.h"
 #include "node/core/shard/table.h"
 #include "node/data/confirm.h"
 
@@ -25,7 +26,7 @@ static uint64_t orphans_sum(struct node *node, const struct own_copy *own)
     struct clock ahead = clock_in(&node->arena), ended = clock_in(&node->arena);
     uint64_t sum;
 
-    if (!(own->owned || replica_born(node, own->shard)) || !own->other_count)
+    if (!own->other_count)
         return 0;
     ahead_join(node, own->shard, &ahead);
     for (uint32_t i = 0; i < ahead.count; i++) {
@@ -72,6 +73,24 @@ static int item_publish(struct node *node, const struct store_item *item,
     return err == ERR_TOO_LARGE ? 0 : err;
 }
 
+// The digest covers the versions of all keys, so such replicas have nothing to tell each other.
+static bool others_are_identical(const struct node *node, const struct own_copy *own)
+{
+    struct store_shard ours;
+    bool all = own->owned;
+
+    store_shard(node->store, own->shard, &ours);
+    for (uint32_t i = 0; i < own->other_count; i++) {
+        const struct offer *offer = &own->others[i]->offer;
+
+        all &= member_is_lost(node, own->others[i]->node) ||
+               (own->others[i]->owner && offer->flags & OFFER_SERVES && !offer->unknown &&
+                offer->digest == ours.digest &&
+                clock_equal(&offer->clock, store_clock(node->store, own->shard)));
+    }
+    return all && !ours.unknown;
+}
+
 void publish_some(struct node *node, struct own_copy *own)
 {
     struct store_scan scan = {
@@ -85,6 +104,10 @@ void publish_some(struct node *node, struct own_copy *own)
     if (!own->publishing)
         own->publishing = memory_new(sizeof *own->publishing);
     state = own->publishing;
+    if (sum && others_are_identical(node, own)) {
+        state->done = sum;
+        return;
+    }
     scan.after = state->running == sum ? state->after : NULL;
     if (!sum || orphans_scan(node, &scan, &page))
         return;

@@ -167,7 +167,7 @@ static void life_heard(struct node *node, uint64_t from, struct life life)
     life_note(past, life);
     emptied = disk_is_new(node) && !takeover_counts(node); // as far as our record knows
     // A newer record may name the disk that this one came to be: one that had copies and votes.
-    node->disk = rng_u64(&node->rng) | 1;
+    node->disk = (store_id(node->store) & DISK_LINEAGE_BITS) | (uint32_t)rng_u64(&node->rng) | 1;
     register_forget(node);
     if (!emptied) {
         past->set_back = true;

@@ -8,6 +8,9 @@
 
 enum { LIVES_MAX = 64 };
 
+// The part of a disk's ID that a restored image keeps.
+#define DISK_LINEAGE_BITS (UINT64_MAX << 32)
+
 // What the disk knows of the lives that it has had, and where each had ended (past.c).
 struct past {
     struct life lives[LIVES_MAX]; // the oldest first; the last one is the present
@@ -64,6 +67,7 @@ struct cluster_state {
     uint64_t settle_due_us; // when places that have taken over are to say so; 0: there are none
     struct proposer proposer;
     struct past past;
+    uint64_t first_disk; // the disk's ID at this start
     struct fold fold;
     uint32_t finalize_upkeeps; // for which finalization has been possible
     struct life early_life;    // the latest lost one that was reported too early (past_heard_early)

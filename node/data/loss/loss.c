@@ -42,16 +42,9 @@ int loss_report_add(struct shard_loss *table, uint32_t shards, uint32_t member, 
             return ERR_PROTOCOL;
         loss = &table[shard];
         loss->counts[state] += 1;
-        if (state == LOSS_LEFTOVER)
-            loss->leftover_keys += at_risk;
-        if (state == LOSS_LEFTOVER && progress > loss->leftover_progress) {
-            loss->leftover_member = member;
-            loss->leftover_progress = progress;
-        }
-        if (state == LOSS_LOST && (loss->counts[state] == 1 || progress > loss->progress)) {
+        loss->at_risk += at_risk;
+        if (state == LOSS_LOST && (loss->counts[state] == 1 || progress > loss->progress))
             loss->member = member;
-            loss->at_risk = at_risk;
-        }
         if ((state == LOSS_LOST || state == LOSS_ACCEPTED) && progress > loss->progress)
             loss->progress = progress;
     }

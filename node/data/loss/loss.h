@@ -19,7 +19,7 @@ enum loss_state {
     LOSS_ACCEPTED,   // the same, and it is becoming complete with what it has
     LOSS_COMPLETE,   // in any role
     LOSS_SERVING,    // a complete owner that answers reads
-    LOSS_LEFTOVER,   // a fallback node with the records of a cancelled transfer
+    LOSS_LEFTOVER,   // a fallback node with the records of a cancelled transfer, in release 1.2
     LOSS_STATES
 };
 
@@ -28,19 +28,15 @@ struct loss_line {
     uint32_t shard;
     enum loss_state state;
     uint64_t progress; // of its unfinished transfers, as a position among the keys; 0: none
-    uint64_t at_risk;  // LOSS_LOST: writes of other replicas that accepting here can delete;
-                       // LOSS_LEFTOVER: its keys
+    uint64_t at_risk;  // writes that the recovery of a member with release 1.2 can delete
 };
 
 // The reports of all members about one shard. Zeroed at first.
 struct shard_loss {
     uint32_t counts[LOSS_STATES];
-    uint32_t member;          // the lost replica with the most progress, or the first of several
-    uint64_t progress;        // of that replica
-    uint64_t at_risk;         // if the recovery starts from that replica
-    uint64_t leftover_keys;   // these are not recovered either
-    uint32_t leftover_member; // the leftover with the most progress
-    uint64_t leftover_progress;
+    uint32_t member;   // the lost replica with the most progress, or the first of several
+    uint64_t progress; // of that replica
+    uint64_t at_risk;
 };
 
 bool loss_step_is(struct slice steps);

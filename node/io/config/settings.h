@@ -165,6 +165,8 @@ struct settings {
     bool dev;            // --dev
     bool only_checks;    // --check
     bool rebuild;        // --rebuild
+    bool readmit;        // --readmit
+    bool salvage;        // --salvage
     const char *replace; // --replace; NULL: nobody
     const char *admin;   // --admin; a file. NULL: none
 

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "node/core/memory_audit.h"
+#include "node/core/runtime/machine.h"
 #include "node/core/time/api.h"
 #include "node/dynamo/dynamo.h"
 #include "node/resp/script/api.h"
@@ -229,6 +230,48 @@ static void note_set_back(struct sim *sim, struct host *host)
         sim->settings.calls.set_back(sim->settings.data, host->index);
 }
 
+enum { FENCE_EXIT_US = 100000 }; // in which the marker reaches the disk
+
+static void fence_exit(void *data, uint64_t life)
+{
+    struct host *host = data;
+    struct sim *sim = host->sim;
+    struct store_totals totals;
+    bool is_removed;
+
+    if (host->life != life || host->state == HOST_DOWN)
+        return;
+    is_removed = host->turn.node->fence == FENCE_REMOVED;
+    check(is_removed || host->disk_is_replaced);
+    store_totals(host->turn.store, &totals);
+    host->fenced_keys = totals.keys;
+    probe_hit(sim, PROBE_FENCED);
+    sim_tell(sim, (int)host->index, "exits: %s", node_written_off(host->turn.node));
+    host_stop(sim, host->index, HOST_KILLED);
+    if (sim->settings.keeps_fences)
+        return;
+    if (is_removed)
+        host_empty(sim, host->index);
+    host->readmits = !is_removed;
+    (void)host_start(sim, host->index);
+}
+
+bool host_is_fenced(const struct sim *sim, uint32_t node, uint64_t *out_keys)
+{
+    *out_keys = sim->hosts[node].fenced_keys;
+    return sim->hosts[node].is_fenced && sim->hosts[node].state == HOST_DOWN;
+}
+
+void sim_keep_fences(struct sim *sim, bool keeps)
+{
+    sim->settings.keeps_fences = keeps;
+}
+
+void host_readmit(struct sim *sim, uint32_t node)
+{
+    sim->hosts[node].readmits = true;
+}
+
 static bool has_instant_disks(const struct sim *sim)
 {
     return sim->settings.is_scripted && !sim->settings.disk_us;
@@ -250,6 +293,10 @@ void host_turn_end(struct sim *sim, struct host *host)
         memory_audit(host->turn.node);
     if (!host->set_back && node_was_set_back(host->turn.node))
         note_set_back(sim, host);
+    if (!host->is_fenced && node_written_off(host->turn.node)) {
+        host->is_fenced = true;
+        sim_call(sim, sim->now_us + FENCE_EXIT_US, fence_exit, host, host->life);
+    }
     arm_disk(sim, host);
     arm_tree(sim, host);
     host_cache_arm(sim, host);
@@ -459,6 +506,7 @@ static int open_node(struct sim *sim, struct host *host)
     settings.fill_page_items_shared = sim->settings.fill_page_items_shared;
     settings.repair_cool_down_us = sim->settings.calm_us;
     settings.finalizes = !sim->settings.is_upgraded || host->life;
+    settings.readmits = host->readmits;
     settings.probes_disk = sim->settings.probes_disks;
     settings.limit_shift = sim->settings.limit_shift;
     settings.fold_lives = sim->settings.fold_lives;
@@ -519,7 +567,7 @@ int host_start(struct sim *sim, uint32_t node)
     host->turn.self = host->member.id;
     turn_begin(&host->turn);
     host->checkpoints = 0;
-    host->set_back = false;
+    host->set_back = host->is_fenced = host->readmits = false;
     host->woke_us = 0;
     host->disk_busy = host->tree_busy = false;
     sim->counts.starts += 1;

@@ -32,6 +32,15 @@ uint64_t host_queue_full_us(const struct sim *sim, uint32_t node);
 int host_start(struct sim *sim, uint32_t node);
 const char *host_why(const struct sim *sim, uint32_t node);
 
+// Whether the process has exited because its disk was written off, and with how many keys.
+bool host_is_fenced(const struct sim *sim, uint32_t node, uint64_t *out_keys);
+
+// The next start has the option --readmit.
+void host_readmit(struct sim *sim, uint32_t node);
+
+// Whether a node that is written off stays down (sim_settings.keeps_fences).
+void sim_keep_fences(struct sim *sim, bool keeps);
+
 // Nothing happens when it is down.
 void host_stop(struct sim *sim, uint32_t node, enum host_end how);
 
@@ -114,6 +123,9 @@ void host_save(struct sim *sim, uint32_t node);
 
 // Puts the image back; the process is down. False: there is none.
 bool host_restore(struct sim *sim, uint32_t node);
+
+// Exchanges the disk and the image; the process is down.
+void host_swap(struct sim *sim, uint32_t node);
 
 // A new disk; the process is down.
 void host_empty(struct sim *sim, uint32_t node);

@@ -132,6 +132,9 @@ struct host {
     int32_t wall_drift;       // and has gained so many thousandths since
     uint64_t checkpoints;
     bool set_back; // its node has said so
+    bool is_fenced, readmits;
+    bool image_is_replaced, disk_is_replaced; // the node has had another disk since
+    uint64_t fenced_keys;
     uint64_t topology_digest;
     uint64_t topology_epoch;
     uint64_t cluster;

@@ -193,6 +193,7 @@ void host_save(struct sim *sim, uint32_t node)
     struct host *host = &sim->hosts[node];
 
     image_free(host);
+    host->image_is_replaced = host->disk_is_replaced;
     host->image_disk = disk_memory_clone(host->disk, rng_u64(&host->disk_rng));
     host->image_tree = tree_memory_clone(host->tree);
     host->image_feed = feed_files_memory(host->feed);
@@ -216,11 +217,27 @@ bool host_restore(struct sim *sim, uint32_t node)
     host->tree = host->image_tree;
     host->image_disk = NULL;
     host->image_tree = NULL;
+    host->disk_is_replaced = host->image_is_replaced;
     host_place_disk(host, DISK_ROOM);
     probe_hit(sim, PROBE_ROLLED_BACK);
     sim_mark(sim, 'd' << 8 | 'b', node, 0);
     sim_tell(sim, (int)node, "the disk is what it was when the image was taken");
     return true;
+}
+
+void host_swap(struct sim *sim, uint32_t node)
+{
+    struct host *host = &sim->hosts[node], before = *host;
+
+    check(!host->turn.node && host->image_disk);
+    host->disk = before.image_disk, host->image_disk = before.disk;
+    host->tree = before.image_tree, host->image_tree = before.tree;
+    host->feed = before.image_feed, host->image_feed = before.feed;
+    host->disk_is_replaced = before.image_is_replaced;
+    host->image_is_replaced = before.disk_is_replaced;
+    host_place_disk(host, DISK_ROOM);
+    sim_mark(sim, 'd' << 8 | 's', node, 0);
+    sim_tell(sim, (int)node, "the disk is exchanged for the image");
 }
 
 void host_empty(struct sim *sim, uint32_t node)
@@ -235,6 +252,8 @@ void host_empty(struct sim *sim, uint32_t node)
     host->feed->calls->close(host->feed);
     host->feed = feed_files_memory(NULL);
     host_place_disk(host, DISK_ROOM);
+    host->image_is_replaced = true;
+    host->disk_is_replaced = false;
     host->disk_slow = 1;
     host->stalled_until_us = 0;
     probe_hit(sim, PROBE_EMPTIED);

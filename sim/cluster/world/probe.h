@@ -63,6 +63,8 @@
     X(HOT_KEY, "a page omitted dots of a hot key")                                                 \
     X(PUBLISHED, "a replica published an orphaned version")                                        \
     X(REMOVAL_ADOPTED, "a removal led to publishing and an adoption")                              \
+    X(FENCED, "a node exited because its disk was written off")                                    \
+    X(OLD_DISK_BACK, "a removed member returned after its loss was accepted")                      \
     X(ADOPTED, "an adoption was checked")                                                          \
     X(CAUGHT_UP, "a replica had to catch up under load")                                           \
     X(NAMED, "an owner named a damaged key")                                                       \

@@ -96,6 +96,7 @@ struct sim_settings {
     uint32_t limit_shift;  // node_settings.limit_shift
     uint32_t diff_records; // node_settings.diff_records_max; 0: the default
     bool is_upgraded;      // the topology has format 6 until it changes or a node restarts
+    bool keeps_fences;     // false: a node that is written off restarts with --rebuild or --readmit
     bool probes_disks;     // node_settings.probes_disk
     uint64_t calm_us;      // node_settings.repair_cool_down_us
     uint32_t fold_lives;

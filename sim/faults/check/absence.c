@@ -1,12 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sim/faults/check/absence.h"
 
+#include "node/core/runtime/peers.h"
 #include "node/store/engine.h"
 #include "sim/cluster/world/host.h"
 #include "sim/cluster/world/probe.h"
 #include "sim/faults/checker/verdict.h"
 
 #include <inttypes.h>
+
+// Until its link to a destroyed source times out, an owner cannot know of the loss.
+static bool has_stale_link(const struct users *users, uint32_t number)
+{
+    const struct node *node = host_node(users->sim, number);
+
+    for (uint32_t i = 0; node && i < sim_nodes(users->sim); i++) {
+        const struct node *other = host_node(users->sim, i);
+        const struct peer *peer = other ? peer_find(node, other->settings.self.id) : NULL;
+
+        if (peer && peer->linked && peer->life != store_life(other->store))
+            return true;
+    }
+    return false;
+}
 
 // The disk of a stopped node cannot be inspected, so it may have a replica.
 static bool shard_is_lost(const struct users *users, const struct asked *asked)
@@ -19,7 +35,7 @@ static bool shard_is_lost(const struct users *users, const struct asked *asked)
     for (uint32_t node = 0; node < sim_nodes(users->sim); node++) {
         const struct store *store = host_store(users->sim, node);
 
-        if (!store ||
+        if (!store || has_stale_link(users, node) ||
             (store_shards(store) && store_is_born(store, key_shard(&key, store_shards(store)))))
             return false;
     }

@@ -167,7 +167,6 @@ static uint64_t draw_one(enum knob knob, uint64_t seed)
     case KNOB_PROCESSES: // an eighth of the runs
         return rng_below(&rng, 8) ? 0 : 2 + (rng_below(&rng, 4) == 0);
     case KNOB_RECLAIM:
-    case KNOB_LOST_SOURCE:
     case KNOB_TENANTS:
     case KNOB_QUOTAS:
     case KNOB_BOOTSTRAP: // only on request
@@ -446,8 +445,6 @@ static void suit_lost_shards(struct knobs *knobs, const struct knobs_set *set)
         at[KNOB_LOSS] > 50000 || (set->only_faults && !set->is[KNOB_LOST_SHARDS]))
         at[KNOB_LOST_SHARDS] = 0;
     if (!at[KNOB_LOST_SHARDS])
-        at[KNOB_LOST_SOURCE] = 0;
-    if (at[KNOB_LOST_SHARDS] != 2)
         return;
     fix(knobs, slow, sizeof slow / sizeof *slow);
     shorten(knobs);

@@ -94,7 +94,6 @@
     X(COMPRESS_MS, "compress-ms", 0, 3600000, "lifetime of a dictionary; 0: no compression")       \
     X(BURY, "bury", 0, 1, "1: one topology change declares a live node dead")                      \
     X(LOST_SHARDS, "lost-shards", 0, 2, "a shard first loses 1: all disks, 2: one in a transfer")  \
-    X(LOST_SOURCE, "lost-source", 0, 1, "1: even a catch-up loses its last source; on request")    \
     X(FOLD_MS, "fold-ms", 0, 3600000, "time between requested clock compactions; 0: none")         \
     X(FOLD_RUNS, "fold-runs", 0, 64, "retired actors that trigger a clock compaction")             \
     X(SPEED_UP, "speed-up", 0, 1, "1: slow machines speed up while a healed quorum must serve")    \

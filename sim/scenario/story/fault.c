@@ -220,6 +220,11 @@ void scene_save(struct stage *stage, struct phrase *words)
     host_save(stage->sim, stage_node(stage, phrase_next(words)));
 }
 
+void scene_readmit(struct stage *stage, struct phrase *words)
+{
+    host_readmit(stage->sim, stage_node(stage, phrase_next(words)));
+}
+
 void scene_restore(struct stage *stage, struct phrase *words)
 {
     uint32_t node = stage_node(stage, phrase_next(words));

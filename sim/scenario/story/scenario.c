@@ -29,7 +29,7 @@ static const struct {
     {"lose", scene_lose},       {"deliver", scene_deliver}, {"hide", scene_hide},
     {"unhide", scene_unhide},   {"plan", scene_plan},       {"add", scene_add},
     {"group", scene_group},     {"reset", scene_reset},     {"gossip", scene_gossip},
-    {"hang", scene_hang},       {"redis", scene_redis},
+    {"hang", scene_hang},       {"redis", scene_redis},     {"readmit", scene_readmit},
 };
 
 static bool line_take(struct slice *text, struct slice *out)

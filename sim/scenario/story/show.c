@@ -196,7 +196,10 @@ static void show_keys(struct stage *stage)
             keys += state.keys;
         }
         buffer_add_format(stage->out, "%sn%" PRIu32 ": ", node ? "; " : "", node + 1);
-        buffer_add_format(stage->out, store ? "%" PRIu64 : "down", keys);
+        if (!store && host_is_fenced(stage->sim, node, &keys))
+            buffer_add_format(stage->out, "%" PRIu64 " (written off)", keys);
+        else
+            buffer_add_format(stage->out, store ? "%" PRIu64 : "down", keys);
     }
     buffer_add_format(stage->out, "\n");
 }

@@ -358,6 +358,7 @@ void scene_cluster(struct stage *stage, struct phrase *words)
     settings.founders = settings.founders ? settings.founders : settings.nodes;
     settings.seed = stage_number(stage, phrase_value(words, "seed", "1"), UINT32_MAX);
     settings.is_upgraded = phrase_flag(words, "upgraded");
+    settings.keeps_fences = true;
     settings.indexed = phrase_flag(words, "indexed");
     settings.dot_log_bytes =
         stage_number(stage, phrase_value(words, "dot_log", "1048576"), UINT32_MAX);

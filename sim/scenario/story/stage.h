@@ -212,9 +212,9 @@ command scene_put, scene_get, scene_del, scene_expire, scene_wait, scene_bucket,
 command scene_add, scene_group, scene_redis;
 command scene_show, scene_status;
 command scene_cut, scene_mend, scene_isolate, scene_oneway, scene_reset, scene_heal, scene_slow;
-command scene_stop, scene_start, scene_power, scene_empty, scene_save, scene_restore, scene_pause,
-    scene_resume, scene_damage, scene_wall, scene_stall, scene_hang, scene_full, scene_room,
-    scene_rot, scene_hide, scene_unhide;
+command scene_stop, scene_start, scene_power, scene_empty, scene_save, scene_restore, scene_readmit,
+    scene_pause, scene_resume, scene_damage, scene_wall, scene_stall, scene_hang, scene_full,
+    scene_room, scene_rot, scene_hide, scene_unhide;
 command scene_slander, scene_plan;
 command scene_catch, scene_lose, scene_deliver;
 command scene_gossip;

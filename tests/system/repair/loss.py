@@ -24,7 +24,7 @@ TABLE = """
 """
 PLAIN = ["1 3 plan-one remove"]
 IN_CI = [*PLAIN, "2 3 all replace", "3 5 plan-most remove", "secure", "a removed member runs",
-         "clients keep writing, 1 replica"]
+         "clients keep writing, 1 replica", "an old disk after a removal"]
 
 
 # ---- the table
@@ -191,7 +191,7 @@ def hints_survive(cluster):
 
 def cancelled_transfer(cluster):
     """A plan gives a lost shard another pending replica. The former one has copied some keys, and
-    the new one takes a write."""
+    takes a write as a fallback node."""
     drill = Drill(cluster)
     cluster.form(3, 1, 1)
     drill.survey()
@@ -205,16 +205,12 @@ def cancelled_transfer(cluster):
     copied = drill.status(receiver)["keys"]
     cluster.plan(f"commit --inline 'remove {owner} --dead;move 0 {owner} {other}'")
     cluster.limit_repair(None)
-    assert "at risk" in drill.list_loss(), drill.lost_list
-    cluster.environment["QUORATE_DISCOVER"] = "no"
-    cluster.run("put later value --timeout 30s", via=[other])
-    del cluster.environment["QUORATE_DISCOVER"]
-    assert drill.status(other)["keys"] == 1
+    assert drill.list_loss()
+    cluster.run("put later value --w one --timeout 30s", via=[other])
     time.sleep(5)  # for it to prune its dot log, if it would
-    drill.follow(drill.follow(drill.lost_list, "keep"), "to apply")
     drill.recover()
-    assert "at risk" not in drill.lost_list, drill.lost_list
-    assert len(cluster.run("dump --format tsv --timeout 30s").stdout.split("v" * 100)) > copied
+    until("the copied keys", lambda: copied <= cluster.run(
+        "dump --format tsv --timeout 30s").stdout.count("v" * 100))
     drill.expect("later writes", ["later"], "value")
     drill.check_service()
 
@@ -240,8 +236,7 @@ def restart_during_acceptance(cluster):
 
 
 def old_disk_returns(step, cluster):
-    """After the printed steps, an old disk's expiry must not reach later hashes.
-    There is no backup, so no client writes to the shards before the clock compaction."""
+    """An old disk exits and keeps its data. Its expiry must not reach later hashes."""
     drill, keys = Drill(cluster), names("hash", 100)
     cluster.form(3 if step == "replace" else 5, 2, 16)
     drill.survey()
@@ -249,19 +244,31 @@ def old_disk_returns(step, cluster):
     keys = [key for key in keys if drill.owners(record_of(key).decode(), "$redis.0") <= {*victims}]
     assert keys and set(drill.redis(*(f"HSET {key} old 1" for key in keys))) == {":1"}
     assert set(drill.redis(*(f"EXPIRE {key} 3600" for key in keys))) == {":1"}
+    plain = [key for key in names("plain", 200) if victims[0] in drill.owners(key)]
+    assert drill.put(plain, w="all") == plain
     cluster.run("verify --wait 2m")
     first_step(drill, victims, step)
     drill.recover()
     assert set(drill.redis(*(f"HSET {key} new 2" for key in keys))) == {":1"}
+    name = victims[0]
     if step == "replace":
-        until("the clock compaction", lambda: all(drill.status(name)["folds"]
-                                                  for name in cluster.nodes))
-        cluster.stop(victims[0])
-    drill.move_disk(f"{victims[0]}.old", victims[0])
-    cluster.start(victims[0])
+        cluster.stop(name)
+    else:  # as a script does that was written for the printed steps
+        cluster.plan(f"remove {name} --dead", "commit --wait")
+    drill.move_disk(f"{name}.old", name)
+    for _ in range(2):
+        drill.expect_fence(name)
+    cluster.start(name, "--salvage")
+    dumped = until("the dump", lambda: (run := cluster.run(
+        "dump --r one --format tsv -b default", code=None, via=[name])).stdout.count(
+        "\tvalue") >= len(plain) and run)
+    assert all(f"{key}\tvalue" in dumped.stdout for key in plain), dumped.stdout
+    cluster.stop(name)
+    drill.expect_fence(name)
+    cluster.start(name, "--rebuild")
     if step == "remove":
-        until("the old disk to be erased", lambda: not drill.status(victims[0])["keys"])
-        cluster.stop(victims[0])
+        cluster.await_status(rf"(?m)^{name} .*alive")
+        drill.commit(f"join {name}")
     cluster.await_health()
     cluster.run("verify --wait 2m")
     for key in keys:

@@ -2,6 +2,7 @@
 """The parts of a disk loss test: the clients' data, the loss, and an operator who runs only the
 commands that the tools print."""
 import asyncio
+import contextlib
 import json
 import re
 import shlex
@@ -10,7 +11,7 @@ import urllib.request
 
 import quorate
 from quorate._topology import Topology
-from real_cluster import printed, until
+from real_cluster import PATIENCE, printed, until
 
 PATIENT = ["--timeout", "30s"]  # by default, a busy member would have only a second to answer
 
@@ -111,6 +112,14 @@ class Drill:
         for name in victims:
             self.cluster.start(name, f"--replace={name}")
 
+    def expect_fence(self, name):
+        log = self.cluster.folder / f"{name}.log"
+        before = log.read_text().count("this disk was written off")
+        with contextlib.suppress(AssertionError):  # it may exit before it listens
+            self.cluster.start(name)
+        assert self.cluster.nodes.pop(name).wait(PATIENCE) == 7
+        assert log.read_text().count("this disk was written off") == before + 1
+
     # ---- the operator
 
     def follow(self, out, label):
@@ -145,21 +154,16 @@ class Drill:
             return None
         assert status.returncode == 3, status.stdout
         self.lost_list = self.cluster.run("cluster accept-loss --timeout 30s").stdout
-        assert "old disks are mounted again" in self.lost_list, self.lost_list
+        assert "are written off" in self.lost_list, self.lost_list
         return self.lost_list
 
     def finish(self, accepted):
-        """Runs the steps that follow an acceptance, and returns the output of the restore.
-        Without a backup, it skips the restore."""
+        """Runs the restore that follows an acceptance, if there is a backup, and returns its
+        output."""
         restored = None
-        for command in printed(accepted, "next"):
-            if "BACKUP" in command and self.has_backup:
-                words = [{"BACKUP": "saved"}.get(word, word) for word in command]
-                restored = self.cluster.execute(words).stdout
-            elif "plan" in command and "show" not in command:
-                self.commit(commands=[command])
-            elif "BACKUP" not in command:
-                self.cluster.execute(command)
+        for command in printed(accepted, "next") if self.has_backup else []:
+            words = [{"BACKUP": "saved"}.get(word, word) for word in command]
+            restored = self.cluster.execute(words).stdout
         self.cluster.await_health()
         return restored
 

@@ -111,8 +111,12 @@ static int commit(const char *step, uint32_t number)
     struct arena arena = {0};
     struct joiner seen[EACH_MAX] = {0};
     struct supervised first = {seen[0].member.name, shape.processes};
-    struct steps steps = {slice_of_text(arena_text(&arena, "%s%u", step, number)), seen,
-                          shape.processes, &first, shape.processes > 1};
+    struct steps steps = {slice_of_text(arena_text(&arena, "%s%u", step, number)),
+                          seen,
+                          shape.processes,
+                          &first,
+                          shape.processes > 1,
+                          {0}};
     struct topology *next = topology_next(cluster);
     const char *why;
     uint32_t shared;

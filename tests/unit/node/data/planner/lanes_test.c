@@ -124,8 +124,8 @@ static void pool_start(struct pool *pool, uint32_t node, uint32_t processes)
 
 static int steps_try(struct topology **topology, struct pool *pool, const char *text)
 {
-    struct steps steps = {slice_of_text(text), pool->seen, pool->count, pool->supervised,
-                          pool->count};
+    struct steps steps = {slice_of_text(text), pool->seen,  pool->count,
+                          pool->supervised,    pool->count, {0}};
     struct topology *next = topology_next(*topology);
     struct arena arena = {0};
     const char *why;

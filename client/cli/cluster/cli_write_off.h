@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+// The last part of `cluster accept-loss --confirm`: it makes the topology write off the old disks.
+#ifndef CLIENT_CLI_CLUSTER_CLI_WRITE_OFF_H
+#define CLIENT_CLI_CLUSTER_CLI_WRITE_OFF_H
+
+#include "client/cli/cli_survey.h"
+
+// Waits for the moves, removes the removed members a second time, and waits until the topology
+// names every new disk. With `folds`, it then begins a clock compaction, after which the images of
+// other disks cannot revive keys either. Returns 0, or the exit code of a printed failure.
+int write_off_run(struct cli *cli, bool folds);
+
+#endif
