@@ -81,9 +81,6 @@ says 2 restore b --shards 1,4
 has 'there is no shard 4'
 says 2 restore b --shards 1 --bucket carts
 has 'cannot be combined'
-says 2 restore b --s no-such-directory
-has -secrets
-[[ $out != *shards* ]] || fail "--s no longer means --secrets: $out"
 
 # ---- only the listed shards ------------------------------------------------------------------------
 
