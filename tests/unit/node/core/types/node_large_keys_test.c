@@ -214,15 +214,15 @@ static void renewed_member_expect(struct world *world)
 static void an_omitted_member_is_not_taken_for_deleted(void **state)
 {
     struct world *world = world_of(3);
-    struct request request = typed_put("", "", "");
+    struct request request = typed_request(METHOD_EXPIRE, "", "");
 
     (void)state;
+    members_add(world, "a", 2);
+    request.set = EXPIRE_SET_TTL;
     request.write.ttl_ms = 2000;
     members_ask(world, request, "a", 0, 2);
     first_owner_cut(world);
-    request = typed_request(METHOD_EXPIRE, "", "");
     request.r = request.w = 1;
-    request.set = EXPIRE_SET_TTL;
     request.write.ttl_ms = 600000;
     members_ask(world, request, "a", 0, 1);
     renewed_member_expect(world);
