@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // verify: asks every member for the clock, the counts and the digest of each replica that it holds,
-// and compares. While writes go on copies differ for moments, so those that do are asked again
-// until they are equal or the time given is over.
+// and compares. It looks again until every shard has passed (cli_verify_judge.c), or the time that
+// it was given is over.
 #include "client/cli/cluster/cli_verify.h"
 #include "base/check.h"
 #include "base/err.h"
@@ -33,6 +33,15 @@ static const struct option_row rows[] = {
 };
 
 const struct option_table verify_table = {.rows = rows, .into = &verify_options};
+
+// The keys of a busy shard differ because of the writes in flight, so they are not listed.
+static int keys_list(struct verify *verify, uint32_t shard, struct shard_keys *out)
+{
+    *out = (struct shard_keys){0};
+    if (verify->table[shard].trouble == verify_busy_text)
+        return 0;
+    return verify_keys(verify, shard, verify_options.keys_shown, out);
+}
 
 // ---- showing ------------------------------------------------------------------------------------
 
@@ -138,7 +147,7 @@ static void shard_text(struct verify *verify, uint32_t shard)
     const struct shard_copies *copies = &verify->table[shard];
     struct output *output = &verify->cli->output;
     struct shard_keys keys;
-    int err = verify_keys(verify, shard, verify_options.keys_shown, &keys);
+    int err = keys_list(verify, shard, &keys);
 
     output_format(output, "shard %u: %s", shard, copies->trouble);
     if (err)
@@ -174,9 +183,12 @@ static void verdict_text(struct verify *verify)
     uint64_t keys = keys_count(verify, &seen);
 
     output_colour(output, verify->differing + verify->unseen ? COLOUR_RED : COLOUR_GREEN);
-    if (verify->differing)
-        output_format(output, "%u of %u shards differ", verify->differing, shards);
-    else
+    if (verify->differing > verify->busy)
+        output_format(output, "%u of %u shards differ%s", verify->differing - verify->busy, shards,
+                      verify->busy ? "; " : "");
+    if (verify->busy)
+        output_format(output, "%u of %u shards are %s", verify->busy, shards, verify_busy_text);
+    if (!verify->differing)
         output_format(output, "%s, %s of each: all%s equal", count_of(shards, "shard").text,
                       count_of(verify->replicas, "replica").text,
                       verify->unseen ? " reachable replicas are" : "");
@@ -225,7 +237,7 @@ static void keys_json(struct verify *verify, uint32_t shard, struct buffer *out)
     const struct shard_copies *copies = &verify->table[shard];
     struct shard_keys keys;
 
-    (void)verify_keys(verify, shard, verify_options.keys_shown, &keys);
+    (void)keys_list(verify, shard, &keys);
     json_open(out, "keys", '[');
     for (uint32_t i = 0; i < keys.count; i++) {
         const struct key_differs *item = &keys.items[i];
@@ -318,7 +330,7 @@ static void table_clear(struct verify *verify)
         free(copies->copies);
         *copies = (struct shard_copies){0};
     }
-    verify->differing = verify->unseen = 0;
+    verify->differing = verify->busy = verify->unseen = 0;
     verify->logged = 0;
 }
 
@@ -379,73 +391,6 @@ static int holder_gather(struct verify *verify, uint32_t index)
         quorate_result_free(result);
     }
     return code;
-}
-
-// ---- judging ------------------------------------------------------------------------------------
-
-static void lacks_count(struct shard_copies *copies)
-{
-    struct clock all = {0};
-
-    for (uint32_t i = 0; i < copies->count; i++)
-        clock_join(&all, &copies->copies[i].clock);
-    // Counted, not subtracted: a clock that is not folded yet lacks nothing for that.
-    for (uint32_t i = 0; i < copies->count; i++) {
-        uint64_t seen = copies->copies[i].seen;
-
-        copies->copies[i].lacks = clock_size(&all) > seen ? clock_size(&all) - seen : 0;
-    }
-    clock_done(&all);
-}
-
-// Why the copies of a shard are not all that they should be; NULL when they are.
-static const char *copies_trouble(const struct shard_copies *copies)
-{
-    const struct copy *first = NULL;
-    const char *trouble = NULL;
-
-    for (uint32_t i = 0; i < copies->count; i++) {
-        const struct copy *copy = &copies->copies[i];
-
-        if (!copy->owner) {
-            trouble = "a fallback node still holds writes for handoff";
-            continue;
-        }
-        if (!copy->complete)
-            return "a replica is incomplete";
-        if (copy->unknown)
-            return "a replica has corrupt keys";
-        if (first && !clock_equal(&first->clock, &copy->clock))
-            return "the replicas have not seen the same writes";
-        if (first && first->digest != copy->digest)
-            trouble = "the replicas have seen the same writes but hold different values";
-        first = first ? first : copy;
-    }
-    return trouble;
-}
-
-static uint32_t owners_count(const struct shard_copies *copies)
-{
-    uint32_t owners = 0;
-
-    for (uint32_t i = 0; i < copies->count; i++)
-        owners += copies->copies[i].owner;
-    return owners;
-}
-
-static void judge(struct verify *verify)
-{
-    for (uint32_t shard = 0; shard < verify->shards; shard++) {
-        struct shard_copies *copies = &verify->table[shard];
-
-        if (!is_wanted(verify, shard))
-            continue;
-        lacks_count(copies);
-        copies->trouble = copies_trouble(copies);
-        copies->unseen = owners_count(copies) < verify->replicas;
-        verify->differing += copies->trouble != NULL;
-        verify->unseen += copies->unseen;
-    }
 }
 
 // ---- the command --------------------------------------------------------------------------------
@@ -532,7 +477,7 @@ int verify_look(struct verify *verify)
 }
 
 // Owners may change meanwhile: each look asks for them again.
-static int compare(struct verify *verify)
+static int compare(struct verify *verify, struct histories *histories)
 {
     const struct timespec pause = {0, PAUSE_MS * 1000000L};
 
@@ -542,7 +487,7 @@ static int compare(struct verify *verify)
 
         if (code)
             return code;
-        judge(verify);
+        verify_judge(verify, histories, verify_options.shard, now_ms());
         if (verify->differing + verify->unseen == 0 || now_ms() + PAUSE_MS > verify->deadline_ms)
             return 0;
         verify_forget(verify);
@@ -553,12 +498,14 @@ static int compare(struct verify *verify)
 int command_verify(struct cli *cli)
 {
     struct verify verify = {.cli = cli, .command = "verify", .client = cli_open(cli)};
-    int code = compare(&verify);
+    struct histories histories = {0};
+    int code = compare(&verify, &histories);
 
     if (!code) {
         verify_show(&verify);
         code = verify.differing + verify.unseen ? err_exit(ERR_UNAVAILABLE) : 0;
     }
+    histories_done(&histories);
     verify_forget(&verify);
     quorate_close(verify.client);
     return code;

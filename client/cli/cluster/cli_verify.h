@@ -63,6 +63,7 @@ struct verify {
     uint32_t replicas;
     struct shard_copies *table; // per shard; heap
     uint32_t differing;         // shards with a trouble
+    uint32_t busy;              // those of them that are only too busy to compare
     uint64_t logged;            // dots kept for sync, all copies together
     uint32_t unseen;            // shards of which an owner's copy could not be seen
 };
@@ -71,6 +72,22 @@ struct verify {
 // the exit code for a failure that it has told; verify_forget in either case.
 int verify_look(struct verify *verify);
 void verify_forget(struct verify *verify);
+
+// What earlier looks have shown. It is valid for one topology, because a new owner has not been
+// compared yet. A zeroed one is ready to use.
+struct histories {
+    uint64_t epoch;
+    uint32_t count;
+    struct history *shards; // heap
+};
+
+void histories_done(struct histories *histories);
+
+// Sets the troubles and counts of a look, for `only` one shard, or all if that is negative.
+void verify_judge(struct verify *verify, struct histories *histories, int64_t only,
+                  uint64_t now_ms);
+
+extern const char verify_busy_text[]; // the trouble of a shard that counts as `busy`
 
 // Which keys the owners' copies of a shard hold differently, at most `listed_max` of them listed.
 // 0 or an error of a request.

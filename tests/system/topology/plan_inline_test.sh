@@ -49,6 +49,15 @@ says 0 cluster plan commit --inline $'\tweight\tn1 103\r\n\r\n\tweight n2 104\r'
 has $'applied weight n1 103\napplied weight n2 104\nepoch'
 says 2 cluster plan commit --inline $'label n2 --zone "a\tb"'
 
+# A join or leave takes several names.
+says 0 cluster plan commit --inline 'copies 1;join n4;leave n2 "n3"' --dry-run
+command=${out##*--plan }
+says 0 cluster plan commit --inline 'copies 1;join n4;leave n2;leave "n3"' --dry-run
+has "--plan $command"
+says 2 cluster plan commit --inline 'join n4 nobody' --dry-run
+has nobody
+[[ $out != *usage* ]] || fail "a join takes only one name: $out"
+
 # CR LF gives the same command and plan ID as LF, and no CR is printed.
 says 0 cluster plan commit --inline $'weight n1 105\nweight n2 106' --dry-run
 command=${out##*to apply: }
