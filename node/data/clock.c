@@ -11,7 +11,8 @@
 //     | result ->      ... | what is left of into -> |
 //     0                    at                    total
 //
-// The two start apart by as many places as the other clock has runs.
+// The two start apart by as many places as the other clock has runs. If that clock is far longer,
+// the result is counted first, so that only its length determines time and memory.
 //
 // A fold stands in front, in the place of all that would: so what it has is set aside first, and
 // the rest is a matter of runs.
@@ -25,7 +26,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
-enum { RUNS_MIN = 4, JOIN_FEW = 4 };
+enum { RUNS_MIN = 4, JOIN_FEW = 4, FAR_LONGER = 16 };
 
 // Most clocks have a run for each of three owners: so few are looked at one after the other.
 enum { SCAN_MAX = 4 };
@@ -103,7 +104,7 @@ static inline uint32_t run_find(const struct run *runs, uint32_t low, uint32_t h
     return low;
 }
 
-// The same, for a walk in order: looks near `low` first, then twice as far each time.
+// The same, for a walk in order: looks near `low` first, then twice as far, and then everywhere.
 static uint32_t run_gallop(const struct clock *clock, uint32_t low, struct dot dot)
 {
     uint32_t step = 1;
@@ -111,7 +112,7 @@ static uint32_t run_gallop(const struct clock *clock, uint32_t low, struct dot d
 
     while (at < clock->count && run_before(&clock->runs[at], dot.actor, dot.counter)) {
         low = at + 1;
-        at = step < clock->count - at ? at + step : clock->count;
+        at = step < FAR_LONGER && step < clock->count - at ? at + step : clock->count;
         step *= 2;
     }
     return run_find(clock->runs, low, at, dot);
@@ -257,6 +258,58 @@ static inline bool run_starts_before(const struct run *a, const struct run *b)
     return a->actor < b->actor || (a->actor == b->actor && a->first < b->first);
 }
 
+static inline bool is_far_longer(const struct clock *a, const struct clock *b)
+{
+    return a->count / FAR_LONGER > b->count;
+}
+
+static uint32_t runs_emit(struct run *out, uint32_t count, const struct run *runs, uint32_t more)
+{
+    if (out)
+        memmove(out + count, runs, more * sizeof *runs);
+    return count + more;
+}
+
+// Counts the runs of the union, and writes them unless `out` is NULL. It looks at each run of
+// `few`, and skips or copies whole stretches of `many`.
+static uint32_t runs_unite(const struct clock *few, const struct clock *many, struct run *out)
+{
+    uint32_t at = runs_below(many, clock_folded(few)), count = 0;
+
+    for (uint32_t i = runs_below(few, clock_folded(many)); i < few->count;) {
+        struct run run = few->runs[i];
+        uint32_t touched = run_seek(many, at, (struct dot){run.actor, run.first - 1});
+
+        count = runs_emit(out, count, many->runs + at, touched - at);
+        at = touched;
+        if (at < many->count && run_starts_before(&many->runs[at], &run))
+            run.first = many->runs[at].first;
+        for (; i < few->count && run_reaches(&run, &few->runs[i]); i++) {
+            run.last = few->runs[i].last > run.last ? few->runs[i].last : run.last;
+            at = run_seek(many, at, (struct dot){run.actor, run.last});
+            if (at < many->count && run_reaches(&run, &many->runs[at]))
+                run.last = many->runs[at++].last;
+        }
+        count = runs_emit(out, count, &run, 1);
+    }
+    return runs_emit(out, count, many->runs + at, many->count - at);
+}
+
+uint32_t clock_join_count(const struct clock *a, const struct clock *from)
+{
+    return from->count ? runs_unite(a, from, NULL) : a->count;
+}
+
+static void join_uneven(struct clock *into, const struct clock *from)
+{
+    bool is_short = into->count < from->count;
+    uint32_t at = runs_set_back(into, is_short ? clock_join_count(into, from) : from->count);
+    struct clock ours = {.runs = into->runs + at, .count = into->count};
+
+    into->count = runs_unite(is_short ? &ours : from, is_short ? from : &ours, into->runs);
+    check_slow(clock_valid(into));
+}
+
 void clock_join(struct clock *into, const struct clock *from)
 {
     uint64_t ours_folded = clock_folded(into), theirs_folded = clock_folded(from);
@@ -272,6 +325,10 @@ void clock_join(struct clock *into, const struct clock *from)
             clock_add_run(into, from->runs[i]);
         return;
     }
+    if (is_far_longer(into, from) || is_far_longer(from, into)) {
+        join_uneven(into, from);
+        return;
+    }
     at = runs_set_back(into, from->count);
     into->count = 0;
     for (uint32_t i = 0; at < end || i < from->count;) {
@@ -284,12 +341,29 @@ void clock_join(struct clock *into, const struct clock *from)
     check_slow(clock_valid(into));
 }
 
+// Each run of `what` that ends inside a run of `a` is followed by one piece of the result.
+uint32_t clock_subtract_count(const struct clock *a, const struct clock *what)
+{
+    uint32_t at = 0, count = 0;
+
+    for (uint32_t i = runs_below(a, clock_folded(what)); i < a->count; i++) {
+        const struct run *run = &a->runs[i];
+        uint32_t first = run_seek(what, at, (struct dot){run->actor, run->first});
+
+        at = run_seek(what, first, (struct dot){run->actor, run->last});
+        count += at - first + (first == what->count || run_starts_before(run, &what->runs[first]));
+    }
+    return count;
+}
+
 // Leaves of `into` what the other has (`inside`), or what it lacks.
 static void runs_cut(struct clock *into, const struct clock *with, bool inside)
 {
     uint32_t folded = runs_below(into, clock_folded(with));
-    uint32_t end = into->count + with->count;
-    uint32_t at = runs_set_back(into, with->count);
+    uint32_t extra =
+        is_far_longer(with, into) ? into->count + clock_subtract_count(into, with) : with->count;
+    uint32_t end = into->count + extra;
+    uint32_t at = runs_set_back(into, extra);
     uint32_t i = 0;
 
     into->count = inside ? folded : 0;
@@ -387,22 +461,29 @@ bool clock_equal(const struct clock *a, const struct clock *b)
            (a->count == 0 || memcmp(a->runs, b->runs, a->count * sizeof *a->runs) == 0);
 }
 
-bool clock_overlaps(const struct clock *a, const struct clock *b)
+static bool runs_overlap(const struct clock *few, const struct clock *many)
 {
     uint32_t at = 0;
 
+    for (uint32_t i = 0; i < few->count; i++) {
+        const struct run *run = &few->runs[i];
+
+        at = run_seek(many, at, (struct dot){run->actor, run->first});
+        if (at == many->count)
+            break;
+        if (many->runs[at].actor == run->actor && many->runs[at].first <= run->last)
+            return true;
+    }
+    return false;
+}
+
+bool clock_overlaps(const struct clock *a, const struct clock *b)
+{
     if (a->count == 0) // as the extra context of most keys
         return false;
     if (runs_below(a, clock_folded(b)))
         return true;
-    for (uint32_t i = 0; i < b->count && at < a->count; i++) {
-        const struct run *run = &b->runs[i];
-
-        at = run_seek(a, at, (struct dot){run->actor, run->first});
-        if (at < a->count && a->runs[at].actor == run->actor && a->runs[at].first <= run->last)
-            return true;
-    }
-    return false;
+    return a->count < b->count ? runs_overlap(a, b) : runs_overlap(b, a);
 }
 
 uint64_t clock_size(const struct clock *clock)

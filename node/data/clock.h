@@ -74,6 +74,11 @@ void clock_join(struct clock *into, const struct clock *from);
 void clock_subtract(struct clock *into, const struct clock *what);
 void clock_intersect(struct clock *into, const struct clock *with);
 
+// How many runs clock_join or clock_subtract would leave in `a`. The time is proportional to the
+// runs of `a`, and logarithmic in those of the other clock.
+uint32_t clock_join_count(const struct clock *a, const struct clock *from);
+uint32_t clock_subtract_count(const struct clock *a, const struct clock *what);
+
 // Keeps only the first `dots_max` dots. Returns whether it removed any.
 bool clock_cut(struct clock *clock, uint64_t dots_max);
 

@@ -56,7 +56,8 @@ static void rest_trim(struct object *object, const struct clock *shard_clock)
         if (!clock_contains(shard_clock, object->versions[i].dot))
             clock_add(&object->rest, object->versions[i].dot);
     }
-    clock_subtract(&object->rest, shard_clock);
+    if (object->rest.count)
+        object_trim(object, shard_clock);
 }
 
 struct object object_apply(struct arena *arena, const struct object *old, struct clock *shard_clock,
@@ -82,7 +83,7 @@ struct object object_apply(struct arena *arena, const struct object *old, struct
     if (!clock_covers(shard_clock, &delta->context))
         clock_join(&next.rest, &delta->context);
     rest_trim(&next, shard_clock);
-    check_slow(clock_covers(shard_clock, &delta->dots) && !clock_overlaps(&next.rest, shard_clock));
+    check_slow(clock_covers(shard_clock, &delta->dots));
     return next;
 }
 
@@ -92,6 +93,13 @@ bool object_strip(struct object *object, const struct clock *clock)
         return false;
     clock_subtract(&object->rest, clock);
     return true;
+}
+
+bool object_trim(struct object *object, const struct clock *clock)
+{
+    return (clock->count > OBJECT_GAPS_MAX &&
+            clock_subtract_count(&object->rest, clock) > object->rest.count + OBJECT_GAPS_MAX) ||
+           object_strip(object, clock);
 }
 
 bool object_same_versions(const struct object *a, const struct object *b)

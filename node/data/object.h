@@ -25,7 +25,7 @@ struct version {
 struct object {
     struct version *versions; // sorted by dot
     uint32_t count;
-    struct clock rest; // never holds a dot that the shard clock has
+    struct clock rest; // has no dot of the shard clock, unless it was only trimmed
 };
 
 // What an apply merges into an object: a put (one version, context = what it supersedes + its
@@ -44,7 +44,7 @@ struct delta {
     bool defers;
 };
 
-enum { OBJECT_VERSIONS_MAX = 1 << 16 };
+enum { OBJECT_VERSIONS_MAX = 1 << 16, OBJECT_GAPS_MAX = 16 };
 
 // Results live in the arena; values are slices into the inputs.
 
@@ -60,7 +60,7 @@ void object_merge(struct arena *arena, const struct merge_side *a, const struct 
                   struct object *out); // out->rest is left empty
 
 // The rule of apply, pure (merge; clock gains the dots of the delta and of the versions it
-// carries, unless it `defers`; rest := (old rest + delta context) - clock). Gives the new
+// carries, unless it `defers`; rest := old rest + delta context, then object_trim). Gives the new
 // object. `shard_clock` is the replica's, before the call; it is joined with what the delta
 // stands for. `fill_clock` (NULL: none) counts in the old side's context, and is not taken off the
 // new rest: what the shard's clock says of a key must not need it (see docs/internals/storage.md).
@@ -69,6 +69,11 @@ struct object object_apply(struct arena *arena, const struct object *old, struct
 
 // Takes off rest what the clock has. True when the object changed.
 bool object_strip(struct object *object, const struct clock *clock);
+
+// Strips the object, unless the clock's gaps would add over OBJECT_GAPS_MAX runs to its rest. The
+// full context is the same either way, and so is whether the rest is empty. The time does not grow
+// with the clock's length. Returns whether the clock has any dot of the rest.
+bool object_trim(struct object *object, const struct clock *clock);
 
 // No version and nothing left to remember: it is erased.
 static inline bool object_is_empty(const struct object *object)

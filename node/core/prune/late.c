@@ -78,7 +78,8 @@ static bool renews_swept(const struct clock *clock, const struct object *stored,
     return false;
 }
 
-static bool is_late(struct node *node, const struct key *key, const struct object *written)
+static bool is_late(struct node *node, const struct key *key, const struct object *written,
+                    struct arena *arena)
 {
     const struct clock *clock = store_clock(node->store, key->shard);
     struct store_view own;
@@ -91,7 +92,7 @@ static bool is_late(struct node *node, const struct key *key, const struct objec
             continue;
         is_old = predates_sweep(node, key, at);
         if ((!is_old && !version_is_renewal(at)) ||
-            store_read(node->store, key, &node->arena, &own) ||
+            store_read_trimmed(node->store, key, arena, &own) ||
             clock_contains(&own.object.rest, at->dot))
             continue;
         if ((is_old || renews_swept(clock, &own.object, written, false)) &&
@@ -104,11 +105,16 @@ static bool is_late(struct node *node, const struct key *key, const struct objec
 int late_admit(struct node *node, const struct key *key, const struct delta *delta, bool is_part)
 {
     const struct object written = {delta->versions, delta->count, delta->context};
+    struct arena arena = {0}; // a step can admit a page of keys, each with a long extra context
+    bool is_due;
     int err;
 
     if (is_recent(node, &written) || !bucket_class_of(key->bucket)->has_kinds ||
-        group_kind_of(key->key) != GROUP_TEXT || !is_late(node, key, &written) ||
-        !node_holds(node, key->shard))
+        group_kind_of(key->key) != GROUP_TEXT)
+        return 0;
+    is_due = is_late(node, key, &written, &arena);
+    arena_done(&arena);
+    if (!is_due || !node_holds(node, key->shard))
         return 0;
     err = minted_merge(node, key, is_part ? &(struct object){0} : &written);
     return err == ERR_TOO_LARGE ? 0 : err; // only a full transfer can shrink a fragmented clock

@@ -101,7 +101,7 @@ struct object object_seen(struct node *node, uint32_t shard, const struct object
     struct object seen = *stored;
 
     seen.rest = clock_in(&node->arena);
-    clock_copy(&seen.rest, store_clock(node->store, shard));
-    clock_join(&seen.rest, &stored->rest);
+    clock_copy(&seen.rest, &stored->rest); // first, because it can close the clock's gaps
+    clock_join(&seen.rest, store_clock(node->store, shard));
     return seen;
 }

@@ -61,7 +61,7 @@ static int own_read(struct node *node, struct poll *poll, struct buffer *out,
         *out_position = 0;
         return 0;
     }
-    err = store_read(node->store, &poll->key, &node->arena, &view);
+    err = store_read_trimmed(node->store, &poll->key, &node->arena, &view);
     if (err == ERR_DAMAGED)
         rebuild_start(node, &poll->key);
     if (err)

@@ -26,7 +26,7 @@ bool at_hand_view(struct node *node, const struct key *key, struct store_view *o
 {
     struct store_view lifetime = {0};
     bool found = !takeover_refusal(node, key->shard) && wait_durable(node, node->shards_position) &&
-                 !store_read(node->store, key, &node->arena, out) &&
+                 !store_read_trimmed(node->store, key, &node->arena, out) &&
                  wait_durable(node, out->position);
 
     if (found && record_is_member(key->bucket, key->key))

@@ -275,7 +275,7 @@ static int item_take(struct taking *taking, struct page_item *item)
     for (uint32_t i = 0; i < stored.object.count; i++)
         node_see_stamp(node, stored.object.versions[i].stamp);
     if (node_holds(node, key.shard)) {
-        page_item_delta(taking->page, item, &node->arena, &delta);
+        page_item_delta(taking->page, item, page_item_arena(node), &delta);
         err = node->repair->hooks.admit(node, &key, &delta, false);
     }
     if (err)

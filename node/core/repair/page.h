@@ -22,6 +22,10 @@ void page_answer(struct node *node, uint64_t to, const struct message *answer,
 int giver_allows(struct node *node, uint64_t from, uint32_t shard, bool whole);
 void page_of_effects(struct node *node, const struct store_effects *effects, struct page *page);
 
+// An arena for applying one item, which the next call empties. Each item copies the page's context,
+// so the step's arena would grow with the product of both.
+struct arena *page_item_arena(struct node *node);
+
 // A key that is too large for one message gets pages of its own. Ends the effects before the first
 // such key, or returns true and leaves only that key.
 bool effects_isolate_oversized(const struct node *node, struct store_effects *effects);

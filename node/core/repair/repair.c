@@ -254,5 +254,6 @@ void repair_done(struct node *node)
 {
     for (each_pull(node, pull))
         check(pull->state == PULL_FREE); // the replica table has dropped every replica
+    arena_done(&node->repair->item_arena);
     free(node->repair);
 }

@@ -27,7 +27,7 @@ static const struct version *version_find(const struct object *object, struct do
 
 // A rebuild of the record can have taken it back to an older state.
 int seen_restore(struct node *node, const struct key *key, const struct clock *seen,
-                 struct delta *delta)
+                 struct arena *arena, struct delta *delta)
 {
     const struct version *sent = delta->versions;
     uint32_t count = delta->count;
@@ -36,9 +36,9 @@ int seen_restore(struct node *node, const struct key *key, const struct clock *s
 
     if (!count || !seen->count)
         return 0;
-    if ((err = store_read(node->store, key, &node->arena, &stored)))
+    if ((err = store_read_trimmed(node->store, key, arena, &stored)))
         return err;
-    delta->versions = arena_alloc(&node->arena, count * sizeof *sent);
+    delta->versions = arena_alloc(arena, count * sizeof *sent);
     delta->count = 0;
     for (const struct version *at = sent; at < sent + count; at++) {
         const struct version *version =

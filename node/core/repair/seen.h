@@ -14,7 +14,7 @@ void seen_omit(const struct clock *seen, struct page *page);
 // replaced meanwhile. ERR_AGAIN: the key has lost one, so the delta is unusable, and
 // `seen` must be emptied before the next request. Other errors are those of store_read.
 int seen_restore(struct node *node, const struct key *key, const struct clock *seen,
-                 struct delta *delta);
+                 struct arena *arena, struct delta *delta);
 
 // Notes the large versions of a delta that was applied, if their dots were deferred.
 void seen_note(struct node *node, uint32_t shard, const struct delta *delta, struct clock *seen);

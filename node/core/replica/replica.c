@@ -305,7 +305,7 @@ static void key_read(struct node *node, uint64_t from, const struct message *mes
     if (!answer.err && memory_step_is_full(node))
         answer.err = ERR_OVERLOADED;
     if (!answer.err)
-        answer.err = store_read(node->store, &key, &node->arena, &view);
+        answer.err = store_read_trimmed(node->store, &key, &node->arena, &view);
     if (answer.err == ERR_DAMAGED)
         rebuild_start(node, &key);
     if (!answer.err && message->replica.term.number && view.object.count)

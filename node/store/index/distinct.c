@@ -127,7 +127,7 @@ static void item_add(struct scan *scan, const struct store_item *item)
 {
     buffer_add(&scan->items, item, sizeof *item);
     scan->page.count += 1;
-    scan->bytes += item->key.size + object_bytes(&item->object);
+    scan->bytes += item->key.size + object_page_bytes(&item->object);
 }
 
 // Returns false if another group has the same hash, or if finding out would wait for the disk. Each

@@ -253,7 +253,7 @@ int store_range(struct store *store, const struct store_range *ask, struct arena
             trail_follow(&trail, &merge, is_used);
         deleted += !is_used;
         page.count += is_used || is_last;
-        bytes += is_used ? item->key.size + object_bytes(&item->object) : 0;
+        bytes += is_used ? item->key.size + object_page_bytes(&item->object) : 0;
     }
     if (!err)
         trail_end(&trail, &merge);

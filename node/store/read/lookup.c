@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // A read looks in three places, newest first: active memtable, frozen memtable, tree.
 //
-// What an object shows is stripped by the shard's clock as of now. The record below may still hold
-// more (strip.c): the full context, clock + rest, is the same.
+// An object is trimmed by the current shard clock, and stripped if it leaves the store. Its record
+// may still hold more (strip.c): the full context, clock + rest, is the same.
 #include "node/store/read/lookup.h"
 
 #include "base/check.h"
@@ -181,8 +181,7 @@ int object_read(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE], stru
         return ERR_DAMAGED;
     }
     found->rest = out->object.rest.count > 0;
-    found->stripped =
-        found->rest && object_strip(&out->object, &replica_of(store, tree_key)->clock);
+    found->stripped = found->rest && object_trim(&out->object, &replica_of(store, tree_key)->clock);
     out->bucket = name.bucket;
     out->key = name.key;
     out->position = found->position;
@@ -237,6 +236,6 @@ void object_widen(const struct store *store, const uint8_t tree_key[TREE_KEY_SIZ
 {
     const struct replica *replica = replica_of(store, tree_key);
 
-    if (replica_join_passed(replica, tree_key, &object->rest))
-        clock_subtract(&object->rest, &replica->clock);
+    replica_join_passed(replica, tree_key, &object->rest);
+    object_strip(object, &replica->clock);
 }

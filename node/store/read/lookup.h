@@ -9,6 +9,8 @@
 // A page of results without a limit in bytes ends after it has decompressed this much.
 enum { PAGE_MEMORY_MAX = 8 << 20 };
 
+enum { MANY_RUNS = 256 }; // far more than the clock of a healthy replica has
+
 struct lookup {
     struct slice body; // of the object record; empty: there is none
     uint64_t position;
@@ -35,8 +37,8 @@ int object_find(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE], stru
 int object_find_in(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE],
                    struct memtable_entry *const *entries, struct lookup *out);
 
-// Decodes what was found, stripped by the shard's clock. ERR_DAMAGED (and the key is damaged from
-// now on).
+// Decodes what was found, and applies object_trim. ERR_DAMAGED (and the key is damaged from now
+// on).
 int object_read(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE], struct lookup *found,
                 struct arena *arena, struct store_item *out);
 
@@ -45,9 +47,17 @@ int object_read(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE], stru
 int object_of_key(struct store *store, const struct key *key, struct lookup *found,
                   struct arena *arena, struct store_item *out);
 
-// What is given out has all in its rest that the key has seen beyond the shard's clock.
+// For an object that leaves the store: its rest becomes exactly what the key has seen beyond the
+// shard clock.
 void object_widen(const struct store *store, const uint8_t tree_key[TREE_KEY_SIZE],
                   struct object *object);
+
+// What such an object counts towards the byte limit of a page. A long rest counts with about its
+// encoded size, because each item can have a run for every gap of the shard clock.
+static inline uint64_t object_page_bytes(const struct object *object)
+{
+    return object_bytes(object) + (object->rest.count > MANY_RUNS ? 2 * object->rest.count : 0);
+}
 
 // A record cannot be read: its key is damaged from now on.
 void damage_note(struct store *store, const uint8_t tree_key[TREE_KEY_SIZE]);

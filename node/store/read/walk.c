@@ -136,7 +136,7 @@ static int page_read(struct store *store, const struct store_scan *scan, struct 
         if (object_is_empty(&item->object))
             continue;
         object_widen(store, walk.tree_key, &item->object);
-        bytes += object_bytes(&item->object);
+        bytes += object_page_bytes(&item->object);
         page.count += 1;
     }
     if (err && err != ERR_NOT_FOUND)
@@ -206,8 +206,11 @@ static bool rest_read(struct store *store, const uint8_t *tree_key, struct arena
 {
     struct lookup found;
 
-    return object_find(store, tree_key, &found) == 0 && found.body.size > 0 &&
-           object_read(store, tree_key, &found, arena, out) == 0 && out->object.rest.count > 0;
+    if (object_find(store, tree_key, &found) || found.body.size == 0 ||
+        object_read(store, tree_key, &found, arena, out))
+        return false;
+    object_strip(&out->object, &replica_of(store, tree_key)->clock);
+    return out->object.rest.count > 0;
 }
 
 int store_rests(struct store *store, const struct store_scan *scan, struct arena *arena,

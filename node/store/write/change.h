@@ -12,7 +12,7 @@ struct change {
     struct replica *replica; // of the key's shard
     struct arena *arena;
     struct lookup lookup;
-    struct object old;
+    struct object old; // trimmed, so its rest may have dots of the shard clock
     uint64_t old_position;
     bool old_rest;               // as stored it has a rest
     bool found;                  // something is stored, be it an empty object
@@ -69,8 +69,8 @@ void dots_evict(struct store *store);
 void change_put(struct store *store, const struct change *change, const struct object *next,
                 uint64_t position);
 
-// For slow checks of what is put. Versions are within the context; clock and fills are not in the
-// rest; own dots were given out.
+// For slow checks of what is put. Versions are within the context; the object is trimmed; own dots
+// were given out.
 bool object_valid(const struct store *store, const uint8_t tree_key[TREE_KEY_SIZE],
                   const struct object *object);
 

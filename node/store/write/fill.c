@@ -151,7 +151,7 @@ static void came_rest(const struct replica *replica, struct meeting *meeting)
         clock_subtract(rest, &passed);
     }
     clock_join(rest, &change->old.rest);
-    clock_subtract(rest, &replica->clock);
+    object_trim(&meeting->next, &replica->clock);
 }
 
 // Puts what was merged. The cursor has not moved yet; afterwards it stands on this key or behind

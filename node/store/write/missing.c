@@ -143,7 +143,7 @@ static int key_gather(struct gathering *gathering, const uint8_t *tree_key,
     effect->dots = gathering->dots;
     gathering->bytes += effect->item.bucket.size + effect->item.key.size +
                         effect->dots.count * sizeof(struct run) +
-                        object_bytes(&effect->item.object);
+                        object_page_bytes(&effect->item.object);
     gathering->out.count += 1;
     return 0;
 }

@@ -55,6 +55,7 @@ int store_provisional_next(struct store *store, uint32_t shard, const uint8_t *a
         if (err)
             return err;
         if (object_provisional(item.bucket, &item.object)) {
+            object_strip(&item.object, &store->replicas[shard].clock);
             *out = item;
             return 0;
         }

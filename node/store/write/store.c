@@ -15,9 +15,10 @@
 
 // ---------------------------------------------------------------- reading
 
-int store_read(struct store *store, const struct key *key, struct arena *arena,
-               struct store_view *out)
+int store_read_trimmed(struct store *store, const struct key *key, struct arena *arena,
+                       struct store_view *out)
 {
+    const struct replica *replica = &store->replicas[key_shard(key, store->shards)];
     struct store_item item;
     struct lookup found;
     int err;
@@ -27,9 +28,19 @@ int store_read(struct store *store, const struct key *key, struct arena *arena,
     if (err)
         return err;
     *out = (struct store_view){item.object, found.position};
-    if (store->replicas[key->shard].fill_count)
-        object_widen(store, item.tree_key, &out->object);
+    if (replica->fill_count && replica_join_passed(replica, item.tree_key, &out->object.rest))
+        object_trim(&out->object, &replica->clock);
     return 0;
+}
+
+int store_read(struct store *store, const struct key *key, struct arena *arena,
+               struct store_view *out)
+{
+    int err = store_read_trimmed(store, key, arena, out);
+
+    if (!err && out->object.rest.count)
+        object_strip(&out->object, &store->replicas[key_shard(key, store->shards)].clock);
+    return err;
 }
 
 void store_expect(const struct store *store, const struct key *keys, size_t count)

@@ -105,9 +105,11 @@ static void operations(void **state)
         assert_true(clock_equal(&into, &a));
         clock_join(&into, &b);
         assert_true(naive_dots(&into) == (set_a | set_b));
+        assert_int_equal(clock_join_count(&a, &b), into.count);
         clock_copy(&into, &a);
         clock_subtract(&into, &b);
         assert_true(naive_dots(&into) == (set_a & ~set_b));
+        assert_int_equal(clock_subtract_count(&a, &b), into.count);
         clock_copy(&into, &a);
         clock_intersect(&into, &b);
         assert_true(naive_dots(&into) == (set_a & set_b));
@@ -166,11 +168,11 @@ static void many_runs(void **state)
 
     (void)state;
     rng_init(&rng, 4);
-    for (unsigned round = 0; round < 16; round++) {
+    for (unsigned round = 0; round < 320; round++) {
         struct clock clocks[5] = {0};
 
         flags_random(&rng, a, steps[round % 4]);
-        flags_random(&rng, b, steps[round / 4]);
+        flags_random(&rng, b, steps[round / 4 % 4]);
         flags_clock(a, &clocks[0]);
         flags_clock(b, &clocks[1]);
         for (unsigned i = 2; i < 5; i++)
@@ -190,9 +192,56 @@ static void many_runs(void **state)
         flags_same(want, &clocks[4]);
         assert_true(clock_covers(&clocks[2], &clocks[0]) && clock_covers(&clocks[2], &clocks[1]));
         assert_false(clock_overlaps(&clocks[3], &clocks[1]));
+        assert_int_equal(clock_join_count(&clocks[0], &clocks[1]), clocks[2].count);
+        assert_int_equal(clock_subtract_count(&clocks[0], &clocks[1]), clocks[3].count);
         for (unsigned i = 0; i < 5; i++)
             clock_done(&clocks[i]);
     }
+}
+
+// Some runs of the actors of three eras, folded at the beginning of one of those.
+static void eras_random(struct rng *rng, unsigned runs, uint64_t length_max, struct clock *out)
+{
+    uint32_t fold = (uint32_t)rng_below(rng, 3);
+
+    if (fold)
+        clock_add_run(out, (struct run){era_first(fold), 1, 1 + rng_below(rng, 3)});
+    for (unsigned i = 0; i < runs; i++) {
+        uint64_t actor = era_actor(1 + rng_below(rng, 2), (uint32_t)rng_below(rng, 3));
+        uint64_t first = rng_below(rng, 8) ? 1 + rng_below(rng, 900) : UINT64_MAX - length_max;
+
+        clock_add_run(out, (struct run){actor, first, first + rng_below(rng, length_max + 1)});
+    }
+}
+
+static void uneven_clocks_with_folds(void **state)
+{
+    struct arena arena = {0};
+    struct rng rng;
+
+    (void)state;
+    rng_init(&rng, 9);
+    for (unsigned i = 0; i < 1000; i++, arena_reset(&arena)) {
+        struct clock pair[2] = {clock_in(&arena), clock_in(&arena)};
+        struct clock want = clock_in(&arena), got = clock_in(&arena);
+        const struct clock *a = &pair[i % 2], *b = &pair[1 - i % 2];
+
+        eras_random(&rng, 10, 200, &pair[0]);
+        eras_random(&rng, 900, 1, &pair[1]);
+        clock_copy(&want, a);
+        for (uint32_t k = 0; k < b->count; k++)
+            clock_add_run(&want, b->runs[k]);
+        clock_copy(&got, a);
+        clock_join(&got, b);
+        assert_true(clock_equal(&got, &want));
+        assert_int_equal(clock_join_count(a, b), want.count);
+        clock_copy(&got, a);
+        clock_subtract(&got, b);
+        assert_int_equal(clock_subtract_count(a, b), got.count);
+        clock_join(&got, b);
+        assert_true(clock_equal(&got, &want));
+    }
+    arena_done(&arena);
 }
 
 // ---------------------------------------------------------------- edges
@@ -439,6 +488,7 @@ int main(void)
         cmocka_unit_test(dots_compare),    cmocka_unit_test(encode_round_trip),
         cmocka_unit_test(decode_mutated),  cmocka_unit_test(decode_spellings),
         cmocka_unit_test(decode_too_many), cmocka_unit_test(encode_in_place),
+        cmocka_unit_test(uneven_clocks_with_folds),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -214,6 +214,82 @@ static void a_record_does_not_store_the_gaps(void **state)
     kit_done(&kit);
 }
 
+enum { GAPS = 17000 };
+
+static void gaps_make(struct kit *kit)
+{
+    kit_begin(kit);
+    for (uint64_t counter = 2; counter <= 2 * GAPS; counter += 2)
+        assert_int_equal(apply(kit, removal(kit, 0, counter, counter)), 0);
+}
+
+// A copy of this clock takes 400 KB. The later rounds find the records of the first, and the last
+// one repeats the writes of the second.
+static void an_apply_does_not_copy_the_clock(void **state)
+{
+    struct kit kit;
+
+    (void)state;
+    gaps_make(&kit);
+    for (uint32_t i = 0; i < 3 * KEYS; i++) {
+        uint64_t counter = 2 * GAPS + 1 + (i < 2 * KEYS ? i : i - KEYS);
+        size_t before = kit.arena.total;
+
+        assert_int_equal(apply(&kit, removal(&kit, i % KEYS, 1, counter)), 0);
+        assert_in_range(kit.arena.total - before, 0, 4096);
+    }
+    kit_done(&kit);
+}
+
+// Half of the gaps are within the context, so its extra and its whole form are both long.
+static void an_old_context_does_not_store_the_gaps(void **state)
+{
+    struct store_totals before, after;
+    struct store_view view;
+    struct key key;
+    struct kit kit;
+
+    (void)state;
+    gaps_make(&kit);
+    store_totals(kit.store, &before);
+    for (uint32_t i = 1; i < KEYS; i++) {
+        struct store_write write = removal(&kit, i, 2 * GAPS + i, 2 * GAPS + i);
+
+        clock_add_run(&write.delta.context, (struct run){NEW, 1, GAPS});
+        assert_int_equal(apply(&kit, write), 0);
+    }
+    store_totals(kit.store, &after);
+    assert_in_range(after.memory_bytes - before.memory_bytes, 0, KEYS * GAPS / 10);
+    assert_int_equal(kit_checkpoint(&kit), 0);
+    replay_gives_the_same_clock(&kit);
+    key = kit_key(names[1]);
+    assert_int_equal(store_read(kit.store, &key, &kit.arena, &view), 0);
+    assert_int_equal(view.object.rest.count, GAPS / 2);
+    assert_false(clock_overlaps(&view.object.rest, store_clock(kit.store, SHARD)));
+    kit_done(&kit);
+}
+
+static void a_page_ends_before_its_contexts_fill_memory(void **state)
+{
+    struct clock wanted;
+    struct store_ask ask = {SHARD, .clock = &wanted, .items_max = 512, .bytes_max = 256 << 10};
+    struct store_effects page;
+    struct kit kit;
+    size_t before;
+
+    (void)state;
+    gaps_make(&kit);
+    for (uint32_t i = 1; i < KEYS; i++)
+        assert_int_equal(apply(&kit, removal(&kit, i, 1, 2 * GAPS + i)), 0);
+    wanted = run_of(&kit, NEW, 2 * GAPS + 1, 2 * GAPS + KEYS);
+    before = kit.arena.total;
+    assert_int_equal(store_missing(kit.store, &ask, &kit.arena, &page), 0);
+    assert_true(page.more && page.count > 0);
+    assert_int_equal(page.items[0].item.object.rest.count, GAPS);
+    assert_in_range(kit.arena.total - before, 0, 8 << 20);
+    kit_done(&kit);
+}
+
 // Two keys are deleted in turn, so each has too many runs for a message.
 static void a_hot_key_is_given_with_its_wanted_dots(void **state)
 {
@@ -258,6 +334,9 @@ int main(void)
         cmocka_unit_test(a_deferred_item_stays_in_its_context),
         cmocka_unit_test(a_full_clock_takes_what_adds_no_run),
         cmocka_unit_test(a_record_does_not_store_the_gaps),
+        cmocka_unit_test(an_apply_does_not_copy_the_clock),
+        cmocka_unit_test(an_old_context_does_not_store_the_gaps),
+        cmocka_unit_test(a_page_ends_before_its_contexts_fill_memory),
         cmocka_unit_test(a_hot_key_is_given_with_its_wanted_dots),
     };
 
