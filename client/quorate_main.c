@@ -223,8 +223,8 @@ static const struct command commands[] = {
      .examples = "quorate cluster export >cluster.json"},
     {"verify", "",
      "Check that the replicas of each shard agree\v"
-     "Queries every member. Exit code 3 if replicas differ, are incomplete or are unreachable; "
-     "--wait gives them time to converge.",
+     "Queries every member. Exit code 3 if replicas differ, are incomplete, unreachable or too "
+     "busy to compare; --wait gives each shard time to be equal once.",
      OPTIONS_SHOW, 0, 0, command_verify, &verify_table, .examples = "quorate verify --wait 1m"},
     {"compact", "",
      "Reclaim disk space on the given nodes\v"

@@ -461,8 +461,9 @@ If you set *QUORATE_ENDPOINTS* for one command only, set it for the pasted one t
 	the digest. It also lists up to *--keys* differing keys per shard (default 10), with the dots of
 	their values.
 
-	Replicas differ briefly during writes and repair, so the command retries until they are equal or
-	*--wait* (default 2 seconds) has passed. Unconfirmed writes are those that a replica does not
+	Replicas differ briefly during writes, so the command retries until each shard has been equal once or
+	*--wait* (default 2 seconds) has passed. A shard whose clocks were never equal is _behind_, or
+	_caught up, but too busy to compare_; neither passes. Unconfirmed writes are those that a replica does not
 	yet know to be on every owner; an idle cluster has none. The exit code is 3 if replicas differ, are
 	incomplete, have corrupt keys (in a pipe, _DAMAGED_) or are unreachable, or if a fallback node (_stand-in_) still holds
 	writes for hinted handoff.

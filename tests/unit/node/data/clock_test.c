@@ -482,12 +482,18 @@ static void encode_in_place(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(add_any_order),   cmocka_unit_test(add_run_any_order),
-        cmocka_unit_test(operations),      cmocka_unit_test(many_runs),
-        cmocka_unit_test(empty_clocks),    cmocka_unit_test(last_counters),
-        cmocka_unit_test(dots_compare),    cmocka_unit_test(encode_round_trip),
-        cmocka_unit_test(decode_mutated),  cmocka_unit_test(decode_spellings),
-        cmocka_unit_test(decode_too_many), cmocka_unit_test(encode_in_place),
+        cmocka_unit_test(add_any_order),
+        cmocka_unit_test(add_run_any_order),
+        cmocka_unit_test(operations),
+        cmocka_unit_test(many_runs),
+        cmocka_unit_test(empty_clocks),
+        cmocka_unit_test(last_counters),
+        cmocka_unit_test(dots_compare),
+        cmocka_unit_test(encode_round_trip),
+        cmocka_unit_test(decode_mutated),
+        cmocka_unit_test(decode_spellings),
+        cmocka_unit_test(decode_too_many),
+        cmocka_unit_test(encode_in_place),
         cmocka_unit_test(uneven_clocks_with_folds),
     };
 
