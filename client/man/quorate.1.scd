@@ -175,8 +175,8 @@ If you set *QUORATE_ENDPOINTS* for one command only, set it for the pasted one t
 	Exports all records, or those of one bucket, as JSON lines or with *--format tsv*. *load* reads both
 	formats. Every node lists its keys, and each key is read from a quorum (or *--r* LEVEL). The dump
 	therefore contains what *get* would return, which is one value per key in an _lww_ bucket. It is not
-	a point-in-time snapshot. Members that are catching up can form a quorum that lacks a key, so *dump*
-	and *bucket drop* warn of them. Run *verify --wait* first.
+	a point-in-time snapshot. Without *--r*, it waits for members that are catching up, as *bucket drop*
+	and *backup verify* do. After *--timeout* (30s), they continue, and exit with 3.
 
 	JSON also includes bucket names and properties, the cluster's bucket defaults, expiry times and
 	siblings. After writing all records, *load* applies the properties and defaults that are not yet set
