@@ -84,10 +84,11 @@ static void keys_are_the_same_everywhere(void **state)
 
 static void a_connection_answers_in_order(void **state)
 {
-    static const char requests[] = "PUT /kv/web/k HTTP/1.1\r\nHost: h\r\nContent-Length: 1\r\n\r\nx"
-                                   "GET /kv/web/k HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n"
-                                   "GET /nothing HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n"
-                                   "GET /healthz HTTP/1.0\r\n\r\n";
+    static const char requests[] =
+        "PUT /kv/web/k HTTP/1.1\r\nHost: h.x\r\nContent-Length: 1\r\n\r\nx"
+        "GET /kv/web/k HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n"
+        "GET /nothing HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n"
+        "GET /healthz HTTP/1.0\r\n\r\n";
     static const int statuses[] = {403, 404, 404, 200};
     struct cluster *cluster = *state;
     struct buffer rest = {0};
@@ -96,9 +97,9 @@ static void a_connection_answers_in_order(void **state)
 
     fd = raw_connect(cluster->nodes[0].http);
     // In two pieces, cut within a header.
-    assert_true(raw_send(fd, slice_of(requests, 80), 1000));
+    assert_true(raw_send(fd, slice_of(requests, 82), 1000));
     wait_ms(50);
-    assert_true(raw_send(fd, slice_of(requests + 80, sizeof requests - 81), 1000));
+    assert_true(raw_send(fd, slice_of(requests + 82, sizeof requests - 83), 1000));
     for (size_t i = 0; i < sizeof statuses / sizeof statuses[0]; i++) {
         http_read(fd, &rest, &answer);
         assert_answer(&answer, statuses[i], NULL);
@@ -216,7 +217,7 @@ static void semantics_follow_rfc_9110(void **state)
         {HEAD("PUT /metrics"), 405, "Allow", "GET, HEAD"},
         {HEAD("PUT /"), 405, "Allow", "GET, HEAD, POST"},
         {HEAD("GET http://localhost/healthz"), 200, NULL, NULL},
-        {HEAD("GET http://other/healthz"), 403, NULL, NULL},
+        {HEAD("GET http://other.example/healthz"), 403, NULL, NULL},
         {"GET /healthz HTTP/1.0\r\nConnection: keep-alive\r\n", 200, "Connection", "keep-alive"},
     };
     struct cluster *cluster = *state;
