@@ -106,10 +106,11 @@ void rebuilds_claim_more(struct node *node, uint32_t shard)
     size_t at = 0;
 
     corruption_of(own_copy_take(node, shard))->claimed_us = node->now_us;
-    rebuild_claims(node, shard, &claims);
     while ((rebuild = rebuild_next(node, &at))) {
         if (rebuild->poll.key.shard != shard)
             continue;
+        if (!claims.count)
+            rebuild_claims(node, shard, &claims);
         rebuild->claims.size = 0;
         clock_encode(&claims, &rebuild->claims);
     }
