@@ -46,7 +46,17 @@ static const char *obstacle_of(const struct survey *survey, uint64_t *out_progre
     return obstacle;
 }
 
-static int removals_commit(struct cli *cli, const struct survey *survey, bool folds)
+// The operator has not given up the writes of a member that was removed during the wait.
+static bool was_removed(const struct loss_summary *summary, uint64_t id)
+{
+    const struct topology *topology = summary->report->topology;
+    int member = topology_member(topology, id);
+
+    return member >= 0 && topology->members[member].role == ROLE_DEAD;
+}
+
+static int removals_commit(struct cli *cli, const struct survey *survey,
+                           const struct loss_summary *summary)
 {
     const struct cluster_report *report = &survey->report;
     struct buffer steps = {0};
@@ -54,19 +64,21 @@ static int removals_commit(struct cli *cli, const struct survey *survey, bool fo
 
     for (const struct cluster_member *at = report->members; at < report->members + report->count;
          at++) {
-        if (!at->view.owner || at->is_expected)
+        // One step removes all processes of a node.
+        if (!at->view.owner || at->is_expected || at->first != at ||
+            !was_removed(summary, at->view.member.id))
             continue;
         buffer_add_format(&steps, "remove ");
         step_word_quote(cluster_member_name(at), &steps);
         buffer_add_format(&steps, " --dead;");
     }
-    buffer_add_format(&steps, "%s%c", folds ? "fold" : "", 0);
+    buffer_add_format(&steps, "%s%c", loss_has_replaced_owner(summary) ? "fold" : "", 0);
     code = steps.size > 1 ? steps_commit(cli, survey, (const char *)steps.data) : 0;
     buffer_done(&steps);
     return code;
 }
 
-int write_off_run(struct cli *cli, bool folds)
+int write_off_run(struct cli *cli, const struct loss_summary *summary)
 {
     uint64_t progress, last_progress = 0;
 
@@ -81,7 +93,7 @@ int write_off_run(struct cli *cli, bool folds)
         idle_polls = progress == last_progress ? idle_polls + 1 : 0;
         last_progress = progress;
         if (!obstacle) {
-            code = removals_commit(cli, &survey, folds);
+            code = removals_commit(cli, &survey, summary);
         } else if (idle_polls == IDLE_POLLS) {
             complain("cluster accept-loss: no progress for a minute, and %s", obstacle);
             code = err_exit(ERR_UNAVAILABLE);

@@ -3,11 +3,12 @@
 #ifndef CLIENT_CLI_CLUSTER_CLI_WRITE_OFF_H
 #define CLIENT_CLI_CLUSTER_CLI_WRITE_OFF_H
 
-#include "client/cli/cli_survey.h"
+#include "client/cli/cluster/cli_loss.h"
 
-// Waits for the moves, removes the removed members a second time, and waits until the topology
-// names every new disk. With `folds`, it then begins a clock compaction, after which the images of
-// other disks cannot revive keys either. Returns 0, or the exit code of a printed failure.
-int write_off_run(struct cli *cli, bool folds);
+// Waits for the moves, and until the topology names every new disk. It then removes a second time
+// the members that the summary lists as removed. If an owner was replaced, it also begins a clock
+// compaction, after which the images of other disks cannot revive keys either. Returns 0, or the
+// exit code of a printed failure.
+int write_off_run(struct cli *cli, const struct loss_summary *summary);
 
 #endif

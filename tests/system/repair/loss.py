@@ -24,7 +24,7 @@ TABLE = """
 """
 PLAIN = ["1 3 plan-one remove"]
 IN_CI = [*PLAIN, "2 3 all replace", "3 5 plan-most remove", "secure", "a removed member runs",
-         "clients keep writing, 1 replica", "an old disk after a removal"]
+         "clients keep writing, 1 replica", "an old disk after a removal", "salvaged hints"]
 
 
 # ---- the table
@@ -108,7 +108,7 @@ def cell(replicas, count, lost, step, cluster, drill=None):
 
 # ---- other kinds of clusters
 
-def two_processes(cluster):
+def two_processes(step, cluster):
     spare = set()  # the ports of a second process are ten higher
     for place in itertools.product(["n1", "n2", "n3"], ["listen", "peer", "gossip"]):
         while not (pairs := [port for port in spare if port + 10 in spare]):
@@ -116,7 +116,7 @@ def two_processes(cluster):
         cluster.ports[place] = pairs[0]
         spare -= {pairs[0], pairs[0] + 10}
     cluster.settings = ["--processes=2", "--memory=128M"]
-    cell(2, 3, "all", "replace", cluster)
+    cell(*((2, 3, "all") if step == "replace" else (1, 3, "one")), step, cluster)
 
 
 def regions(cluster):
@@ -276,6 +276,24 @@ def old_disk_returns(step, cluster):
         assert replies == ["2", "$-1", ":-1"], replies
 
 
+def salvaged_hints(cluster):
+    """Between them, two salvaged disks have their own keys and the hints for the third node."""
+    drill, keys, dumped = Drill(cluster), names("key", 200), set()
+    cluster.form(3, 1, 16)
+    assert drill.put(keys[:100]) == keys[:100]  # every node caches the bucket's properties
+    drill.lose(["n1"])
+    assert drill.put(keys[100:]) == keys[100:]
+    for name in ("n2", "n3"):
+        cluster.stop(name)
+    for name in ("n2", "n3"):
+        cluster.start(name, "--salvage")
+        out = cluster.run("dump --r one --format tsv -b default", code=3, via=[name]).stdout
+        assert "could not be read" not in out, out
+        dumped |= set(re.findall(r"(?m)^(key\d+)\tvalue$", out))
+        cluster.stop(name)
+    assert dumped >= set(keys[100:]), sorted(set(keys[100:]) - dumped)
+
+
 def removed_member_runs(cluster):
     drill, keys = Drill(cluster), names("key", 300)
     cluster.form(3, 1, 16)
@@ -347,6 +365,31 @@ def member_is_paused(cluster):
     drill.check_service()
 
 
+def removal_during_acceptance(cluster):
+    """A slow move delays the second removals. They must spare a member that the list has not
+    named, and a later list must say that they are outstanding."""
+    drill = Drill(cluster)
+    cluster.form(5, 1, 2)
+    drill.survey()
+    (lost,), (source,) = drill.rows
+    heir, receiver, bystander = sorted(set(cluster.nodes) - {lost, source})
+    load(cluster, "key", 40000)
+    cluster.limit_repair("64K")
+    drill.lose([lost])
+    moves = f"move 0 {lost} {heir};move 1 {source} {receiver}"
+    cluster.plan(f"commit --inline 'remove {lost} --dead;{moves}'")
+    confirmation = cluster.spawn(printed(drill.list_loss(), "to give up")[0] + PATIENT)
+    assert any("waiting to write off" in line for line in confirmation.stdout)
+    assert "did not finish" in cluster.run("cluster accept-loss --timeout 30s").stdout
+    drill.lose([bystander])
+    cluster.plan(f"commit --inline 'remove {bystander} --dead'")
+    cluster.limit_repair(None)
+    out = confirmation.communicate(timeout=PATIENCE)[0]
+    assert confirmation.returncode == 0, out
+    status = cluster.run("cluster status", code=None).stdout
+    assert re.findall(r"(?m)^(n\d) .*\bremoved\b", status) == [bystander], status
+
+
 def pause_during_acceptance(cluster):
     """A slow transfer keeps the command waiting. It must name the paused member, and give up."""
     drill = Drill(cluster)
@@ -369,14 +412,17 @@ CASES = {
     "hints survive": hints_survive,
     "a cancelled transfer": cancelled_transfer,
     "a restart during the acceptance": restart_during_acceptance,
+    "a removal during the acceptance": removal_during_acceptance,
     "a pause during the acceptance": pause_during_acceptance,
     "an old disk after a replacement": partial(old_disk_returns, "replace"),
     "an old disk after a removal": partial(old_disk_returns, "remove"),
+    "salvaged hints": salvaged_hints,
     "a removed member runs": removed_member_runs,
     "table definitions": table_definitions,
     "one ID per loss": one_id_per_loss,
     "a member is paused": member_is_paused,
-    "two processes": two_processes,
+    "two processes": partial(two_processes, "replace"),
+    "two processes, removed": partial(two_processes, "remove"),
     "regions": regions,
     "secure": secure,
     "Redis counters": redis_counters,

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # A cluster recovers from lost disks by the commands that the tools print. The cases are in loss.py.
-# Plain `make test` runs one of them, CI runs seven, and tests/release/loss_all_test.sh runs them all.
+# Plain `make test` runs one of them, CI runs eight, and tests/release/loss_all_test.sh runs them all.
 set -u
 cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=tests/lib/need.sh
