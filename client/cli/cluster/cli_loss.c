@@ -175,21 +175,6 @@ static void write_offs_text(const struct loss_summary *summary, struct output *o
                                    names));
 }
 
-// A restart invalidates the ID of an interrupted confirmation, and no new one is printed then.
-static void unfinished_text(const struct loss_summary *summary, struct output *output)
-{
-    const struct cluster_report *report = summary->report;
-    bool has_old_disk = false;
-
-    for (uint32_t i = 0; i < report->count; i++)
-        has_old_disk |= is_written_off(report->sorted[i]);
-    if (has_old_disk)
-        output_labelled(output, "warning",
-                        "if a confirmation did not finish, old disks can still return and undo it; "
-                        "repeat it, or if its ID is refused, remove the lost members a second time "
-                        "and let their replacements finish");
-}
-
 static void summary_text(const struct loss_summary *summary, struct cli *cli, const char *id)
 {
     const struct cluster_report *report = summary->report;
@@ -207,8 +192,6 @@ static void summary_text(const struct loss_summary *summary, struct cli *cli, co
         losses_text(summary, output);
     if (summary->lost.count || summary->is_continued)
         write_offs_text(summary, output);
-    else
-        unfinished_text(summary, output);
     if (summary->lost.count && !summary->is_accepted) {
         output_labelled(output, "first",
                         "look for the disks, unmounted volumes, disk images, files that --rebuild "

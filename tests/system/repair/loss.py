@@ -367,7 +367,7 @@ def member_is_paused(cluster):
 
 def removal_during_acceptance(cluster):
     """A slow move delays the second removals. They must spare a member that the list has not
-    named, and a later list must say that they are outstanding."""
+    named."""
     drill = Drill(cluster)
     cluster.form(5, 1, 2)
     drill.survey()
@@ -380,7 +380,6 @@ def removal_during_acceptance(cluster):
     cluster.plan(f"commit --inline 'remove {lost} --dead;{moves}'")
     confirmation = cluster.spawn(printed(drill.list_loss(), "to give up")[0] + PATIENT)
     assert any("waiting to write off" in line for line in confirmation.stdout)
-    assert "did not finish" in cluster.run("cluster accept-loss --timeout 30s").stdout
     drill.lose([bystander])
     cluster.plan(f"commit --inline 'remove {bystander} --dead'")
     cluster.limit_repair(None)
