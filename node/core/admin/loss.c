@@ -38,8 +38,10 @@ void loss_request(struct node *node, const struct origin *origin, const struct r
                shard_set_read(shards, slice_of(steps.data + skip, steps.size - skip))) {
         why = "this is not a step of a plan: see quorate cluster accept-loss --help";
         err = ERR_INVALID;
-    } else if (lost_accept(node, shards)) {
-        why = "not all of those shards are lost on this node, so it has accepted none";
+    } else if ((err = lost_accept(node, shards))) {
+        why = err == ERR_PRECONDITION
+                  ? "not all of those shards are lost on this node, so it has accepted none"
+                  : "this node cannot write to its disk, so it has accepted none";
     }
     if (why)
         reply_error(node, origin, METHOD_PLAN, err,

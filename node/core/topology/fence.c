@@ -3,9 +3,13 @@
 
 #include "node/core/runtime/owners.h"
 #include "node/core/shard/copies.h"
+#include "node/core/topology/api.h"
+#include "node/core/topology/proposer.h"
 #include "node/core/topology/state.h"
+#include "node/data/planner/next.h"
 
-static const char fence_meta[] = "fence"; // u8 enum fence; empty: the disk is not written off
+static const char fence_meta[] = "fence";       // u8 enum fence; empty: the disk is not written off
+static const char given_up_meta[] = "given-up"; // see struct cluster
 
 bool disk_has_data(const struct node *node)
 {
@@ -50,6 +54,7 @@ void fence_load(struct node *node)
     struct buffer marker = {0};
 
     node->cluster->first_disk = disk_id(node);
+    (void)store_meta_get(node->store, given_up_meta, &node->cluster->given_up);
     (void)store_meta_get(node->store, fence_meta, &marker);
     if (marker.size)
         node->fence = marker.data[0] == FENCE_REPLACED ? FENCE_REPLACED : FENCE_REMOVED;
@@ -75,6 +80,48 @@ bool fence_stops(struct node *node, const struct topology *next)
     else if (node->examined_epoch < next->epoch)
         node->examined_epoch = next->epoch;
     return node->fence != FENCE_NONE;
+}
+
+int fence_give_up_removed(struct node *node)
+{
+    struct buffer *ids = &node->cluster->given_up;
+    uint64_t position;
+    int err;
+
+    ids->size = 0;
+    for (uint32_t i = 0; i < members_count(node); i++) {
+        if (node->topology->members[i].role == ROLE_DEAD)
+            buffer_add_u64(ids, member_at(node, i));
+    }
+    err = ids->size ? store_meta_put(node->store, given_up_meta, buffer_slice(ids), &position) : 0;
+    if (err)
+        ids->size = 0;
+    return err;
+}
+
+void fence_steps_add(struct node *node, struct buffer *steps)
+{
+    struct buffer *ids = &node->cluster->given_up;
+    bool is_any_listed = false;
+    uint64_t position;
+
+    for (struct reader reader = reader_of(buffer_slice(ids)); reader_left(&reader);) {
+        int member = topology_member(node->topology, reader_u64(&reader));
+        struct topology *next;
+
+        if (member < 0 || node->topology->members[member].role != ROLE_DEAD)
+            continue;
+        is_any_listed = true;
+        if (node->topology->handover_count)
+            continue;
+        next = topology_next(node->topology);
+        if (next_remove(next, (uint16_t)member))
+            ready_add(steps, READY_DROP, (uint64_t)member);
+        topology_free(next);
+    }
+    if (ids->size && !is_any_listed &&
+        !store_meta_put(node->store, given_up_meta, (struct slice){0}, &position))
+        ids->size = 0;
 }
 
 const char *node_written_off(const struct node *node)

@@ -197,11 +197,10 @@ static bool may_switch(const struct topology *next, uint32_t place, uint32_t mem
     return handover && handover->heir == member && next_is_quiet(next, shard);
 }
 
-// Ignores steps that are not the member's own. Returns whether it asks to be removed.
-static bool steps_apply(struct topology *next, uint32_t member, struct slice steps)
+// Ignores steps that are not the member's own. Marks in `leaves` whom it asks to remove.
+static void steps_apply(struct topology *next, uint32_t member, struct slice steps, bool *leaves)
 {
     struct reader reader = reader_of(steps);
-    bool leaves = false;
 
     while (reader_left(&reader)) {
         uint8_t kind = reader_u8(&reader);
@@ -220,9 +219,10 @@ static bool steps_apply(struct topology *next, uint32_t member, struct slice ste
         else if (kind == READY_ROW && is_row && next->rows[argument].member == member)
             next_ready(next, (uint32_t)argument);
         else if (kind == READY_LEAVE)
-            leaves = next->members[member].role != ROLE_MEMBER;
+            leaves[member] = next->members[member].role != ROLE_MEMBER;
+        else if (kind == READY_DROP && argument < next->member_count)
+            leaves[argument] |= next->members[argument].role == ROLE_DEAD;
     }
-    return leaves;
 }
 
 // A member that has left may be switched off at once. A majority of the voters therefore stays, so
@@ -250,7 +250,7 @@ static struct topology *reports_combine(const struct node *node)
 
     for (uint32_t i = 0; i < members_count(node); i++) {
         if (report_is_valid(node, i))
-            leaves[i] = steps_apply(next, i, buffer_slice(&reports[i].steps));
+            steps_apply(next, i, buffer_slice(&reports[i].steps), leaves);
     }
     // A further change of the replication factor is planned at once, if enough members are left.
     if (next_resize(next) && next->copies && next_plan(next, NULL))

@@ -67,7 +67,8 @@ struct cluster_state {
     uint64_t settle_due_us; // when places that have taken over are to say so; 0: there are none
     struct proposer proposer;
     struct past past;
-    uint64_t first_disk; // the disk's ID at this start
+    uint64_t first_disk;    // the disk's ID at this start
+    struct buffer given_up; // the u64 IDs of the removed members when this node accepted a loss
     struct fold fold;
     uint32_t finalize_upkeeps; // for which finalization has been possible
     struct life early_life;    // the latest lost one that was reported too early (past_heard_early)
