@@ -27,25 +27,6 @@ static int steps_commit(struct cli *cli, const struct survey *survey, const char
     return code;
 }
 
-// Returns NULL once no replica moves and the topology names all disks.
-static const char *obstacle_of(const struct survey *survey, uint64_t *out_progress)
-{
-    const struct cluster_report *report = &survey->report;
-    const char *obstacle = copies_moving(survey_record(survey)) || report->topology->handover_count
-                               ? "replicas are moving"
-                               : NULL;
-
-    *out_progress = report->topology->epoch;
-    for (const struct cluster_member *at = report->members; at < report->members + report->count;
-         at++) {
-        *out_progress += at->status.pulled_items;
-        if (at->is_expected && (at->err || at->status.disk_is_new))
-            obstacle = arena_text(report->arena, "%s %s", cluster_member_name(at),
-                                  at->err ? "does not answer" : "is still filling its new disk");
-    }
-    return obstacle;
-}
-
 // The operator has not given up the writes of a member that was removed during the wait.
 static bool was_removed(const struct loss_summary *summary, uint64_t id)
 {
@@ -55,27 +36,28 @@ static bool was_removed(const struct loss_summary *summary, uint64_t id)
     return member >= 0 && topology->members[member].role == ROLE_DEAD;
 }
 
-static int removals_commit(struct cli *cli, const struct survey *survey,
-                           const struct loss_summary *summary)
+// Returns NULL once no replica moves and all old disks are written off.
+static const char *obstacle_of(const struct survey *survey, const struct loss_summary *summary,
+                               uint64_t *out_progress)
 {
     const struct cluster_report *report = &survey->report;
-    struct buffer steps = {0};
-    int code;
+    const char *obstacle = NULL;
 
+    *out_progress = report->topology->epoch;
     for (const struct cluster_member *at = report->members; at < report->members + report->count;
          at++) {
-        // One step removes all processes of a node.
-        if (!at->view.owner || at->is_expected || at->first != at ||
-            !was_removed(summary, at->view.member.id))
-            continue;
-        buffer_add_format(&steps, "remove ");
-        step_word_quote(cluster_member_name(at), &steps);
-        buffer_add_format(&steps, " --dead;");
+        *out_progress += at->status.pulled_items;
+        if (at->is_expected && (at->err || at->status.disk_is_new))
+            obstacle = arena_text(report->arena, "%s %s", cluster_member_name(at),
+                                  at->err ? "does not answer" : "is still filling its new disk");
+        else if (!obstacle && at->view.owner && !at->is_expected &&
+                 was_removed(summary, at->view.member.id))
+            obstacle = arena_text(report->arena, "%s has not been removed a second time",
+                                  cluster_member_name(at));
     }
-    buffer_add_format(&steps, "%s%c", loss_has_replaced_owner(summary) ? "fold" : "", 0);
-    code = steps.size > 1 ? steps_commit(cli, survey, (const char *)steps.data) : 0;
-    buffer_done(&steps);
-    return code;
+    return copies_moving(survey_record(survey)) || report->topology->handover_count
+               ? "replicas are moving"
+               : obstacle;
 }
 
 int write_off_run(struct cli *cli, const struct loss_summary *summary)
@@ -89,11 +71,11 @@ int write_off_run(struct cli *cli, const struct loss_summary *summary)
 
         if (code)
             return code;
-        obstacle = obstacle_of(&survey, &progress);
+        obstacle = obstacle_of(&survey, summary, &progress);
         idle_polls = progress == last_progress ? idle_polls + 1 : 0;
         last_progress = progress;
         if (!obstacle) {
-            code = removals_commit(cli, &survey, summary);
+            code = loss_has_replaced_owner(summary) ? steps_commit(cli, &survey, "fold") : 0;
         } else if (idle_polls == IDLE_POLLS) {
             complain("cluster accept-loss: no progress for a minute, and %s", obstacle);
             code = err_exit(ERR_UNAVAILABLE);

@@ -5,8 +5,8 @@
 
 #include "client/cli/cluster/cli_loss.h"
 
-// Waits for the moves, and until the topology names every new disk. It then removes a second time
-// the members that the summary lists as removed. If an owner was replaced, it also begins a clock
+// Waits for the moves, until the topology names every new disk, and until the nodes have removed
+// the summary's removed members a second time. If an owner was replaced, it then begins a clock
 // compaction, after which the images of other disks cannot revive keys either. Returns 0, or the
 // exit code of a printed failure.
 int write_off_run(struct cli *cli, const struct loss_summary *summary);
