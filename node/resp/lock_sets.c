@@ -318,8 +318,9 @@ void task_lock_sets(struct task *task, struct key_list lists[SESSION_DATABASES],
     size_t key_bytes = 0;
     uint8_t *copy;
 
-    for (uint8_t i = 0; i < SESSION_DATABASES; i++) {
-        const struct lock_set all = {.keys = lists[i], .database = i, .is_led = rule == LOCKS_LED};
+    for (uint32_t i = 0; i < SESSION_DATABASES; i++) {
+        const struct lock_set all = {
+            .keys = lists[i], .database = (uint8_t)i, .is_led = rule == LOCKS_LED};
 
         key_bytes += lists[i].count ? sets_list(session, all, &list) : 0;
     }

@@ -57,12 +57,13 @@ class State(NamedTuple):
 
 
 def put(items: tuple[T, ...], at: int, item: T) -> tuple[T, ...]:
-    return (*items[:at], item, *items[at + 1 :])
+    return (*items[:at], item, *items[at + 1:])
 
 
 def with_leader(state: State, t: int, n: int, leader: Leader) -> State:
     tag = state.tags[t]
-    return state._replace(tags=put(state.tags, t, tag._replace(leaders=put(tag.leaders, n, leader))))
+    changed = tag._replace(leaders=put(tag.leaders, n, leader))
+    return state._replace(tags=put(state.tags, t, changed))
 
 
 def with_block(state: State, b: int, block: Block) -> State:
@@ -148,7 +149,8 @@ def explore(variant: str) -> str | None:
         if len(first) == len(second) == len(TWO) and first != second:
             return 'the blocks are not isolated'
         following = list(steps(state, variant))
-        if not following and any(not b.has_failed and set(b.tags) != {COMMITTED} for b in state.blocks):
+        if not following and any(not b.has_failed and set(b.tags) != {COMMITTED}
+                                 for b in state.blocks):
             return 'deadlock'
         if state.faults < FAULTS_MAX:
             following += faults(state, variant)

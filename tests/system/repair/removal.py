@@ -39,7 +39,8 @@ class RemovalDrill(TransferDrill):
         cluster.plan(f"commit --inline 'remove {self.source} --dead' --wait")
         status = cluster.await_status(r"^degraded: a node lacks \d+ writes[^;]*; every shard")
         assert advice in status and "second time" in status and "unhealthy" not in status, status
-        assert advice in cluster.run("backup refused", code=3).stdout
+        backup = cluster.run("backup early", code=None)  # an owner that is not ahead can feed it
+        assert backup.returncode in (0, 3) and advice in backup.stdout, backup.stdout
         cluster.run(f"cluster can-stop {self.other} --wait 2m")
         until("a warning", lambda: advice in (cluster.folder / f"{self.receiver}.log").read_text())
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))

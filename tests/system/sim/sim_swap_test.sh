@@ -1,9 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# An oversized script swaps two pairs of large keys through one temporary name, which already exists
-# and is about to expire. It also rewrites the temporary key. Wherever its leader crashes,
-# each value survives with its own expiry.
+# An oversized script that swaps two pairs of large keys cannot be committed in one step, and a crash
+# between its parts could lose a value. It is refused, and each key keeps its value and expiry.
 set -eu
 keys='5 {v}a {v}b {v}c {v}d {v}t'
 swap="local c,k=redis.call,KEYS for i=1,3,2 do c('rename',k[i],k[5])
@@ -18,27 +17,14 @@ lua() {
     printf %s "$1" | tr ' \n' '\t'
 }
 
-# values_after PARTS: prints each key's value, with a plus sign if it expires.
-values_after() {
-    {
-        echo 'cluster nodes=3 memtable_bytes=100000000'
-        echo "redis eval $fill 1 {v}a A; eval $fill 1 {v}c C; expire {v}c 900"
-        echo 'redis setrange {v}b 2200000 B; setrange {v}d 2200000 D; expire {v}d 900'
-        echo 'redis hset {v}t name T old 1; expire {v}t 5'
-        echo "redis via=n2 async eval $(lua "$swap") $keys"
-        for ((i = 0; i < $1; i++)); do echo 'until sent n1 n3 decide' && echo 'until sent n3 n1 applied'; done
-        printf '%s\n' 'stop n1' 'pass 10s' wait "redis via=n2 eval $(lua "$list") $keys" ----
-    } >"$TMPDIR/story.txt"
-    "$QUORATE_BIN/quorate-sim" story "$TMPDIR/story.txt" | grep '^\*5 ' | cut -c 4-
-}
-
-parts=0 values=
-until [ "$values" = 'B A D+ C+ -' ]; do
-    ((++parts < 10)) || { echo 'the swap does not end' && exit 1; }
-    values=$(values_after $parts)
-    echo "after $parts parts: $values"
-    for value in A B C+ D+; do
-        [[ " $values " == *" $value "* ]] || { echo "$value is lost" && exit 1; }
-    done
-done
-((parts > 4))
+{
+    echo 'cluster nodes=3 memtable_bytes=100000000'
+    echo "redis eval $fill 1 {v}a A; eval $fill 1 {v}c C; expire {v}c 900"
+    echo 'redis setrange {v}b 2200000 B; setrange {v}d 2200000 D; expire {v}d 900'
+    echo 'redis hset {v}t name T old 1; expire {v}t 5'
+    printf '%s\n' "redis via=n2 eval $(lua "$swap") $keys" "redis via=n2 eval $(lua "$list") $keys" ----
+} >"$TMPDIR/story.txt"
+"$QUORATE_BIN/quorate-sim" story "$TMPDIR/story.txt" | tee "$TMPDIR/out.txt"
+grep -q 'only if it stores values in one key' "$TMPDIR/out.txt"
+# Each key's value, with a plus sign if it expires.
+grep -qxF '*5 A B C+ D+ T+' "$TMPDIR/out.txt"
