@@ -170,6 +170,7 @@ class Drill:
     def recover(self):
         if listed := self.list_loss():
             self.finish(self.follow(listed, "to give up"))
+            assert "no shard is lost" in self.follow(listed, "to give up")  # it can be repeated
 
     def check_service(self):
         """Any key can be written, also conditionally, the replicas agree, and nothing is staged."""
