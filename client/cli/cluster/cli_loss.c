@@ -98,18 +98,6 @@ const char *loss_restore_command(const struct loss_summary *summary)
     return command;
 }
 
-bool loss_has_replaced_owner(const struct loss_summary *summary)
-{
-    const struct topology *topology = summary->report->topology;
-
-    for (uint32_t place = 0; place < topology->shards * topology->replicas; place++) {
-        if (shard_set_has(&summary->lost, place / topology->replicas) &&
-            topology->members[topology->owners[place]].role != ROLE_DEAD)
-            return true;
-    }
-    return summary->is_continued;
-}
-
 static void steps_add(const struct loss_summary *summary, struct cli *cli, struct buffer *json)
 {
     if (summary->lost.count)

@@ -21,9 +21,6 @@ struct loss_summary {
 // Fills in the buckets. A failure only sets `may_omit_names`.
 void loss_find_buckets(struct loss_summary *summary, struct quorate_client *client);
 
-// Whether a lost shard has an owner whose disk was replaced.
-bool loss_has_replaced_owner(const struct loss_summary *summary);
-
 // The command that restores all of the lost shards.
 const char *loss_restore_command(const struct loss_summary *summary);
 

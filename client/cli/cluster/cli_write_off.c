@@ -3,29 +3,8 @@
 
 #include "base/err.h"
 #include "client/cli/cluster/cli_moves.h"
-#include "client/cli/cluster/cli_plan_inline.h"
-#include "node/data/planner/step.h"
-
-#include <inttypes.h>
 
 enum { POLL_MS = 500, IDLE_POLLS = 120, QUIET_POLLS = 20 };
-
-static int steps_commit(struct cli *cli, const struct survey *survey, const char *steps)
-{
-    struct quorate_result *preview = NULL, *result = NULL;
-    int code = inline_send(cli, survey, steps, NULL, &preview);
-
-    if (!code) {
-        uint64_t id = steps_inline_id(slice_of_text(preview->plan->steps),
-                                      result_reply_of(preview)->cluster.topology);
-
-        code = inline_send(cli, survey, steps, arena_text(survey->report.arena, "%016" PRIx64, id),
-                           &result);
-    }
-    quorate_result_free(preview);
-    quorate_result_free(result);
-    return code;
-}
 
 // The operator has not given up the writes of a member that was removed during the wait.
 static bool was_removed(const struct loss_summary *summary, uint64_t id)
@@ -74,12 +53,10 @@ int write_off_run(struct cli *cli, const struct loss_summary *summary)
         obstacle = obstacle_of(&survey, summary, &progress);
         idle_polls = progress == last_progress ? idle_polls + 1 : 0;
         last_progress = progress;
-        if (!obstacle) {
-            code = loss_has_replaced_owner(summary) ? steps_commit(cli, &survey, "fold") : 0;
-        } else if (idle_polls == IDLE_POLLS) {
+        if (obstacle && idle_polls == IDLE_POLLS) {
             complain("cluster accept-loss: no progress for a minute, and %s", obstacle);
             code = err_exit(ERR_UNAVAILABLE);
-        } else if (polls == QUIET_POLLS) {
+        } else if (obstacle && polls == QUIET_POLLS) {
             complain("cluster accept-loss: waiting to write off the old disks, because %s",
                      obstacle);
         }

@@ -6,9 +6,7 @@
 #include "client/cli/cluster/cli_loss.h"
 
 // Waits for the moves, until the topology names every new disk, and until the nodes have removed
-// the summary's removed members a second time. If an owner was replaced, it then begins a clock
-// compaction, after which the images of other disks cannot revive keys either. Returns 0, or the
-// exit code of a printed failure.
+// the summary's removed members a second time. Returns 0, or the exit code of a printed failure.
 int write_off_run(struct cli *cli, const struct loss_summary *summary);
 
 #endif

@@ -222,6 +222,8 @@ static void steps_apply(struct topology *next, uint32_t member, struct slice ste
             leaves[member] = next->members[member].role != ROLE_MEMBER;
         else if (kind == READY_DROP && argument < next->member_count)
             leaves[argument] |= next->members[argument].role == ROLE_DEAD;
+        else if (kind == READY_ERA)
+            (void)next_era(next);
     }
 }
 

@@ -13,7 +13,8 @@ enum ready_kind {
     READY_ROW,    // its part in a new replication factor is done: the shard
     READY_RESIZE, // all shards are ready for that factor: 0
     READY_LEAVE,  // it holds nothing and can be removed: 0
-    READY_DROP    // an accepted loss has written off a removed member: that member's index
+    READY_DROP,   // an accepted loss has written off a removed member: that member's index
+    READY_ERA     // an accepted loss needs a clock compaction: 0
 };
 
 void ready_add(struct buffer *steps, enum ready_kind kind, uint64_t argument);

@@ -67,8 +67,11 @@ struct cluster_state {
     uint64_t settle_due_us; // when places that have taken over are to say so; 0: there are none
     struct proposer proposer;
     struct past past;
-    uint64_t first_disk;    // the disk's ID at this start
-    struct buffer given_up; // the u64 IDs of the removed members when this node accepted a loss
+    uint64_t first_disk; // the disk's ID at this start
+    // What is left to do after this node has accepted a loss: the u64 ID of each member to remove a
+    // second time, and 0 for a clock compaction.
+    struct buffer given_up;
+    uint32_t given_up_era; // with which that compaction begins; 0: it is not due yet
     struct fold fold;
     uint32_t finalize_upkeeps; // for which finalization has been possible
     struct life early_life;    // the latest lost one that was reported too early (past_heard_early)
