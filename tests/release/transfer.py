@@ -6,8 +6,9 @@ from functools import partial
 from loss_drill import PATIENT
 from real_cluster import run_cases
 from transfer_drill import RUNS_MAX, TransferDrill
-from transfer_writers import (OLD, Dynamo, Native, deadlines, hot_counter, increments, item_updates,
-                              lock_uses, mixed, native_puts, new_keys, scores)
+from transfer_writers import (OLD, Dynamo, Native, RedisAndNative, deadlines, hot_counter,
+                              increments, item_updates, lock_uses, mixed, native_puts, new_keys,
+                              new_native_keys, scores)
 
 KEYS, REPAIR_RATE = 100000, "400K"  # an idle copy takes about 20 s
 MEMBERS = 1000000
@@ -63,7 +64,7 @@ def removal_after_locks(cluster):
     drill.form(4)
     drill.write_old_keys(KEYS // 5)
     drill.kill_leaver()
-    writer = drill.add_writer(mixed(lock_uses(), new_keys()))
+    writer = drill.add_writer(mixed(lock_uses(), new_native_keys()), front_end=RedisAndNative)
     while drill.runs() < 17000:
         assert writer.acknowledged < 200000, "the fallback node's clock has too few gaps"
         writer.send(2000)

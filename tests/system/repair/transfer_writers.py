@@ -84,6 +84,23 @@ class Native:
             return [FAILED] * len(items)
 
 
+class RedisAndNative(Native):
+    """Sends Redis commands and native puts one at a time, so that their dots alternate."""
+
+    def __init__(self, drill, name):
+        super().__init__(drill, name)
+        self.redis = Redis(drill, name)
+
+    def close(self):
+        super().close()
+        self.redis.close()
+
+    def write(self, requests):
+        put = super().write
+        return [(self.redis.write if isinstance(request, str) else put)([request])[0]
+                for request in requests]
+
+
 class Dynamo:
     """Adds 1 to the attribute `total` of items."""
 
@@ -162,6 +179,12 @@ def native_puts(count):
     for number in range(count):
         for key, first in (f"old{number}", OLD), (f"new{number}", None):
             yield Write((key, str(number)), key, first, becomes(str(number)))
+
+
+def new_native_keys():
+    """Unlike Redis requests, these reach fallback nodes."""
+    return (Write((f"new{number}", "v"), f"new{number}", None, becomes("v"))
+            for number in itertools.count())
 
 
 def item_updates():
