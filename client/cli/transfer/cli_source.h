@@ -2,8 +2,8 @@
 // The records of a file, whatever its form: JSON lines, key TAB value, or a table (CSV, or with
 // tabs or semicolons) of which two columns are taken.
 //
-// The first line that is not blank decides. What cannot be read right is refused, with what to do
-// about it: packed files, UTF-16, a table whose columns nobody chose, a line with two readings.
+// The first line that is not blank decides. Compressed files, UTF-16, a table without chosen
+// columns and a line with two readings are refused, with advice.
 //
 // With --from-redis or --table, the records come from cli_redis.c or cli_export.c instead.
 #ifndef CLIENT_CLI_TRANSFER_CLI_SOURCE_H

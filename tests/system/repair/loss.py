@@ -289,6 +289,7 @@ def salvaged_hints(cluster):
         cluster.start(name, "--salvage")
         out = cluster.run("dump --r one --format tsv -b default", code=3, via=[name]).stdout
         assert "could not be read" not in out, out
+        assert "takes no writes" in cluster.run("put k v --w one", code=7, via=[name]).stdout
         dumped |= set(re.findall(r"(?m)^(key\d+)\tvalue$", out))
         cluster.stop(name)
     assert dumped >= set(keys[100:]), sorted(set(keys[100:]) - dumped)
