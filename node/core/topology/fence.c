@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/core/topology/fence.h"
 
-#include "node/core/node.h"
 #include "node/core/runtime/owners.h"
 #include "node/core/shard/copies.h"
 #include "node/core/topology/api.h"
@@ -117,16 +116,15 @@ static bool drop_add(const struct node *node, uint64_t id, struct buffer *steps)
     return true;
 }
 
-// The era must begin after the recovery, whose first write it has to compact. Returns false once it
-// has begun.
+// The era must begin after the recovery, whose first write it has to compact. A new disk is named
+// only after that. Returns false once the era has begun.
 static bool era_add(struct node *node, struct buffer *steps)
 {
     uint32_t *era = &node->cluster->given_up_era;
     struct topology *next;
     bool is_due;
 
-    if (!*era && (node_has_incomplete(node) || disk_is_new(node) ||
-                  node->topology->fold != node->topology->era))
+    if (!*era && (disk_is_new(node) || node->topology->fold != node->topology->era))
         return true;
     if (!*era)
         *era = node->topology->era + 1;
