@@ -14,9 +14,6 @@ void fence_load(struct node *node);
 // Returns true, and stops the node for good, if this newer topology writes its disk off.
 bool fence_stops(struct node *node, const struct topology *next);
 
-// Adds the steps that are due after fence_give_up (api.h).
-void fence_steps_add(struct node *node, struct buffer *steps);
-
 // Whether the disk has a write, a complete replica or copied keys.
 bool disk_has_data(const struct node *node);
 
