@@ -348,7 +348,7 @@ rm -r "n$n"
 node_start "$n" "$QUORATE_BIN/quorate-node" --replace "n$n"
 SOON_HAS='--confirm' soon 0 cluster accept-loss
 has '$tables'
-has "keep the replacement's disk"
+has 'are written off'
 has 'pause the clients'
 has 'undoes later deletes'
 id=$(sed -n 's/.*--confirm //p' <<<"$out")
