@@ -2,6 +2,7 @@
 """An owner dies with writes that only it has, while another owner is catching up from it."""
 import json
 import signal
+import subprocess
 import urllib.request
 
 from real_cluster import run_cases, until
@@ -51,11 +52,18 @@ class RemovalDrill(TransferDrill):
         self.backup = self.cluster.spawn([*self.cluster.options(), "backup", "saved", "--follow"])
 
     def consume(self, mirror):
-        events = self.cluster.run("watch --from snapshot --resync --cursor cursor --once", None)
-        for event in (json.loads(line) for line in events.stdout.splitlines() if line[:1] == "{"):
+        """Returns whether the consumer has caught up. It is interrupted if the feed is paused."""
+        words = "watch --from snapshot --resync --cursor cursor --once".split()
+        watch = self.cluster.spawn([*self.cluster.options(), *words])
+        try:
+            out, has_ended = watch.communicate(timeout=15)[0], True
+        except subprocess.TimeoutExpired:
+            watch.send_signal(signal.SIGINT)
+            out, has_ended = watch.communicate()[0], False
+        for event in (json.loads(line) for line in out.splitlines() if line[:1] == "{"):
             if event["event"] == "put":
                 mirror[event["key"]] = event["values"]
-        return not events.returncode
+        return has_ended and not watch.returncode
 
     def check_followers(self, mirror):
         """Returns the value of each key."""
