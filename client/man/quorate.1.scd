@@ -692,6 +692,7 @@ Options of single commands:
 *load* detects the format from the first non-blank line. Lines are numbered from 1. Blank lines and
 Windows line endings are accepted. A file that has two readings is refused before the first write. Of a pipe,
 *load* checks the first 4 MiB, or what arrives without a pause, and stops at a later such line.
+It cannot recognize swapped columns, a row of totals, or a heading that looks like a record, and stores them.
 
 JSON lines
 	One object per line, as *dump* writes them, with _key_, _value_ and optionally _bucket_ and _expires_ms_
