@@ -447,7 +447,7 @@ static void spread_round(struct node *node, struct spread *spread, bool needs_ma
 static int change(struct node *node, const struct access_entry *entry, const char **out_text)
 {
     struct access after = {0};
-    int err = access_with(&node->auth->access, entry, &after);
+    int err = access_change(&node->auth->access, entry, &after);
 
     *out_text = err ? "the size limit for users and permissions is reached" : NULL;
     if (!err && after.is_on && !access_has_admin(&after)) {

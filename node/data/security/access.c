@@ -9,6 +9,11 @@
 //      grant:  u8 rights, u8 size and bytes of the bucket, varint size and bytes of the prefix
 //
 // Who is gone leaves his entry behind, without which he would come back from a node that was away.
+//
+// The later of two changes to a grant wins as a whole, and may not know of the other's revocation.
+// Each revoked permission therefore has a marker, which removes it from the grant in every merge.
+// A marker is stored as a grant without permissions on a reserved bucket. Its stamp is odd while
+// the permission is revoked, and even once it has been granted again.
 #include "node/data/security/access.h"
 
 #include "base/check.h"
@@ -94,6 +99,11 @@ static int entry_order(const struct access_entry *a, const struct access_entry *
     if (!order)
         order = slice_compare(a->bucket, b->bucket);
     return order ? order : slice_compare(a->prefix, b->prefix);
+}
+
+static int entry_compare(const void *a, const void *b)
+{
+    return entry_order(a, b);
 }
 
 // The first entry that does not stand before this one.
@@ -240,6 +250,46 @@ static bool key_is_void(const struct access *a, const struct access *b,
     return user.is_gone || entry->since < user.since;
 }
 
+struct marker {
+    struct access_entry entry;
+    uint8_t name[2 * sizeof(uint64_t) + 1]; // the hashes of bucket and prefix, and the permission
+};
+
+static void marker_init(struct marker *marker, const struct access_entry *grant, unsigned right)
+{
+    bytes_put_u64(marker->name, hash_64(grant->bucket));
+    bytes_put_u64(marker->name + sizeof(uint64_t), hash_64(grant->prefix));
+    marker->name[2 * sizeof(uint64_t)] = (uint8_t)right;
+    marker->entry = (struct access_entry){.kind = ACCESS_GRANT,
+                                          .user = grant->user,
+                                          .bucket = slice_of_text("$revoked"),
+                                          .prefix = slice_of(marker->name, sizeof marker->name)};
+}
+
+// Returns 0 if the list has no such marker, or if it belongs to an earlier user of that name.
+static uint64_t marker_stamp(const struct access *access, const struct access_entry *person,
+                             const struct marker *marker)
+{
+    const struct access_entry *found = access_find(access, &marker->entry);
+
+    return found && !is_void(person, found) ? found->stamp : 0;
+}
+
+static void revocations_apply(const struct access *a, const struct access *b,
+                              const struct access_entry *person, struct access_entry *grant)
+{
+    for (unsigned right = 1; right <= grant->rights; right *= 2) {
+        struct marker marker;
+        uint64_t in_a, in_b;
+
+        marker_init(&marker, grant, right);
+        in_a = marker_stamp(a, person, &marker);
+        in_b = marker_stamp(b, person, &marker);
+        if ((in_a > in_b ? in_a : in_b) % 2)
+            grant->rights &= ~right;
+    }
+}
+
 static void entries_merge(const struct access *a, const struct access *b, struct buffer *out)
 {
     struct access_entry person = {0};
@@ -258,6 +308,8 @@ static void entries_merge(const struct access *a, const struct access *b, struct
         j += order >= 0;
         if (entry.kind == ACCESS_PERSON)
             person = entry;
+        else if (entry.kind == ACCESS_GRANT)
+            revocations_apply(a, b, &person, &entry);
         if (!is_void(&person, &entry) && !key_is_void(a, b, &entry))
             entry_write(&entry, out);
     }
@@ -284,6 +336,32 @@ int access_with(const struct access *access, const struct access_entry *entry, s
     struct access one = {.entries = &copy, .count = 1};
 
     return access_merge(access, &one, out);
+}
+
+int access_change(const struct access *access, const struct access_entry *entry, struct access *out)
+{
+    const struct access_entry *old = access_find(access, entry);
+    const struct access_entry *person = access_person(access, entry->user);
+    unsigned changed = entry->kind == ACCESS_GRANT ? entry->rights ^ (old ? old->rights : 0) : 0;
+    struct access_entry entries[4] = {*entry};
+    struct access news = {.entries = entries, .count = 1};
+    struct marker markers[3];
+
+    for (unsigned right = 1; right <= changed; right *= 2) {
+        struct marker *marker = &markers[news.count - 1];
+        bool is_revoked = !(entry->rights & right);
+        uint64_t stamp;
+
+        marker_init(marker, entry, right);
+        stamp = marker_stamp(access, person, marker);
+        if (!(changed & right) || stamp % 2 == is_revoked)
+            continue;
+        stamp = stamp > entry->stamp ? stamp : entry->stamp;
+        marker->entry.stamp = stamp + (stamp % 2 != is_revoked);
+        entries[news.count++] = marker->entry;
+    }
+    qsort(entries, news.count, sizeof *entries, entry_compare);
+    return access_merge(access, &news, out);
 }
 
 // ---- rights -------------------------------------------------------------------------------------

@@ -79,6 +79,7 @@
     X(FEED_DELETE, "a watcher received a delete")                                                  \
     X(GRANT_REFUSED, "a node without a majority refused to grant access")                          \
     X(PASSWORD_AFTER_REMOVAL, "a majority set the password of a user that a minority had removed") \
+    X(GRANT_AFTER_REVOKE, "a grant was changed without knowing of a revocation")                   \
     X(FEED_WHOLE, "a watcher had a whole commit at a mark")                                        \
     X(FEED_MARK, "a watcher received a mark")                                                      \
     X(FEED_SWEEP, "a watcher received a sweep")                                                    \

@@ -5,6 +5,9 @@
 // A removal succeeds on either side. A change that sets a password succeeds only on a side with a
 // majority, and has no effect if it was refused. In the end, all members agree. After a removal,
 // the user is absent, or has a password from a side that has added the name again.
+//
+// Further rounds revoke and grant the two permissions of one grant instead. In the end, the user has
+// a permission that nobody revoked, and lacks a revoked one unless its side has granted it again.
 #include "sim/faults/check/revocations.h"
 
 #include "base/err.h"
@@ -17,6 +20,8 @@
 enum { ROUNDS = 3, CHANGES = 5, STEP_US = 10000, SETTLE_US = 15000000, PATIENCE_US = 120000000 };
 enum { PENDING = 1 }; // instead of an error
 
+static const char bucket[] = "shared";
+
 struct round {
     const struct revocations *run;
     char user[16];
@@ -28,6 +33,9 @@ struct round {
     bool is_added_again[2]; // by side
     // By password: it may have been set, and for a user that was added again.
     bool may_be_set[CHANGES + 1], is_of_new_user[CHANGES + 1];
+    unsigned rights;     // of the latest change
+    unsigned revoked[2]; // by side
+    unsigned granted_again;
 };
 
 static void step_request(void *data, uint64_t ticket)
@@ -49,8 +57,12 @@ static int ask(struct round *round, enum access_action action)
     request_init(&round->request, METHOD_ACCESS);
     round->request.access.action = action;
     round->request.access.user = slice_of_text(round->user);
-    if (action != ACCESS_REMOVE)
+    if (action == ACCESS_GIVE || action == ACCESS_TAKE) {
+        round->request.bucket = slice_of_text(bucket);
+        round->request.access.rights = round->rights;
+    } else if (action != ACCESS_REMOVE) {
         round->request.access.secret = slice_of(&round->password, 1);
+    }
     *run->err = PENDING;
     host_call(run->sim, round->host, now_us,
               (struct host_call){step_request, round, sim_ticket(now_us / STEP_US, METHOD_ACCESS)});
@@ -131,11 +143,53 @@ static void judge(const struct round *round)
         verdict_add(round->run->verdict, VERDICT_STATE, "%s %s", round->user, fault);
 }
 
-static void round_run(struct round *round)
+static void change_grant(struct round *round)
+{
+    const struct revocations *run = round->run;
+    enum access_action action = rng_below(run->rng, 2) ? ACCESS_GIVE : ACCESS_TAKE;
+    bool side;
+    int err;
+
+    round->host = (uint32_t)rng_below(run->rng, run->members);
+    round->rights = rng_below(run->rng, 2) ? ACCESS_READ : ACCESS_WRITE;
+    side = round->sides >> round->host & 1;
+    err = ask(round, action);
+    if (err == PENDING || (action == ACCESS_TAKE && err && err != ERR_NOT_FOUND))
+        verdict_add(run->verdict, VERDICT_UNANSWERED, "%s of %s fails: %s",
+                    access_action_names[action], round->user,
+                    err == PENDING ? "no reply" : err_code(err));
+    else if (action == ACCESS_TAKE && !err)
+        round->revoked[side] |= round->rights;
+    else if (!err || err_outcome_unknown(err))
+        round->granted_again |= round->rights & round->revoked[side];
+    if (!err && round->revoked[!side] & ~round->revoked[side])
+        probe_hit(run->sim, PROBE_GRANT_AFTER_REVOKE);
+}
+
+static void judge_grant(const struct round *round)
+{
+    const struct identity who = {.user = slice_of_text(round->user)};
+    unsigned revoked = round->revoked[0] | round->revoked[1];
+
+    for (uint32_t host = 0; host < round->run->members; host++) {
+        for (unsigned right = ACCESS_READ; right <= ACCESS_WRITE; right *= 2) {
+            const char *why;
+            bool has = !node_refusal_in(host_node(round->run->sim, host), &who, right,
+                                        slice_of_text(bucket), &why);
+
+            if (has == !!(revoked & right) && !(round->granted_again & right))
+                verdict_add(round->run->verdict, VERDICT_STATE, "%s %s", round->user,
+                            has ? "has a revoked permission" : "has lost a permission");
+        }
+    }
+}
+
+static void round_run(struct round *round, bool is_about_grant)
 {
     const struct revocations *run = round->run;
 
-    if (ask(round, ACCESS_ADD)) {
+    round->rights = ACCESS_READ | ACCESS_WRITE;
+    if (ask(round, ACCESS_ADD) || (is_about_grant && ask(round, ACCESS_GIVE))) {
         verdict_add(run->verdict, VERDICT_UNANSWERED, "a healthy cluster adds no %s", round->user);
         return;
     }
@@ -147,19 +201,19 @@ static void round_run(struct round *round)
     }
     for (int i = 0; i < CHANGES; i++) { // before and after gossip has noticed the partition
         sim_run(run->sim, sim_now_us(run->sim) + rng_below(run->rng, SETTLE_US / CHANGES));
-        change(round);
+        (is_about_grant ? change_grant : change)(round);
     }
     net_heal(run->sim);
     sim_run(run->sim, sim_now_us(run->sim) + SETTLE_US);
-    judge(round);
+    (is_about_grant ? judge_grant : judge)(round);
 }
 
 void revocations_run(const struct revocations *run)
 {
-    for (int i = 0; i < ROUNDS && verdict_is_clean(run->verdict); i++) {
+    for (int i = 0; i < 2 * ROUNDS && verdict_is_clean(run->verdict); i++) {
         struct round round = {.run = run, .sides = rng_u64(run->rng), .may_be_set = {true}};
 
         (void)snprintf(round.user, sizeof round.user, "user%d", i);
-        round_run(&round);
+        round_run(&round, i >= ROUNDS);
     }
 }

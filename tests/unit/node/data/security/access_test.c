@@ -341,6 +341,61 @@ static void nonsense_is_refused(void **state)
     access_done(&access);
 }
 
+static struct access changed(const struct access *access, uint64_t stamp, unsigned rights)
+{
+    struct access_entry entry = grant("ada", stamp, rights, "b", "p");
+    struct access after = {0};
+
+    assert_int_equal(access_change(access, &entry, &after), 0);
+    return after;
+}
+
+static unsigned rights_in(const struct access *access)
+{
+    struct access_entry entry = grant("ada", 0, 0, "b", "p");
+
+    return access_find(access, &entry)->rights;
+}
+
+// Every pair of concurrent changes to a grant of every set of permissions.
+static void a_concurrent_change_undoes_no_revocation(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 8 * 8 * 8; i++) {
+        unsigned before = i % 8, earlier = i / 8 % 8, later = i / 64;
+        struct access base = {0}, a, b, ab = {0}, ba = {0}, again, stale = {0};
+
+        add(&base, person("ada", 1));
+        add(&base, grant("ada", 2, before, "b", "p"));
+        add(&base, grant("ada", 2, ACCESS_ALL, "b", "q"));
+        a = changed(&base, 10 + i % 2, earlier);
+        b = changed(&base, 20 + i / 2 % 2, later);
+        assert_int_equal(rights_in(&a), earlier);
+        assert_int_equal(access_merge(&a, &b, &ab), 0);
+        assert_int_equal(access_merge(&b, &a, &ba), 0);
+        assert_int_equal(ab.digest, ba.digest);
+        assert_int_equal(rights_in(&ab), later & ~(before & ~earlier));
+        assert_true(may(&ab, "ada", ACCESS_ADMIN, "b", "q"));
+
+        again = changed(&ab, 22, ACCESS_ALL);
+        assert_int_equal(access_merge(&again, &a, &stale), 0);
+        assert_int_equal(rights_in(&stale), ACCESS_ALL);
+        add(&a, person("ada", 30));
+        add(&a, grant("ada", 31, ACCESS_ALL, "b", "p"));
+        access_done(&stale);
+        assert_int_equal(access_merge(&a, &ab, &stale), 0);
+        assert_int_equal(rights_in(&stale), ACCESS_ALL); // a new user of that name
+
+        access_done(&base);
+        access_done(&a);
+        access_done(&b);
+        access_done(&ab);
+        access_done(&ba);
+        access_done(&again);
+        access_done(&stale);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -354,6 +409,7 @@ int main(void)
         cmocka_unit_test(a_removed_key_never_comes_back),
         cmocka_unit_test(the_order_of_merging_does_not_matter),
         cmocka_unit_test(nonsense_is_refused),
+        cmocka_unit_test(a_concurrent_change_undoes_no_revocation),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
