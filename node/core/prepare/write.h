@@ -35,6 +35,9 @@ int write_validate(struct node *node, struct write *write, const struct found *f
 // Returns why the write would leave too many siblings, or NULL.
 const char *write_siblings_refusal(struct node *node, const struct write *write);
 
+// Returns why this node cannot choose the write's deadline, or NULL.
+const char *write_deadline_refusal(struct node *node, const struct write *write);
+
 // Passes over the dots that a forged causal context has named in advance.
 void write_skip_forged(struct node *node, const struct write *write);
 
