@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "base/text_file.h"
 #include "client/cli/cli_command.h"
+#include "client/cli/cli_feed_wait.h"
 #include "client/quorate_changes.h"
 #include "node/data/feed/feed_text.h"
 
@@ -212,6 +213,7 @@ int command_watch(struct cli *cli)
     struct watch watch = {.output = &cli->output};
     struct quorate_client *client = cli_open(cli);
     int code = options.cursor_file ? cursor_load(options.cursor_file, &watch.cursor) : 0;
+    struct feed_wait wait = {0};
     bool is_failing = false;
 
     feed.bucket = quorate_text(options.bucket ? options.bucket : cli->bucket);
@@ -228,6 +230,8 @@ int command_watch(struct cli *cli)
         has_more_time = cli_feed_timeout(cli, result, &feed.timeout_ms);
         if (!err) {
             code = page_take(&watch, result->changes);
+            if (options.once && !watch.is_over)
+                (void)feed_wait_is_endless(&wait, cli, "watch");
         } else if (!has_more_time &&
                    (!watch.began_ms || options.once || !feed_error_is_transient(err))) {
             code = failure_report(result);

@@ -60,6 +60,7 @@ class RemovalDrill(TransferDrill):
         except subprocess.TimeoutExpired:
             watch.send_signal(signal.SIGINT)
             out, has_ended = watch.communicate()[0], False
+            assert "watch: " in out, out  # It has said why it waits.
         for event in (json.loads(line) for line in out.splitlines() if line[:1] == "{"):
             if event["event"] == "put":
                 mirror[event["key"]] = event["values"]

@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "client/cli/backup/backup_wait.h"
+#include "client/cli/cli_feed_wait.h"
 
 #include "client/cli/cli_survey.h"
 #include "node/report/diagnosis_text.h"
 
+#include <uv.h>
+
 enum { FIRST_MS = 2000, AGAIN_MS = 10000 };
 
-bool backup_wait_is_endless(struct backup_wait *wait, struct cli *cli, uint64_t now_ms)
+bool feed_wait_is_endless(struct feed_wait *wait, struct cli *cli, const char *command)
 {
+    uint64_t now_ms = uv_hrtime() / 1000000;
     struct survey survey = {0};
     const struct diagnosis *diagnosis = &survey.report.diagnosis;
     bool is_paused = false, is_endless = false, has_survey;
@@ -26,11 +29,12 @@ bool backup_wait_is_endless(struct backup_wait *wait, struct cli *cli, uint64_t 
     }
     if (has_survey && diagnosis->lacks_most &&
         (!wait->is_reported || (is_endless && !wait->was_endless)))
-        complain("backup: %s: " UNFOUND_ADVICE, diagnosis_unfound(diagnosis));
+        complain("%s: %s: " UNFOUND_ADVICE, command, diagnosis_unfound(diagnosis));
     else if (is_paused && !wait->is_reported)
-        complain("backup: waiting, because a replica was catching up from a node that has failed; "
+        complain("%s: waiting, because a replica was catching up from a node that has failed; "
                  "that ends when the node returns, or about 80 s after its replacement or second "
-                 "removal");
+                 "removal",
+                 command);
     wait->is_reported |= is_paused || (has_survey && diagnosis->lacks_most);
     wait->was_endless = is_endless;
     cli_survey_done(&survey);
