@@ -6,7 +6,7 @@
 // majority, and has no effect if it was refused. In the end, all members agree. After a removal,
 // the user is absent, or has a password from a side that has added the name again.
 //
-// Further rounds revoke and grant the two permissions of one grant instead. In the end, the user has
+// Further rounds revoke and grant the two permissions of one grant. In the end, the user has
 // a permission that nobody revoked, and lacks a revoked one unless its side has granted it again.
 #include "sim/faults/check/revocations.h"
 
