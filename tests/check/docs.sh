@@ -24,8 +24,8 @@ for guide in docs/guide/*.md; do
     *) budget 1250 "$guide" "$guide" ;;
     esac
 done
-budget 20700 docs/guide docs/guide/*.md
-budget 67300 docs docs/*.md docs/*/*.md
+budget 20100 docs/guide docs/guide/*.md
+budget 62950 docs docs/*.md docs/*/*.md
 
 pages=$(all_files | grep '\.md$')
 all_files | awk -f tests/check/docs.awk - $pages && exit $status
