@@ -3,7 +3,7 @@
 #
 # The rate and CPU time of each client library, beside its language's usual Redis client. It takes about four minutes.
 #   LIBRARIES='c python asyncio node go' CALLS='get put' CALLERS='1 16 256 batch' ROUNDS=3 DURATION=1
-# PREVIOUS names the source tree of another release. A second table then compares its Python and Node.js clients.
+# PREVIOUS names the built source tree of another release. A second table then compares its native clients.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/bench/lib.sh
@@ -12,11 +12,16 @@ cd "$(dirname "$0")/../.." || exit 1
 sources=$PWD/tests/bench/clients tools=$PWD/build/peers/clients hiredis=$PWD/build/peers/hiredis
 export LIBRARIES=${LIBRARIES:-c python asyncio node go}
 
+# build_c DIRECTORY LIBRARY: the worker with a copy of that libquorate.
+build_c() {
+    mkdir -p "$1" && cp "$2/libquorate.so" "$1/libquorate.so.0" &&
+        ${CC:-cc} -O2 -D_GNU_SOURCE -I. -Iclient -o "$1/c" "$sources/worker.c" "$1/libquorate.so.0" -luv \
+            -isystem "$hiredis/include" "$hiredis/lib/libhiredis.so" "-Wl,-rpath,$1:$hiredis/lib"
+}
+
 install_c() {
-    cp "$bench_bin/../lib/libquorate.so" "$tools/libquorate.so.0" &&
-        (bench_conda hiredis libhiredis) &&
-        ${CC:-cc} -O2 -D_GNU_SOURCE -I. -Iclient -o "$tools/c" "$sources/worker.c" "$tools/libquorate.so.0" -luv \
-            -idirafter "$hiredis/include" "$hiredis/lib/libhiredis.so" "-Wl,-rpath,$tools:$hiredis/lib"
+    (bench_conda hiredis libhiredis) && build_c "$tools" "$bench_bin/../lib" &&
+        { [ -z "${PREVIOUS:-}" ] || build_c "$tools/previous" "$PREVIOUS/build/release/lib"; }
 }
 
 install_python() {

@@ -32,7 +32,8 @@ class Run(NamedTuple):
 
 class Worker:
     def __init__(self, library: str, tree: str, options: argparse.Namespace) -> None:
-        program = {"node": ["node", str(HERE / "worker.js")], "c": [f"{options.tools}/c"],
+        c = "c" if tree in ("redis", str(HERE.parents[2])) else "previous/c"
+        program = {"node": ["node", str(HERE / "worker.js")], "c": [f"{options.tools}/{c}"],
                    "go": [f"{options.tools}/go"]}.get(
                        library, [sys.executable, "-B", str(HERE / "worker.py"), library])
         own = options.http if library == "go" else options.native
@@ -94,7 +95,7 @@ def main(options: argparse.Namespace) -> None:
     rows, changes, versions = [], [], []
     for library in LIBRARIES:
         trees = [str(HERE.parents[2]), "redis"]
-        trees += [os.path.abspath(PREVIOUS)] if PREVIOUS and library not in ("c", "go") else []
+        trees += [os.path.abspath(PREVIOUS)] if PREVIOUS and library != "go" else []
         workers = [Worker(library, tree, options) for tree in trees]
         versions.append(workers[1].version)
         for worker in workers:
