@@ -227,20 +227,20 @@ void text_write_id(uint64_t id, uint8_t out[TEXT_ID_SIZE])
 
 int text_read_id(struct slice text, uint64_t *out)
 {
+    // A digit's value plus 16. A branch on random digits would often be mispredicted.
+    static const uint8_t values[256] = {['0'] = 16, 17, 18,         19, 20, 21, 22, 23,
+                                        24,         25, ['a'] = 26, 27, 28, 29, 30, 31};
+    unsigned is_valid = 16;
     uint64_t id = 0;
 
     if (text.size != TEXT_ID_SIZE)
         return ERR_INVALID;
     for (size_t i = 0; i < TEXT_ID_SIZE; i++) {
-        uint8_t digit = text.data[i];
-
-        if (digit >= '0' && digit <= '9')
-            id = id << 4 | (uint64_t)(digit - '0');
-        else if (digit >= 'a' && digit <= 'f')
-            id = id << 4 | (uint64_t)(digit - 'a' + 10);
-        else
-            return ERR_INVALID;
+        is_valid &= values[text.data[i]];
+        id = id << 4 | (values[text.data[i]] & 15);
     }
+    if (!is_valid)
+        return ERR_INVALID;
     *out = id;
     return 0;
 }

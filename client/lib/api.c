@@ -108,21 +108,18 @@ static void call_done(void *data, const struct quorate_result *result)
 }
 
 // Counts *done up, at once when it cannot be.
-static struct quorate_result *call_start(struct quorate_client *client, struct ask ask,
+static struct quorate_result *call_start(struct quorate_client *client, struct ask *ask,
                                          size_t *done)
 {
-    struct result_box *box = memory_new(sizeof *box);
-    struct operation *operation;
+    struct result_box *box = result_box_new();
 
-    result_box_reset(box);
     if (client->blocking) {
-        operation = ask_start(client, ask, quorate_done(call_done, done));
-        check(operation);
-        operation->box = box;
+        loop_stamp(client);
+        check(!client->closing);
+        calls_start(client, ask, quorate_done(call_done, done))->box = box;
     } else {
         box->result.err = ERR_INVALID;
-        box->result.message =
-            "blocking calls are not allowed on a client that is attached to an event loop";
+        box->result.message = NOT_BLOCKING;
         *done += 1;
     }
     return &box->result;
@@ -160,8 +157,9 @@ int ask_wait(struct quorate_client *client, struct ask ask, struct quorate_resul
     struct quorate_result *result;
     size_t done = 0;
 
+    ask.lends_value = true;
     calls_look(client);
-    result = call_start(client, ask, &done);
+    result = call_start(client, &ask, &done);
     calls_wait(client, &done, 1);
     return result_hand_over(result, out);
 }
@@ -187,9 +185,11 @@ int ask_wait_all(struct quorate_client *client, struct ask_series series,
 
     calls_look(client);
     for (size_t i = 0; i < series.count; i++) {
+        struct ask ask = series.make(series.data, i);
+
         if (i >= window)
             calls_wait(client, &done, i + 1 - window);
-        results[i] = call_start(client, series.make(series.data, i), &done);
+        results[i] = call_start(client, &ask, &done);
     }
     calls_wait(client, &done, series.count);
     for (size_t i = 0; i < series.count && !err; i++)
@@ -239,13 +239,15 @@ static struct ask batch_make(const void *data, size_t index)
 {
     const struct batch *batch = data;
     const struct quorate_write *write = &batch->writes[index];
-    struct quorate_put_options options = {0};
+    struct quorate_put_options options =
+        batch->options ? *batch->options : (struct quorate_put_options){0};
+    struct ask ask;
 
-    if (batch->options)
-        options = *batch->options;
     options.context = write->context;
-    return batch->deletes ? ask_delete(write->key, &options)
-                          : ask_put(write->key, write->value, &options);
+    ask = batch->deletes ? ask_delete(write->key, &options)
+                         : ask_put(write->key, write->value, &options);
+    ask.lends_value = true;
+    return ask;
 }
 
 int quorate_put_many(struct quorate_client *client, const struct quorate_write *writes,

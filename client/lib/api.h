@@ -6,6 +6,8 @@
 #include "client/lib/machine/ask.h"
 #include "client/lib/machine/result.h"
 
+#define NOT_BLOCKING "blocking calls are not allowed on a client that is attached to an event loop"
+
 struct operation;
 
 // Starts it, and the refresh of the topology when one is due. NULL when the client is closing.

@@ -10,7 +10,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { BUFFER_KEEP = 1 << 20, NEXT_ADDRESS_MS = 250 };
+// A large buffer's page faults cost more than its write, so the nodes share a further allowance.
+enum { BUFFER_KEEP = 1 << 20, BUFFER_KEEP_SHARED = 12 << 20, NEXT_ADDRESS_MS = 250 };
 
 struct racer {
     struct stream stream;
@@ -139,7 +140,7 @@ static void race_next(struct alarm *alarm)
         alarm_set(dial->turn, alarm, turn_now_ms() + NEXT_ADDRESS_MS);
     racer = memory_new(sizeof *racer);
     racer->dial = dial;
-    racer->stream.keep = BUFFER_KEEP;
+    racer->stream.keep = BUFFER_KEEP + BUFFER_KEEP_SHARED / dial->link->client->site_count;
     LIST_INSERT_HEAD(&dial->racers, racer, entry);
     stream_init(&racer->stream, &dial->turn->hub, &calls);
     if (dial->turn->hub.tls)

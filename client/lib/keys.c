@@ -382,13 +382,11 @@ int keys_list(struct quorate_client *client, struct quorate_bytes bucket,
               const struct quorate_keys_options *options, struct quorate_result **out)
 {
     static const struct quorate_keys_options defaults;
-    struct result_box *box = memory_new(sizeof *box);
+    struct result_box *box = result_box_new();
     struct keys keys = {.client = client, .options = options ? options : &defaults, .out = box};
     uint64_t started_us = turn_now_us();
     const char *refusal;
-    int err;
 
-    result_box_reset(box);
     request_init(&keys.request, METHOD_KEYS);
     keys.request.bucket = bucket.size > 0 ? slice_of_bytes(bucket) : slice_of_text("default");
     keys.request.list.prefix = slice_of_bytes(keys.options->prefix);
@@ -403,13 +401,8 @@ int keys_list(struct quorate_client *client, struct quorate_bytes bucket,
                                                          : client->options.timeout_ms) == 0)
         page_make(&keys);
     sources_free(&keys);
-    err = box->result.err;
     box->result.elapsed_us = turn_now_us() - started_us;
-    if (out)
-        *out = &box->result;
-    else
-        quorate_result_free(&box->result);
-    return err;
+    return result_hand_over(&box->result, out);
 }
 
 int quorate_keys(struct quorate_client *client, struct quorate_bytes bucket,
@@ -417,14 +410,9 @@ int quorate_keys(struct quorate_client *client, struct quorate_bytes bucket,
 {
     static const struct quorate_keys_options defaults;
 
-    if (slice_is(slice_of_bytes(bucket), BUCKET_PROPERTIES)) {
-        struct result_box *box = memory_new(sizeof *box);
-
-        result_box_reset(box);
-        box->result.err = ERR_INVALID;
-        box->result.message = "keys: bucket names that begin with '$' are reserved";
-        return result_hand_over(&box->result, out);
-    }
+    if (slice_is(slice_of_bytes(bucket), BUCKET_PROPERTIES))
+        return result_answer(ERR_INVALID, "keys: bucket names that begin with '$' are reserved",
+                             out);
     if (!bucket_is_redis(slice_of_bytes(bucket)))
         return keys_list(client, bucket, options, out);
     return keys_list_typed(client, bucket, options ? options : &defaults, out);

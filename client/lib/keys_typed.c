@@ -185,7 +185,7 @@ static void listing_fill(struct typed_keys *keys)
 int keys_list_typed(struct quorate_client *client, struct quorate_bytes bucket,
                     const struct quorate_keys_options *options, struct quorate_result **out)
 {
-    struct result_box *box = memory_new(sizeof *box);
+    struct result_box *box = result_box_new();
     struct typed_keys keys = {.client = client,
                               .bucket = bucket,
                               .options = options,
@@ -193,9 +193,7 @@ int keys_list_typed(struct quorate_client *client, struct quorate_bytes bucket,
                               .page = PAGE,
                               .out = box};
     uint64_t started_us = turn_now_us();
-    int err;
 
-    result_box_reset(box);
     keys.keys = memory_new(keys.wanted * sizeof *keys.keys);
     keys.kinds = memory_new(keys.wanted * sizeof *keys.kinds);
     if (options->after.size > 0)
@@ -204,16 +202,11 @@ int keys_list_typed(struct quorate_client *client, struct quorate_bytes bucket,
         prefix_list(&keys, slice_of_bytes(options->prefix));
     else
         (void)run_list(&keys, (struct slice){0});
-    err = box->result.err;
-    if (!err)
+    if (!box->result.err)
         listing_fill(&keys);
     free(keys.keys);
     free(keys.kinds);
     buffer_done(&keys.behind);
     box->result.elapsed_us = turn_now_us() - started_us;
-    if (out)
-        *out = &box->result;
-    else
-        quorate_result_free(&box->result);
-    return err;
+    return result_hand_over(&box->result, out);
 }

@@ -275,16 +275,6 @@ static void keeper_stop(struct quorate_lease *lease)
 
 // ---- the public calls ---------------------------------------------------------------------------
 
-static int lease_answer(int err, const char *message, struct quorate_result **out)
-{
-    struct result_box *box = memory_new(sizeof *box);
-
-    result_box_reset(box);
-    box->result.err = err;
-    box->result.message = message;
-    return result_hand_over(&box->result, out);
-}
-
 static struct quorate_lease *lease_new(struct quorate_client *client, struct quorate_key key,
                                        const struct quorate_lock_options *options)
 {
@@ -309,9 +299,9 @@ int quorate_lock(struct quorate_client *client, struct quorate_key key,
     struct quorate_result *result;
 
     if (!options || !options->ttl_ms || options->ttl_ms > LEASE_MS_MAX)
-        return lease_answer(ERR_INVALID, "lock: ttl_ms must be from 1 to 2^40", out);
+        return result_answer(ERR_INVALID, "lock: ttl_ms must be from 1 to 2^40", out);
     if (options->renewer && !options->renewer->blocking)
-        return lease_answer(ERR_INVALID, "lock: the renewer must come from quorate_open", out);
+        return result_answer(ERR_INVALID, "lock: the renewer must come from quorate_open", out);
     made = lease_new(client, key, options);
     result = lease_acquire(made);
     if (!result->err && (options->renewer || options->lost) && !keeper_start(made)) {
@@ -339,7 +329,7 @@ bool quorate_lease_held(const struct quorate_lease *lease)
 int quorate_lease_renew(struct quorate_lease *lease, struct quorate_result **out)
 {
     if (lease->options.renewer)
-        return lease_answer(ERR_INVALID, "lock: the lease is renewed in the background", out);
+        return result_answer(ERR_INVALID, "lock: the lease is renewed in the background", out);
     return result_hand_over(lease_hold(lease, LEASE_RENEW), out);
 }
 
@@ -348,7 +338,7 @@ int quorate_lease_release(struct quorate_lease *lease, struct quorate_result **o
     int err;
 
     if (lease->is_released)
-        return lease_answer(0, "", out);
+        return result_answer(0, "", out);
     keeper_stop(lease);
     err = result_hand_over(lease_hold(lease, LEASE_RELEASE), out);
     lease->until_ms = 0;

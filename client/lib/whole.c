@@ -88,19 +88,15 @@ static void records_ask(struct quorate_client *client, struct ask like, struct r
 // Asks the same of each: its key is that of the request, as applications know it. Blocks.
 static int whole_ask(struct quorate_client *client, struct ask like, struct quorate_result **out)
 {
-    struct result_box *box = memory_new(sizeof *box);
+    struct result_box *box;
 
-    result_box_reset(box);
-    if (!client->blocking || !bucket_is_redis(like.request.bucket)) {
-        box->result.err = ERR_INVALID;
-        box->result.message =
-            client->blocking
-                ? "sets and hashes are in buckets named $redis.NAME"
-                : "blocking calls are not allowed on a client that is attached to an event loop";
-    } else {
-        records_ask(client, like, box);
-        box->result.unknown |= box->result.err && box->result.number > 0; // partly done
-    }
+    if (!client->blocking)
+        return result_answer(ERR_INVALID, NOT_BLOCKING, out);
+    if (!bucket_is_redis(like.request.bucket))
+        return result_answer(ERR_INVALID, "sets and hashes are in buckets named $redis.NAME", out);
+    box = result_box_new();
+    records_ask(client, like, box);
+    box->result.unknown |= box->result.err && box->result.number > 0; // partly done
     return result_hand_over(&box->result, out);
 }
 

@@ -49,4 +49,20 @@ void reply_encode_error(uint32_t id, int err, struct slice text, struct buffer *
 int reply_decode(struct slice frame, enum method method, struct wire_decoder *decoder,
                  struct reply *out);
 
+// The reply to a get, put or delete in the form that most have. It borrows from the bytes.
+struct common_reply {
+    uint32_t id;
+    enum method method;  // GET, or PUT for both writes
+    struct kv_result kv; // its one version, if any, is the next field
+    struct version version;
+};
+
+// Delimits and reads the first frame of a stream in one pass. Returns its size, or 0 if it has
+// another form or is incomplete.
+size_t reply_read_common(struct slice bytes, struct common_reply *out);
+
+// Gives what reply_decode would. False: the form is not that of the method.
+bool reply_of_common(const struct common_reply *common, enum method method, struct arena *arena,
+                     struct reply *out);
+
 #endif

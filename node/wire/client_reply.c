@@ -43,53 +43,60 @@ void reply_encode(uint32_t id, const struct reply *reply, struct buffer *out)
     result_write(reply, out);
 }
 
-// Most replies to a get have a form of their own. False: not this one, or something is wrong.
-static bool got_decode(struct slice frame, struct wire_decoder *decoder, struct reply *out)
-{
-    struct quick_got got;
-    struct version *version;
-    size_t size = quick_got_read(frame, &got);
-
-    if (!size || size != frame.size)
-        return false;
-    *out = (struct reply){.method = METHOD_GET,
-                          .kv.found = got.found,
-                          .kv.token = got.token,
-                          .kv.replies = got.replies,
-                          .kv.r = got.r,
-                          .kv.unanimous = got.unanimous};
-    if (!got.found)
-        return true;
-    version = arena_alloc(&decoder->arena, sizeof *version);
-    *version = (struct version){.value = got.value, .expires_ms = got.expires_ms};
-    out->kv.versions = version;
-    out->kv.version_count = 1;
-    return !dot_read(got.dot, &version->dot) && !text_read_id(got.stamp, &version->stamp);
-}
-
-// And so have most replies to a put.
-static bool stored_decode(struct slice frame, struct reply *out)
+size_t reply_read_common(struct slice bytes, struct common_reply *out)
 {
     struct quick_stored stored;
-    size_t size = quick_stored_read(frame, &stored);
+    struct quick_got got;
+    size_t size = quick_stored_read(bytes, &stored);
 
-    if (!size || size != frame.size)
+    if (size) {
+        out->id = stored.id;
+        out->method = METHOD_PUT;
+        out->kv = (struct kv_result){.token = stored.token, .acks = stored.acks, .w = stored.w};
+        return dot_read(stored.dot, &out->kv.dot) ? 0 : size;
+    }
+    size = quick_got_read(bytes, &got);
+    if (!size)
+        return 0;
+    out->id = got.id;
+    out->method = METHOD_GET;
+    out->kv = (struct kv_result){.found = got.found,
+                                 .version_count = got.found,
+                                 .token = got.token,
+                                 .replies = got.replies,
+                                 .r = got.r,
+                                 .unanimous = got.unanimous};
+    out->version = (struct version){.value = got.value, .expires_ms = got.expires_ms};
+    if (got.found &&
+        (dot_read(got.dot, &out->version.dot) || text_read_id(got.stamp, &out->version.stamp)))
+        return 0;
+    return size;
+}
+
+bool reply_of_common(const struct common_reply *common, enum method method, struct arena *arena,
+                     struct reply *out)
+{
+    if (common->method != (method == METHOD_DELETE ? METHOD_PUT : method))
         return false;
-    *out = (struct reply){
-        .method = METHOD_PUT, .kv.token = stored.token, .kv.acks = stored.acks, .kv.w = stored.w};
-    return !dot_read(stored.dot, &out->kv.dot);
+    *out = (struct reply){.method = method, .kv = common->kv};
+    if (common->kv.found) {
+        out->kv.versions = arena_alloc(arena, sizeof common->version);
+        *out->kv.versions = common->version;
+    }
+    return true;
 }
 
 int reply_decode_more(struct slice frame, enum method method, struct wire_decoder *decoder,
                       struct reply *out)
 {
+    struct common_reply common;
+    size_t size = reply_read_common(frame, &common);
     struct envelope envelope;
     struct reply reply = {.method = method};
     struct slice error;
     struct pack_fields fields;
 
-    if ((method == METHOD_GET && got_decode(frame, decoder, out)) ||
-        (method == METHOD_PUT && stored_decode(frame, out)))
+    if (size && size == frame.size && reply_of_common(&common, method, &decoder->arena, out))
         return 0;
     if (envelope_decode(frame, decoder, &envelope) || envelope.type != RPC_RESPONSE)
         return ERR_PROTOCOL;

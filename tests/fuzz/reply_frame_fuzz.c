@@ -27,6 +27,20 @@ static void read_the_long_way(struct slice frame, enum method method, struct sli
     buffer_done(&again);
 }
 
+// The library reads a common reply without the scanner, which must find the same frame.
+static void delimit_both_ways(struct slice bytes)
+{
+    struct common_reply common;
+    size_t size = reply_read_common(bytes, &common);
+    enum rpc_type type;
+    uint32_t id;
+
+    if (!size)
+        return;
+    check(size <= bytes.size && rpc_is_frame(slice_of(bytes.data, size), REPLY_VALUES_MAX));
+    check(rpc_peek(bytes, &type, &id) == 0 && type == RPC_RESPONSE && id == common.id);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static struct wire_decoder decoder;
@@ -41,6 +55,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
     if (size == 0)
         return 0;
+    delimit_both_ways(slice_of(data + 1, size - 1));
     method = (enum method)(data[0] % METHOD_COUNT);
     rpc_scan_init(&scan, REPLY_FRAME_MAX, REPLY_VALUES_MAX);
     if (rpc_scan_more(&scan, slice_of(data + 1, size - 1), &frame) ||

@@ -14,6 +14,7 @@ struct ask {
     int refused;         // 0, or why it cannot be sent
     char why[96];        // with refused
     bool ignores_levels; // those of quorate_use_levels
+    bool lends_value;    // a put's value stays valid until its result, and need not be copied
     // in a bucket of types
     enum group_kind kind; // of the key
     struct slice field;   // or member: with a set or hash

@@ -32,6 +32,7 @@ struct operation *calls_start(struct quorate_client *client, struct ask *ask,
 {
     struct operation *operation;
     struct buffer record = {0};
+    struct slice lent = {0};
 
     if (client->closing)
         return NULL;
@@ -42,7 +43,13 @@ struct operation *calls_start(struct quorate_client *client, struct ask *ask,
         types_encode(ask, &record);
     if (region_is_set(client) && refresh_is_due(client)) // the request may have to wait for it
         operation_refresh(client);
+    if (ask->lends_value && ask->request.method == METHOD_PUT && !record.size) {
+        lent = ask->request.write.value;
+        ask->request.write.value.size = 0;
+    }
     operation = operation_create(client, &ask->request, done);
+    if (lent.size)
+        operation->request.write.value = lent;
     operation->is_record = ask->is_record;
     buffer_done(&record);
     if (ask->refused) {

@@ -67,6 +67,7 @@ static struct site *choose_fast(struct quorate_client *client, struct site *cons
     uint64_t best_us = UINT64_MAX;
     uint64_t now_us = client->now_us;
     struct site *site;
+    uint32_t best;
 
     for (uint32_t i = 0; i < count; i++) {
         expected_us[i] = speed_expected_us(&sites[i]->speed, now_us);
@@ -78,10 +79,38 @@ static struct site *choose_fast(struct quorate_client *client, struct site *cons
     for (uint32_t i = 0; i < count; i++)
         choices[i].slow =
             !speed_is_near(expected_us[i], best_us) && !site_is_unmeasured(sites[i], now_us);
-    site = sites[route_choose(choices, count, &client->rng)];
+    best = route_choose(choices, count, &client->rng);
+    site = sites[best];
+    site->expected_us = expected_us[best];
+    site->fit_until_us = choices[best].alive && choices[best].linked && !choices[best].foreign
+                             ? now_us + SITE_GROUP_US
+                             : 0;
     if (count > 1 && site_is_unmeasured(site, now_us) && site_is_connected(site))
         site_probe(client, site);
     return site;
+}
+
+// An owner that was just chosen is not weighed again while its link gathers requests, unless it has
+// shown a fault since, or another owner of this key is nearer.
+static struct site *choose_again(const struct quorate_client *client, const struct wish *wish,
+                                 const uint16_t *owners)
+{
+    struct site *found = NULL;
+
+    for (uint32_t rank = 0; rank < client->topology->replicas && !found; rank++) {
+        struct site *site = client->view_sites[owners[rank]];
+
+        if (site && client->now_us < site->fit_until_us && !site->failures && !site->suspect &&
+            !site->avoid && site_gathering_link(site) && !region_excludes(client, wish, site))
+            found = site;
+    }
+    for (uint32_t rank = 0; found && rank < client->topology->replicas; rank++) {
+        const struct site *site = client->view_sites[owners[rank]];
+
+        if (site && !speed_is_near(found->expected_us, speed_round_trip_us(&site->speed)))
+            return NULL;
+    }
+    return found;
 }
 
 static struct site *choose_owner(struct quorate_client *client, const struct wish *wish,
@@ -91,6 +120,8 @@ static struct site *choose_owner(struct quorate_client *client, const struct wis
     struct site *sites[REPLICAS_MAX];
     uint32_t count = 0;
 
+    if (!wish->tried->count && !wish->first && (sites[0] = choose_again(client, wish, owners)))
+        return sites[0];
     for (uint32_t rank = 0; rank < client->topology->replicas; rank++) {
         const struct member_view *view = &client->views[owners[rank]];
         struct site *site = client->view_sites[owners[rank]];

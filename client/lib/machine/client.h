@@ -46,6 +46,7 @@ struct quorate_client {
     uint32_t last_site_id;
     struct operation_list operations;
     size_t in_flight;
+    size_t reply_size;                // of the last reply
     size_t probes;                    // of them, the client's own pings
     struct result_box box;            // the result being shown to a callback
     char region[REGION_SIZE_MAX + 2]; // see region.h; "": none. Too long a name matches no member

@@ -32,6 +32,7 @@ enum {
     GREETING_ID = 0,
     LOGIN_MS = 1500,
     IDLE_MS = 500,
+    GROUP_BYTES = 32 << 10,
     LARGE_REPLY = 32 << 10,
     LARGE_VALUE = 64 << 10
 };
@@ -124,6 +125,12 @@ static enum owners_rule owners_rule_of(const struct link *link, const struct que
                : OWNERS_ANY;
 }
 
+bool link_gathers(const struct link *link)
+{
+    return link->client->now_us < link->group_until_us && link->group_size < GROUP_BYTES &&
+           link->client->driver->handed(link) < link->queued;
+}
+
 static void question_send(struct link *link, struct question *question)
 {
     struct buffer *out = link->client->driver->output(link);
@@ -146,7 +153,12 @@ static void question_send(struct link *link, struct question *question)
     link->has_offered |= request.owners == OWNERS_FIRST;
     if (request.owners == OWNERS_CHECK && request.method == METHOD_PUT)
         request.write.value.size = 0;
+    if (!link_gathers(link)) {
+        link->group_until_us = link->client->now_us + SITE_GROUP_US;
+        link->group_size = 0;
+    }
     request_encode(question->id, &request, out);
+    link->group_size += out->size - before + link->client->reply_size;
     link->queued += out->size - before;
     if (request.owners == OWNERS_CHECK)
         link->client->ordering_us = link->client->now_us + 1;
@@ -300,17 +312,14 @@ static void heard(struct link *link)
 }
 
 // An answer to a question that was given up is dropped.
-static int frame_arrived(struct link *link, struct slice frame)
+static int frame_arrived(struct link *link, struct slice frame, const struct common_reply *common)
 {
-    struct outcome outcome = {.frame = frame, .left = link->left, .link = link};
+    struct outcome outcome = {.frame = frame, .left = link->left, .link = link, .common = common};
+    uint32_t id = common ? common->id : 0;
     struct question *question;
     enum rpc_type type;
-    uint32_t id;
-    int err = rpc_peek(frame, &type, &id);
 
-    if (err)
-        return err;
-    if (type != RPC_RESPONSE)
+    if (!common && (rpc_peek(frame, &type, &id) || type != RPC_RESPONSE))
         return ERR_PROTOCOL;
     link->large.size = 0;
     if (id == GREETING_ID && link->ping_ms)
@@ -321,6 +330,7 @@ static int frame_arrived(struct link *link, struct slice frame)
     question = table_find(&link->by_id, id);
     if (!question)
         return 0;
+    link->client->reply_size = frame.size;
     link_forget(question);
     question->answered(question, &outcome);
     return 0;
@@ -354,11 +364,13 @@ size_t link_received(struct link *link, struct slice bytes)
 
     link->alive_ms = client_now_ms(link->client);
     while (!err && link->state != LINK_CLOSING && rest.size > 0) {
-        size_t size = 0;
+        struct common_reply common;
+        size_t size = rpc_scan_is_inside(&link->scan) ? 0 : reply_read_common(rest, &common);
+        bool is_common = size > 0;
 
-        err = rpc_scan_more(&link->scan, rest, &size);
+        err = is_common ? 0 : rpc_scan_more(&link->scan, rest, &size);
         if (!err)
-            err = frame_arrived(link, slice_of(rest.data, size));
+            err = frame_arrived(link, slice_of(rest.data, size), is_common ? &common : NULL);
         rest = slice_of(rest.data + size, rest.size - size);
     }
     if (err == ERR_AGAIN)

@@ -25,6 +25,7 @@ struct outcome {
     struct slice frame; // valid during the call
     const char *why;    // with err: the system's words ("connection refused")
     struct link *link;  // with a frame: where it came from
+    const struct common_reply *common; // the frame as it was read already, or NULL
 };
 
 struct question {
@@ -67,11 +68,13 @@ struct link {
     uint64_t opened_ms;
     uint64_t resolved_ms;
     // the connection
-    uint64_t ping_ms;  // when the unanswered ping was sent; 0: there is none
-    uint64_t queued;   // bytes ever asked
-    uint64_t heard;    // how often bytes came, except for answers to link_ping
-    uint64_t heard_ms; // when they came last
-    uint64_t alive_ms; // when any bytes came last
+    uint64_t ping_ms;        // when the unanswered ping was sent; 0: there is none
+    uint64_t queued;         // bytes ever asked
+    uint64_t heard;          // how often bytes came, except for answers to link_ping
+    uint64_t heard_ms;       // when they came last
+    uint64_t alive_ms;       // when any bytes came last
+    uint64_t group_until_us; // see link_gathers
+    size_t group_size;       // of the group's requests and the replies that are expected
     struct rpc_scan scan;
     struct {
         size_t size; // so far; 0: no large reply is arriving
@@ -105,6 +108,10 @@ void link_leave_stranger(struct link *link);
 // How long the oldest question, a ping or the link itself has waited without a byte from the other
 // end; 0: nothing waits.
 uint64_t link_silent_ms(const struct link *link);
+
+// Whether another request should join those that are still to be written. Such a group costs each
+// side one write and one read. Its size is limited, so that a large load is still spread.
+bool link_gathers(const struct link *link);
 
 // Asks; only while not left and not closing. The request stays where it is until the answer, or
 // until the question is forgotten; the node is told what is left of its timeout_ms.
@@ -152,6 +159,7 @@ enum {
     SITE_SLOW_US = 30000,     // after so slow a reply, a ping asks whether to avoid the node,
     SITE_RECHECK_US = 500000, // but at most this often
     SITE_STALL_MS = 2000,     // how long a node counts as slow after its silence caused a hedge
+    SITE_GROUP_US = 1000,     // how long requests may follow an earlier one's choice of a link
     SITE_STARTING_MS = 50,    // one that is starting is pinged this often
     SITE_AVOID_MS_MIN = 250,  // after a failure it is asked whether it is back, doubled each
     SITE_AVOID_MS_MAX = 8000  // time up to this
@@ -174,6 +182,8 @@ struct site {
     uint64_t slow_until_ms;  // see SITE_STALL_MS; an answer does not end this
     struct speed speed;      // of its answers to gets and pings
     uint64_t pinged_us;      // when it was last sent a ping, or answered one
+    uint64_t fit_until_us;   // it was just chosen, and found to be healthy and in the zone
+    uint64_t expected_us;    // how long an answer was then expected to take
     bool starting;           // by its last answer to a ping
     bool avoid;              // by that answer too: it is slow or cut off
     bool was_slow;           // since that answer
@@ -191,9 +201,10 @@ struct site {
 
 TAILQ_HEAD(site_list, site);
 
-// A link to ask through: the one with the fewest questions of those that are up, else one on its
-// way. Opens a further one when all are busy.
+// A link to ask through: one that gathers, else the one with the fewest questions of those that are
+// up, else one on its way. Opens a further one when all are busy.
 struct link *site_link(struct site *site);
+struct link *site_gathering_link(const struct site *site); // or NULL
 
 // Whether a request that is asked here now would reach that node without being relayed.
 bool site_leads_to(const struct site *site, uint64_t node);

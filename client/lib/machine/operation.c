@@ -504,17 +504,27 @@ static void survey_end(struct operation *operation)
 
 // ---- 5. take a reply ----------------------------------------------------------------------------
 
-// Decodes into the box that the result will be shown from. A blocking call keeps the frame too.
-static int frame_decode(struct operation *operation, struct result_box *box, struct slice frame,
-                        struct reply *out)
+static void slice_follow(struct slice *part, struct slice frame, struct slice copy)
 {
-    int err;
+    if (part->data)
+        part->data = copy.data + (part->data - frame.data);
+}
 
-    if (operation->box) {
-        box->frame = memory_grow(box->frame, frame.size);
-        frame.data = memcpy(box->frame, frame.data, frame.size);
+// Decodes into the box that the result will be shown from. A blocking call keeps the frame too.
+static int frame_decode(struct operation *operation, struct result_box *box,
+                        const struct outcome *outcome, struct reply *out)
+{
+    enum method method = operation->request.method;
+    struct slice frame = operation->box ? result_keep(box, outcome->frame) : outcome->frame;
+    int err = 0;
+
+    if (outcome->common && reply_of_common(outcome->common, method, &box->arena, out)) {
+        slice_follow(&out->kv.token, outcome->frame, frame);
+        if (out->kv.found)
+            slice_follow(&out->kv.versions->value, outcome->frame, frame);
+    } else {
+        err = reply_decode(frame, method, &box->decoder, out);
     }
-    err = reply_decode(frame, operation->request.method, &box->decoder, out);
     if (operation->box)
         wire_decoder_trim(&box->decoder);
     if (!err && operation->wish.is_feed)
@@ -550,10 +560,10 @@ static void reply_take(struct operation *operation, struct result_box *box,
 static void kept_reply_take(struct operation *operation)
 {
     struct result_box *box = box_reset(operation);
-    struct slice frame = arena_copy(&box->arena, buffer_slice(&operation->kept_reply));
+    struct outcome kept = {.frame = arena_copy(&box->arena, buffer_slice(&operation->kept_reply))};
     struct reply reply;
 
-    check(operation->goal != GOAL_ANSWER && frame_decode(operation, box, frame, &reply) == 0);
+    check(operation->goal != GOAL_ANSWER && frame_decode(operation, box, &kept, &reply) == 0);
     (void)memcpy(operation->address, operation->kept_address, SITE_ADDRESS_MAX);
     operation->goal = GOAL_ANSWER;
     operation->may_search = false;
@@ -623,7 +633,7 @@ static void question_answered(struct question *question, const struct outcome *o
     struct operation *operation = question->data;
     struct result_box *box = outcome->err ? NULL : box_reset(operation);
     struct reply reply;
-    bool has_reply = box && frame_decode(operation, box, outcome->frame, &reply) == 0;
+    bool has_reply = box && frame_decode(operation, box, outcome, &reply) == 0;
 
     if (question == operation->hedged) {
         if (!has_reply || reply.err || reply.fallbacks || reply.fallback_only)

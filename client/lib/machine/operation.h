@@ -27,7 +27,7 @@ struct operation {
     enum operation_goal goal;
     struct quorate_done done;
     struct result_box *box; // takes the result; NULL: it is shown from the client's
-    struct request request; // its slices lie in `bytes`
+    struct request request; // its slices lie in `bytes`, except for a value that is lent
     bool is_record;         // what a bucket of types holds is shown as it is
     struct wish wish;
     uint64_t started_us;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client/lib/machine/result.h"
 
+#include "base/check.h"
 #include "base/err.h"
 #include "client/quorate_changes.h"
 #include "node/data/status.h"
@@ -56,6 +57,26 @@ void result_box_reset(struct result_box *box)
     wire_decoder_reset(&box->decoder);
     arena_reset(&box->arena);
     box->arena.starts_small = box->decoder.arena.starts_small = true; // a batch has a box per key
+    if (!box->arena.chunk) {
+        box->arena.next = box->room;
+        box->arena.left = sizeof box->room;
+    }
+}
+
+struct result_box *result_box_new(void)
+{
+    struct result_box *box = memory_grow(NULL, sizeof *box);
+
+    result_box_reset(memset(box, 0, offsetof(struct result_box, room)));
+    return box;
+}
+
+struct slice result_keep(struct result_box *box, struct slice frame)
+{
+    if (frame.size < box->arena.left)
+        return arena_copy(&box->arena, frame);
+    box->frame = memory_grow(box->frame, frame.size);
+    return slice_of(memcpy(box->frame, frame.data, frame.size), frame.size);
 }
 
 void result_box_done(struct result_box *box)
@@ -85,6 +106,15 @@ int result_hand_over(struct quorate_result *result, struct quorate_result **out)
     else
         quorate_result_free(result);
     return err;
+}
+
+int result_answer(int err, const char *message, struct quorate_result **out)
+{
+    struct result_box *box = result_box_new();
+
+    box->result.err = err;
+    box->result.message = message;
+    return result_hand_over(&box->result, out);
 }
 
 int quorate_result_value(const struct quorate_result *result, struct quorate_bytes *out)

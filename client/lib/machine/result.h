@@ -15,21 +15,28 @@ struct result_box {
     struct quorate_result result;
     struct wire_decoder decoder;
     struct arena arena;
-    void *frame;       // a blocking call's reply; in the arena, it would inflate the next chunk
+    void *frame;       // a large reply; in the arena, it would inflate the next chunk
     struct reply keys; // as the node sent it: of listings and reports, and with is_record
+    // The arena starts here, so that most results take one allocation.
+    _Alignas(ARENA_ALIGN) uint8_t room[512];
 };
 
+struct result_box *result_box_new(void); // quorate_result_free frees it
 void result_box_reset(struct result_box *box);
 void result_box_done(struct result_box *box);
 
 // Ends a blocking call: sets *out, or frees the result if `out` is NULL. Returns its error.
 int result_hand_over(struct quorate_result *result, struct quorate_result **out);
+int result_answer(int err, const char *message, struct quorate_result **out); // without a request
 
 // Fills box->result from a reply, but for the message of a failure. Values and keys stay where the
 // reply has them; all else goes to the box's arena.
 void result_fill(struct result_box *box, const struct reply *reply);
 
 struct quorate_bucket result_bucket_of(const struct bucket_properties *from);
+
+// A copy of a reply's frame, of which a box keeps one.
+struct slice result_keep(struct result_box *box, struct slice frame);
 
 // A terminated copy of a text.
 const char *result_text(struct result_box *box, struct slice text);

@@ -39,13 +39,23 @@ static struct link *site_add_link(struct site *site)
     return link;
 }
 
+struct link *site_gathering_link(const struct site *site)
+{
+    for (uint32_t i = 0; i < site->link_count; i++) {
+        if (link_gathers(site->links[i]))
+            return site->links[i];
+    }
+    return NULL;
+}
+
 struct link *site_link(struct site *site)
 {
-    struct link *best = least_busy(site);
+    struct link *gathering = site_gathering_link(site);
+    struct link *best = gathering ? gathering : least_busy(site);
 
     if (!best)
         return site_add_link(site);
-    if (best->count >= SITE_QUESTIONS_EACH && site->link_count < site->links_max &&
+    if (site->link_count < site->links_max && least_busy(site)->count >= SITE_QUESTIONS_EACH &&
         !has_link_on_its_way(site))
         (void)site_add_link(site);
     return best;

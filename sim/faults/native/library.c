@@ -332,6 +332,32 @@ static void silence_check(struct library *all, uint64_t members)
         complain(all, "n%" PRIu32 " is not used again after its pause", paused + 1);
 }
 
+// Calls that start together share connections: in a partition, and then with faulty connections.
+// A node with a small operations-max may refuse some of them.
+static void burst_check(struct library *all, const struct node *node, uint64_t members)
+{
+    enum { BURSTS = 5, CALLS = 24 };
+    uint64_t side = __builtin_popcountll(members) > 2 ? members & -members : 0;
+
+    for (uint32_t burst = 0; burst < BURSTS; burst++) {
+        const struct call *calls = &all->calls[all->call_count + 1];
+
+        partition_set(all, members, burst ? 0 : side);
+        all->faulty.is_on = burst > 0;
+        for (uint32_t i = 0; i < CALLS; i++)
+            (void)call_start(all, 0, i % 3 || !burst ? METHOD_PUT : METHOD_GET, KEYS + i);
+        for (uint32_t i = 0; i < CALLS; i++) {
+            uint64_t right = burst ? 0 : owners_side(all, node, KEYS + i, side);
+
+            while (!calls[i].is_done)
+                sim_run(all->sim, sim_now_us(all->sim) + PAUSE_US);
+            if (right && !calls[i].was_refused && (calls[i].err || !(right >> calls[i].node & 1)))
+                complain(all, "call %td of a burst did not use the owners", calls + i - all->calls);
+        }
+    }
+    all->faulty.is_on = false;
+}
+
 void library_check_choices(struct frontend *list)
 {
     const struct node *member = NULL;
@@ -349,6 +375,7 @@ void library_check_choices(struct frontend *list)
     }
     partition_check(all, member, members);
     silence_check(all, members);
+    burst_check(all, member, members);
     sockets_reopen(&all->faulty.sockets, all->clients, 0);
 }
 

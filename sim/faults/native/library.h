@@ -11,7 +11,8 @@ extern const struct frontend_workload library_workload;
 
 // S21, on a converged and fast cluster: in a partition, a client uses the side with a majority of
 // the key's owners. It stops using a paused node, and returns to it afterwards. Puts of one key
-// that start on one connection keep their order, even if the node declines some of them.
+// that start on one connection keep their order, even if the node declines some of them. Calls
+// that start together keep the same rules.
 void library_check_choices(struct frontend *list);
 
 #endif

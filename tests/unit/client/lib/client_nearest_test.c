@@ -3,6 +3,7 @@
 // finished starting. Puts are not timed, so nothing here depends on the speed of the machine.
 #include "client/lib/api.h"
 #include "client/lib/loop.h"
+#include "client/lib/machine/calls.h"
 #include "client/lib/machine/operation.h"
 #include "client/quorate_location.h"
 #include "node/data/status.h"
@@ -127,6 +128,100 @@ static void the_own_zone_is_preferred_unless_it_is_slow(void **state)
     make_far(&asker, 2);
     assert_false(is_asked(&asker, 2));
     asker_close(&asker);
+}
+
+// Starts a put while the client's clock stands still. Returns its link.
+static const struct link *put_now(struct asker *asker, const char *key, size_t size)
+{
+    static const char value[100000];
+    struct ask ask = ask_put(quorate_key("b", key), quorate_bytes(value, size),
+                             &(struct quorate_put_options){.timeout_ms = TIMEOUT_MS_MAX});
+
+    return calls_start(asker->client, &ask, quorate_done(asker_done, asker))->question->link;
+}
+
+// Leaves every node with two idle links, and all nodes equally fast.
+static void links_settle(struct asker *asker)
+{
+    for (int member = 0; member < 3; member++) {
+        const struct site *site = asker->client->view_sites[member];
+
+        while (site->link_count < 2 || site->links[1]->state != LINK_UP ||
+               asker->client->in_flight) {
+            for (int i = 0; i < TIMES; i++)
+                asker_put(asker, key_of(asker, member), TIMEOUT_MS_MAX);
+            while (asker->client->in_flight)
+                (void)uv_run(&asker->loop, UV_RUN_ONCE);
+        }
+    }
+    loop_stamp(asker->client);
+    for (int member = 0; member < 3; member++) {
+        site_answered(asker->client->view_sites[member]);
+        asker->client->view_sites[member]->speed = (struct speed){0};
+    }
+}
+
+static void requests_that_start_together_share_a_write(void **state)
+{
+    const struct link *first;
+    struct asker asker;
+    unsigned shared = 0;
+
+    (void)state;
+    asker_open_three(&asker);
+    links_settle(&asker);
+    first = put_now(&asker, "k", 1);
+    for (int i = 0; i < TIMES; i++)
+        assert_ptr_equal(put_now(&asker, "k", 1), first);
+    asker.client->now_us += SITE_GROUP_US; // as if the socket took nothing
+    assert_ptr_not_equal(put_now(&asker, "k", 1), first);
+    links_settle(&asker);
+    first = put_now(&asker, "k", 100000);
+    assert_ptr_not_equal(put_now(&asker, "k", 1), first);
+    links_settle(&asker);
+    asker.client->reply_size = 100000;
+    first = put_now(&asker, "k", 1);
+    assert_ptr_not_equal(put_now(&asker, "k", 1), first);
+    links_settle(&asker);
+    first = put_now(&asker, "k", 1);
+    for (int i = 0; i < 20 * TIMES; i++)
+        shared += put_now(&asker, "k", 1) == first;
+    assert_in_range(shared, TIMES, 19 * TIMES);
+    links_settle(&asker);
+    assert_int_equal(asker.failed, 0);
+    asker_close(&asker);
+}
+
+// The first key belongs to members 0 and 1, which are equally bad, and the second also to member 2.
+static void a_shared_write_is_no_reason_to_use_a_worse_owner(void **state)
+{
+    enum { FAR, FOREIGN, FAILED, CASES };
+    struct asker asker;
+    char key[16];
+
+    (void)state;
+    for (int why = 0; why < CASES; why++) {
+        struct site *first;
+        int number = 0;
+
+        asker_open_three(&asker);
+        links_settle(&asker);
+        for (int member = 0; member < 2 && why == FAR; member++)
+            make_far(&asker, member);
+        assert_int_equal(quorate_use_zone(asker.client, why == FOREIGN ? "z3" : ""), 0);
+        loop_stamp(asker.client);
+        do
+            (void)snprintf(key, sizeof key, "key %d", number++);
+        while (asker_owns(&asker, key, 2));
+        first = put_now(&asker, key, 1)->site;
+        if (why == FAILED)
+            site_failed(first);
+        do
+            (void)snprintf(key, sizeof key, "key %d", number++);
+        while (!asker_owns(&asker, key, 2) || !asker_owns(&asker, key, (int)first->node - 1));
+        assert_ptr_equal(put_now(&asker, key, 1)->site, asker.client->view_sites[2]);
+        asker_close(&asker);
+    }
 }
 
 static void answer_starting(struct guest *guest, const struct wire_request *request)
@@ -453,6 +548,8 @@ int main(void)
         cmocka_unit_test(a_far_owner_is_passed_over_and_measured_again),
         cmocka_unit_test(an_answer_does_not_end_the_memory_of_a_stall),
         cmocka_unit_test(the_own_zone_is_preferred_unless_it_is_slow),
+        cmocka_unit_test(requests_that_start_together_share_a_write),
+        cmocka_unit_test(a_shared_write_is_no_reason_to_use_a_worse_owner),
         cmocka_unit_test(a_starting_owner_is_left_alone),
         cmocka_unit_test(a_large_put_is_not_overtaken_during_its_check),
         cmocka_unit_test(held_calls_keep_their_order),
