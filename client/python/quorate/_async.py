@@ -4,18 +4,20 @@ from __future__ import annotations
 
 import asyncio
 import copy
+import functools
 import os
 import re
 import ssl
 from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Coroutine, Iterable
 from typing import Any, TypeVar
 
-from quorate._batch import MANY, Batch
 from quorate._cluster import Cluster, Clusters, Settings
 from quorate._errors import Error
 from quorate._keys import look_up
 from quorate._link import Way
 from quorate._lock import AsyncLease
+from quorate._msgpack import Found, expanded
+from quorate._request import Ask, Form, form_of
 from quorate._types import (check, is_typed, parts_of, range_options, record_of, shown,
                             shown_reply, text_value)
 from quorate._update import Update
@@ -27,6 +29,7 @@ from quorate._words import (Bytes, Change, Deletes, Duration, Entry, Expired, Fo
 
 T = TypeVar("T")
 
+MANY = 128  # requests at once for one call
 PAGE_MAX = 1024  # records
 PASSES_MAX = 3  # over the records of a key
 READ, WRITE = ("r", "pr", "strict"), ("w", "pw", "strict")
@@ -42,38 +45,52 @@ async def all_of(calls: list[Coroutine[Any, Any, None]]) -> None:
         raise max(errors, key=lambda error: isinstance(error, Error) and error.unknown)
 
 
-async def map_many(call: Callable[[Any], Awaitable[T]], items: list[Any]) -> list[T]:
-    """Runs up to MANY calls at once, and stops at the first exception."""
-    results: dict[int, T] = {}
-    rest = enumerate(items)
+async def perform_many(cluster: Cluster, items: list[Any], ask_of: Callable[[Any], Ask],
+                       convert: Callable[[Ask], T], caught: tuple[type[Error], ...] = ()) -> Any:
+    """Drives a request for each item, up to MANY at once. If `ask_of` raises an error that is
+    `caught`, that becomes the item's result. Any other exception ends the call."""
+    changed, at, awaited = asyncio.Event(), 0, 0
 
-    async def work() -> None:
-        for at, item in rest:
-            results[at] = await call(item)
+    def notify(ask: Ask) -> None:
+        nonlocal awaited
+        awaited -= 1
+        if not awaited or ask.failure:
+            changed.set()
 
-    workers = [asyncio.ensure_future(work()) for _ in items[:MANY]]
+    results: list[Any] = [None] * len(items)
+    pending: list[Ask] = []
     try:
-        await asyncio.gather(*workers)
+        while at < len(items) or pending:
+            asks, stop = [], min(at + MANY - len(pending), len(items))
+            for index in range(at, stop):
+                try:
+                    ask = ask_of(items[index])
+                    ask.notify, ask.index = notify, index
+                    asks.append(ask)
+                except caught as error:
+                    results[index] = error
+            if asks:
+                cluster.submit(asks)
+            at, pending = stop, pending + asks
+            if awaited := len(pending) if at == len(items) else min(len(pending), 1):
+                changed.clear()
+                await changed.wait()
+            for ask in pending:
+                if ask.is_done:
+                    results[ask.index] = convert(ask)
+            pending = [ask for ask in pending if not ask.is_done]
+        return results
     finally:
-        for worker in workers:
-            worker.cancel()
-    return [results[at] for at in range(len(items))]
+        for ask in pending:
+            cluster.cancel(ask)
 
 
-async def write_many(write: Callable[[Any], Awaitable[Written]], items: list[Any]) -> list[Written]:
-    """Attempts every write, even if some fail."""
-    async def attempt(item: Any) -> Written | Error:
-        try:
-            return await write(item)
-        except Error as error:
-            return error
-
-    results = await map_many(attempt, items)
+def written_of(results: list[Written | Error]) -> list[Written]:
     written = [result for result in results if isinstance(result, Written)]
     errors = [result for result in results if isinstance(result, Error)]
     if not errors:
         return written
-    text = f"{len(errors)} of {len(items)} writes failed; the first: {errors[0].text}"
+    text = f"{len(errors)} of {len(results)} writes failed; the first: {errors[0].text}"
     failure = Error(errors[0].code, text, bool(written) or any(one.unknown for one in errors))
     failure.results = results
     raise failure
@@ -91,9 +108,9 @@ def addresses_of(endpoints: str | Iterable[str] | None) -> list[str]:
 class AsyncClient:
     """The client for asyncio. It has the same methods as `Client`, which documents them.
 
-    Up to 1024 requests are in flight, and 256 more reads of `get_many`. Further calls wait in a
-    queue, and their timeout starts when they leave it. Several event loops may share one client;
-    each loop gets its own connections, which `asyncio.run` closes when it returns.
+    Up to 1024 requests are in flight. Further calls wait in a queue, and their timeout starts when
+    they leave it. Several event loops may share one client; each loop gets its own connections,
+    which `asyncio.run` closes when it returns.
     """
 
     def __init__(self, endpoints: str | Iterable[str] | None = None, *, merge: Merge | None = None,
@@ -108,6 +125,7 @@ class AsyncClient:
             raise Error("INVALID", "region must be a string, and requires discovery")
         self._clusters = Clusters(Settings(addresses_of(endpoints), seconds("timeout", timeout, 60),
                                            Way(tls, login, secrets), discover, region))
+        self._perform: Callable[[Ask], Awaitable[Any]] = self._clusters.perform
         self._levels = options_of(r=r, w=w, pr=pr, pw=pw, strict=strict)
         self._bucket = b"default"
         self._types_bucket = b"$redis.0"  # for counters, sets and hashes
@@ -152,21 +170,31 @@ class AsyncClient:
         await asyncio.sleep(0)  # the loop closes the sockets
 
     def _record(self, key: Bytes) -> bytes:
-        return record_of(key) if self._is_typed else bytes_of("key", key, 2048, 1)
+        if self._is_typed:
+            return record_of(key)
+        record = key.encode() if type(key) is str else key
+        if type(record) is bytes and 0 < len(record) <= 2048:
+            return record
+        return bytes_of("key", key, 2048, 1)
 
-    def _params(self, key: Bytes, *others: Any) -> list[Any]:
-        return [self._bucket, self._record(key), *others]
+    def _form(self, method: str, bucket: bytes, options: dict[str, Any],
+              timeout: Duration | None) -> Form:
+        if self._levels:
+            options = {name: level for name, level in self._levels.items()
+                       if name in LEVELS_OF[method]} | options
+        return form_of(method, bucket, options, self._clusters.newest.seconds(timeout))
 
-    def _leveled(self, method: str, options: dict[str, Any]) -> dict[str, Any]:
-        if not self._levels:
-            return options
-        return {name: level for name, level in self._levels.items()
-                if name in LEVELS_OF[method]} | options
+    def _ask(self, method: str, key: Bytes, options: dict[str, Any], timeout: Duration | None,
+             value: bytes | None = None) -> Ask:
+        return Ask(self._form(method, self._bucket, options, timeout), self._record(key), value)
 
-    def _entry(self, reply: dict[str, Any]) -> Entry:
-        return Entry(shown_reply(reply) if self._is_typed else reply, self._merge)
+    def _stored(self, value: Bytes) -> bytes:
+        return text_value(value) if self._is_typed else bytes_of("value", value)
 
-    def _found(self, reply: dict[str, Any], pr: Level | None) -> Entry:
+    def _entry(self, reply: dict[str, Any] | Found) -> Entry:
+        return Entry(shown_reply(expanded(reply)) if self._is_typed else reply, self._merge)
+
+    def _found(self, reply: dict[str, Any] | Found, pr: Level | None) -> Entry:
         """The entry of a get. Only an owner can tell that a key is missing."""
         entry = self._entry(reply)
         if entry.fallback_only and not entry.found and (
@@ -175,35 +203,63 @@ class AsyncClient:
                                        "no value, so the key may exist; pass pr=0 to accept that")
         return entry
 
-    async def _send(self, method: str, params: list[Any], timeout: Duration | None) -> Any:
-        options = self._leveled(method, dict(params[-1]))
-        return await self._cluster.request(method, [*params[:-1], options], timeout)
+    def _explained(self, error: Error, method: str) -> Error:
+        if error.code == "KIND" and method != "put":
+            error.text += f"; use {method}_whole() for a hash or set"
+        if error.code == "PRECONDITION" and error.result:
+            error.entry = self._entry(error.result)
+        return error
 
-    async def _write(self, method: str, params: list[Any], timeout: Duration | None) -> Any:
+    async def _write(self, ask: Ask) -> Any:
         try:
-            return await self._send(method, params, timeout)
+            return await self._perform(ask)
         except Error as error:
-            if error.code == "KIND" and method != "put":
-                error.text += f"; use {method}_whole() for a hash or set"
-            if error.code == "PRECONDITION" and error.result:
-                error.entry = self._entry(error.result)
+            self._explained(error, ask.form.method)
             raise
+
+    async def _write_many(self, method: str, items: list[Any], timeout: Duration | None,
+                          **given: Any) -> list[Written]:
+        """Attempts every write, even if some fail. An item is (key, value[, context])."""
+        def form_for(context: bytes | None) -> Form:
+            return self._form(method, self._bucket, options_of(context=context, **given), timeout)
+
+        def ask_of(item: Any) -> Ask:
+            form = plain() if len(item) == 2 or item[2] is None else form_for(item[2])
+            value = self._stored(item[1]) if method == "put" else None
+            return Ask(form, self._record(item[0]), value)
+
+        def convert(ask: Ask) -> Written | Error:
+            if isinstance(ask.failure, Error):
+                return self._explained(ask.failure, method)
+            return Written.of(ask.outcome())
+
+        plain = functools.cache(lambda: form_for(None))
+        if self._clusters.is_closed:
+            return written_of([Error("CLOSED", "the client was closed") for _ in items])
+        return written_of(await perform_many(self._cluster, items, ask_of, convert, (Error,)))
 
     async def get(self, key: Bytes, *, r: Level | None = None, pr: Level | None = None,
                   strict: bool | None = None, latest: bool | None = None,
                   explain: bool | None = None, timeout: Duration | None = None) -> Entry:
-        params = self._params(key,
-                              options_of(r=r, pr=pr, strict=strict, explain=explain, latest=latest))
-        return self._found(await self._send("get", params, timeout), pr)
+        options = options_of(r=r, pr=pr, strict=strict, explain=explain, latest=latest)
+        return self._found(await self._perform(self._ask("get", key, options, timeout)), pr)
 
     async def get_many(self, keys: Iterable[Bytes], *, r: Level | None = None,
                        pr: Level | None = None, strict: bool | None = None,
                        explain: bool | None = None, timeout: Duration | None = None) -> list[Entry]:
-        options = self._leveled("get", options_of(r=r, pr=pr, strict=strict, explain=explain))
+        options = options_of(r=r, pr=pr, strict=strict, explain=explain)
         if not (names := list_of("keys", keys)):
             return []
-        batch = Batch(self._cluster, self._bucket, options, self._cluster.seconds(timeout))
-        return await batch.read(map(self._record, names), lambda reply: self._found(reply, pr))
+        form = self._form("get", self._bucket, options, timeout)
+
+        def convert(ask: Ask) -> Entry:
+            if ask.failure or self._is_typed or type(ask.result) is dict:
+                return self._found(ask.outcome(), pr)
+            return Entry(ask.result, self._merge)
+
+        entries: list[Entry] = await perform_many(
+            self._cluster, names, lambda key: Ask(form, self._record(key)), convert)
+        return entries
 
     async def put(self, key: Bytes, value: Bytes, *, w: Level | None = None,
                   pw: Level | None = None, ttl: Duration | None = None,
@@ -212,15 +268,11 @@ class AsyncClient:
                   explain: bool | None = None, timeout: Duration | None = None) -> Written:
         options = options_of(w=w, pw=pw, ttl=ttl, context=context, blind=blind, only_if=only_if,
                              strict=strict, explain=explain)
-        return await self._put(key, value, options, timeout)
+        ask = self._ask("put", key, options, timeout, self._stored(value))
+        return Written.of(await self._write(ask))
 
     async def put_json(self, key: Bytes, value: Any, **options: Any) -> Written:
         return await self.put(key, json_dump(value), **options)
-
-    async def _put(self, key: Bytes, value: Bytes, options: dict[str, Any],
-                   timeout: Duration | None) -> Written:
-        stored = text_value(value) if self._is_typed else bytes_of("value", value)
-        return Written.of(await self._write("put", self._params(key, stored, options), timeout))
 
     async def delete(self, key: Bytes, *, w: Level | None = None, pw: Level | None = None,
                      context: bytes | None = None, blind: str | None = None,
@@ -228,35 +280,28 @@ class AsyncClient:
                      explain: bool | None = None, timeout: Duration | None = None) -> Written:
         options = options_of(w=w, pw=pw, context=context, blind=blind, only_if=only_if,
                              strict=strict, explain=explain)
-        return Written.of(await self._write("delete", self._params(key, options), timeout))
+        return Written.of(await self._write(self._ask("delete", key, options, timeout)))
 
     async def put_many(self, items: Puts, *, w: Level | None = None, pw: Level | None = None,
                        ttl: Duration | None = None, blind: str | None = None,
                        strict: bool | None = None, explain: bool | None = None,
                        timeout: Duration | None = None) -> list[Written]:
-        async def put(item: Any) -> Written:
-            key, value, context = (*item, None)[:3]
-            return await self.put(key, value, context=context, w=w, pw=pw, ttl=ttl, blind=blind,
-                                  strict=strict, explain=explain, timeout=timeout)
-
-        return await write_many(put, puts_of(items))
+        return await self._write_many("put", puts_of(items), timeout, w=w, pw=pw, ttl=ttl,
+                                      blind=blind, strict=strict, explain=explain)
 
     async def delete_many(self, keys: Deletes, *, w: Level | None = None, pw: Level | None = None,
                           strict: bool | None = None, explain: bool | None = None,
                           timeout: Duration | None = None) -> list[Written]:
-        async def delete(item: Any) -> Written:
-            key, context = item if isinstance(item, tuple) and len(item) == 2 else (item, None)
-            return await self.delete(key, context=context, w=w, pw=pw, strict=strict,
-                                     explain=explain, timeout=timeout)
-
-        return await write_many(delete, list_of("keys", keys))
+        items = [(one[0], None, one[1]) if isinstance(one, tuple) and len(one) == 2 else (one, None)
+                 for one in list_of("keys", keys)]
+        return await self._write_many("delete", items, timeout, w=w, pw=pw, strict=strict,
+                                      explain=explain)
 
     async def expire(self, key: Bytes, ttl: Duration, *, r: Level | None = None,
                      w: Level | None = None, pw: Level | None = None, strict: bool | None = None,
                      explain: bool | None = None, timeout: Duration | None = None) -> Expired:
-        params = self._params(key,
-                              options_of(ttl=ttl, r=r, w=w, pw=pw, strict=strict, explain=explain))
-        return Expired.of(await self._write("expire", params, timeout))
+        options = options_of(ttl=ttl, r=r, w=w, pw=pw, strict=strict, explain=explain)
+        return Expired.of(await self._write(self._ask("expire", key, options, timeout)))
 
     async def update(self, key: Bytes, change: Change, *, r: Level | None = None,
                      w: Level | None = None, pr: Level | None = None, pw: Level | None = None,
@@ -363,13 +408,15 @@ class AsyncClient:
 
     # Counters, sets and hashes.
 
-    async def _request(self, method: str, key: Bytes, part: tuple[bytes, Bytes], *others: Any,
-                       timeout: Duration | None) -> dict[str, Any]:
+    async def _request(self, method: str, key: Bytes, part: tuple[bytes, Bytes],
+                       options: dict[str, Any], timeout: Duration | None,
+                       value: bytes | None = None) -> dict[str, Any]:
         check(self._types_bucket)
-        params = [self._types_bucket, record_of(key, *part), *others]
-        reply: dict[str, Any] = await self._send(method, params, timeout)
+        form = self._form(method, self._types_bucket, options, timeout)
+        ask = Ask(form, record_of(key, *part), value)
+        reply: dict[str, Any] = expanded(await self._perform(ask))
         # A bare number, set or hash cannot carry the mark that an Entry has.
-        if reply.get("fallback_only") and (self._levels | others[-1]).get("pr") != 0:
+        if reply.get("fallback_only") and (self._levels | options).get("pr") != 0:
             raise Error("UNAVAILABLE", "no owner of the key answered; to accept the partial value "
                                        "of the fallback nodes, pass pr=0 to Client() or bucket()")
         return reply
@@ -394,8 +441,8 @@ class AsyncClient:
     async def set_add(self, key: Bytes, member: Bytes, *, w: Level | None = None,
                       pw: Level | None = None, strict: bool | None = None,
                       timeout: Duration | None = None) -> bool:
-        reply = await self._request("put", key, (b"s", member), text_value(b""),
-                                    options_of(w=w, pw=pw, strict=strict), timeout=timeout)
+        options = options_of(w=w, pw=pw, strict=strict)
+        reply = await self._request("put", key, (b"s", member), options, timeout, text_value(b""))
         return not reply.get("replaced")
 
     async def set_remove(self, key: Bytes, member: Bytes, *, w: Level | None = None,
@@ -420,8 +467,8 @@ class AsyncClient:
     async def hash_put(self, key: Bytes, field: Bytes, value: Bytes, *, w: Level | None = None,
                        pw: Level | None = None, strict: bool | None = None,
                        timeout: Duration | None = None) -> bool:
-        reply = await self._request("put", key, (b"h", field), text_value(value),
-                                    options_of(w=w, pw=pw, strict=strict), timeout=timeout)
+        options = options_of(w=w, pw=pw, strict=strict)
+        reply = await self._request("put", key, (b"h", field), options, timeout, text_value(value))
         return not reply.get("replaced")
 
     async def hash_get(self, key: Bytes, field: Bytes, *, r: Level | None = None,
@@ -482,8 +529,8 @@ class AsyncClient:
 
         async def change(item: dict[str, Any]) -> None:
             context = {"context": item["context"]} if method == "delete" else {}
-            params = [self._types_bucket, item["key"], options | context]
-            await self._send(method, params, timeout)
+            form = self._form(method, self._types_bucket, options | context, timeout)
+            await self._perform(Ask(form, item["key"]))
             done.add(item["key"])
 
         try:

@@ -2,7 +2,6 @@
 """The few types of MessagePack that quorate uses."""
 from __future__ import annotations
 
-import functools
 import re
 import struct
 from typing import Any
@@ -17,20 +16,24 @@ WIDE: dict[int, tuple[type, int]] = {
     0xD0: (complex, 1), 0xD1: (complex, 2), 0xD2: (complex, 4), 0xD3: (complex, 8),  # signed
     0xD9: (str, 1), 0xDA: (str, 2), 0xDB: (str, 4),
     0xDC: (list, 2), 0xDD: (list, 4), 0xDE: (dict, 2), 0xDF: (dict, 4)}
-FIRST_OPTIONS = ("w", "context", "blind", "if", "ttl_ms")  # as node/wire/quick_put.c reads them
 
 # The usual replies have fixed layouts (node/wire/quick_get.c and quick_put.c). A byte string
 # interrupts them, so the last group of a pattern before one is its size.
 SIZE = rb"[\xc4\xc5]((?<=\xc4).|(?<=\xc5)..)"
 DOT = rb"\xa3dot(?:\xda..|[\xa0-\xbf])([0-9a-f]+:[0-9]+)"
-HEAD = re.compile(rb"\x94\x01([\0-\x7f]|\xcc.|\xcd..|\xce....)\xc0(?:\x86\xa5found\xc3\xa6values"
-                  rb"\x91\x85\xa5value|\x84" + DOT + rb"\xa7context)" + SIZE, re.S).match
-VERSION = re.compile(DOT + rb"\xa5stamp\xb0(.{16})\xa8stamp_ms\xcf(.{8})"
+NUMBER = rb"\x94\x01[\xcc-\xce]?((?<=\x01)[\0-\x7f]|(?<=\xcd)..|(?<=\xce)....|(?<=\xcc).)\xc0"
+HEAD = re.compile(NUMBER + rb"(?:\x86\xa5found\xc3\xa6values\x91\x85\xa5value|\x84" + DOT
+                  + rb"\xa7context)" + SIZE, re.S).match
+MISSING = re.compile(NUMBER + rb"\x86\xa5found\xc2\xa6values\x90\xa7context" + SIZE, re.S).match
+VERSION = re.compile(DOT + rb"\xa5stamp\xb0([0-9a-f]{16})\xa8stamp_ms\xcf(.{8})"
                      rb"\xaaexpires_ms(?:\xc0|\xcf(.{8}))\xa7context" + SIZE, re.S).match
 GET_TAILS = {b"\xa7replies%c\xa1r%c\xa9unanimous%c" % (replies, r, 0xC2 + same): (replies, r, same)
              for replies in range(8) for r in range(8) for same in (False, True)}
 PUT_TAIL = re.compile(rb"\xa4acks([\0-\x7f])\xa1w([\0-\x7f])").match
 big = int.from_bytes
+# The usual result of a get: its only value or None, the undecoded rest of that version, its
+# context, and `replies`, `r` and `unanimous`. No other result is a tuple.
+Found = tuple[bytes | None, bytes, bytes, tuple[int, int, bool]]
 
 
 class Short(Exception):
@@ -70,35 +73,6 @@ def pack(out: bytearray, value: Any) -> None:
         out.append(0x90 | len(value))
         for member in value:
             pack(out, member)
-
-
-def pack_request(method: str, params: list[Any], timeout: float | None,
-                 owners: str = "") -> bytearray:
-    """The last of `params` are the options. A node decodes those fastest in one order."""
-    out, options = bytearray(), params[-1]
-    pack(out, method)
-    out.append(0x90 | len(params))
-    for param in params[:-1]:
-        pack(out, param)
-    if len(options) > 1:
-        options = {name: options[name] for name in FIRST_OPTIONS if name in options} | options
-    at = len(out)
-    pack(out, options)
-    if timeout is not None:
-        out[at] += 1
-        out += b"\xaatimeout_ms\xce" + max(1, round(timeout * 1000)).to_bytes(4)
-    if owners:
-        out[at] += 1
-        out += b"\xa6owners%c%b" % (0xA0 | len(owners), owners.encode())
-    return out
-
-
-@functools.lru_cache
-def get_request(bucket: bytes, timeout: float, **options: Any) -> tuple[bytes, bytes]:
-    """The bytes of a get before the two of its key's size, and those after its key."""
-    request = bytes(pack_request("get", [bucket, b"", options], timeout))
-    at = len(b"\xa3get\x93\xc5..\xc5") + len(bucket)
-    return request[:at], request[at + 2:]
 
 
 def unpack(data: bytes, at: int) -> tuple[Any, int]:
@@ -151,28 +125,47 @@ def unpack_many(data: bytes, at: int, count: int, what: type) -> tuple[Any, int]
         return members, at
     named = {}
     for _ in range(count):
-        name, at = unpack(data, at)
+        if 0xA0 <= data[at] < 0xC0 and (end := at + data[at] - 0x9F) < len(data):
+            name, at = data[at + 1:end].decode(), end
+        else:
+            name, at = unpack(data, at)
         named[name], at = unpack(data, at)
     return named, at
 
 
-def unpack_reply(data: bytes, at: int) -> tuple[Any, int]:
-    """As `unpack`, but much faster for a whole reply to a put, or to a get of one value."""
+def unpack_reply(data: bytes, at: int) -> tuple[Any, str | None, Any, int]:
+    """The number, error and result of a reply, and where it ends. It is much faster than `unpack`
+    for a whole reply to a put, or to a get of at most one value, whose result is then `Found`."""
     if head := HEAD(data, at):
         number, dot, size = head.groups()
-        number, start = big(number[1:] or number), head.end()
+        start = head.end()
         end = start + big(size)
-        if dot and (tail := PUT_TAIL(data, end)):
-            return [1, number, None, {"dot": dot.decode(), "context": data[start:end],
-                                      "acks": tail[1][0], "w": tail[2][0]}], tail.end()
         if not dot and (version := VERSION(data, end)):
-            dot, stamp, stamp_ms, expires_ms, size = version.groups()
             context = version.end()
-            tail_at = context + big(size)
+            tail_at = context + big(version[5])
             if last := GET_TAILS.get(data[tail_at:tail_at + 23]):
-                value = {"value": data[start:end], "dot": dot.decode(), "stamp": stamp.decode(),
-                         "stamp_ms": big(stamp_ms), "expires_ms": expires_ms and big(expires_ms)}
-                return [1, number, None, {
-                    "found": True, "values": [value], "context": data[context:tail_at],
-                    "replies": last[0], "r": last[1], "unanimous": last[2]}], tail_at + 23
-    return unpack(data, at)
+                found = data[start:end], data[end:context], data[context:tail_at], last
+                return big(number), None, found, tail_at + 23
+        if dot and (tail := PUT_TAIL(data, end)):
+            return big(number), None, {"dot": dot.decode(), "context": data[start:end],
+                                       "acks": tail[1][0], "w": tail[2][0]}, tail.end()
+    elif head := MISSING(data, at):
+        end = head.end() + big(head[2])
+        if last := GET_TAILS.get(data[end:end + 23]):
+            return big(head[1]), None, (None, b"", data[head.end():end], last), end + 23
+    (_, number, error, result), end = unpack(data, at)
+    return number, error and str(error), result, end
+
+
+def expanded(result: Any) -> Any:
+    """The result as `unpack` decodes it."""
+    if type(result) is not tuple:
+        return result
+    value, rest, context, (replies, r, unanimous) = result
+    values = []
+    if version := VERSION(rest):
+        dot, stamp, stamp_ms, expires_ms, _ = version.groups()
+        values.append({"value": value, "dot": dot.decode(), "stamp": stamp.decode(),
+                       "stamp_ms": big(stamp_ms), "expires_ms": expires_ms and big(expires_ms)})
+    return {"found": bool(values), "values": values, "context": context, "replies": replies, "r": r,
+            "unanimous": unanimous}

@@ -1,77 +1,79 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The extra connections to one node, which the threads of a blocking client use for reads."""
+"""The extra connections to one node, which the threads of a blocking client borrow."""
 from __future__ import annotations
 
 import _thread
 import contextlib
-import socket
-import threading
 import time
 import weakref
 from collections.abc import Callable
+from typing import Generic, Protocol, TypeVar
 
 SOCKETS_MAX = 4
-MISSES = 16  # reads that found no idle connection, before one is opened
+MISSES = 16  # calls that found no idle connection, before one is opened
 IDLE_MAX = 10.0  # A firewall may forget a connection that is unused for long.
 RETRY = 30.0  # after one could not be opened
 
 
-class Pool:
-    """Thread-safe. It ends with the `Link` that owns it."""
+class Connection(Protocol):
+    heard: float
+
+    def close(self) -> None: ...
+
+
+T = TypeVar("T", bound=Connection)
+
+
+class Pool(Generic[T]):
+    """It ends with the `Link` that owns it, and takes no lock, which a signal could leave held."""
 
     def __init__(self) -> None:
-        self.idle: list[tuple[float, socket.socket]] = []  # with their last use, oldest first
+        self.idle: list[T] = []  # the least recently used first
         # A signal handler's exception can keep a caller from returning its connection.
-        self.all: weakref.WeakSet[socket.socket] = weakref.WeakSet()
-        self.lock = threading.RLock()
+        self.all: weakref.WeakSet[T] = weakref.WeakSet()
         self.misses = 0
         self.open_at = 0.0  # no connection is opened before this time
-        self.heard = 0.0  # when one last received something
         self.is_closed = False
 
-    def take(self, dial: Callable[[], socket.socket]) -> socket.socket | None:
-        """Never waits. `dial` runs in another thread, for later calls."""
+    def take(self) -> T | None:
         try:
-            return self.idle.pop()[1]
-        except IndexError:
-            self.misses += 1
-        with self.lock, contextlib.suppress(RuntimeError):  # no thread can be started
-            now = time.monotonic()
-            if self.misses >= MISSES and len(self.all) < SOCKETS_MAX and now >= self.open_at:
-                self.misses, self.open_at = 0, now + RETRY
-                # `Thread.start` turns an exception from a signal handler into a KeyError.
+            return self.idle.pop() if self.idle else None
+        except IndexError:  # Another thread was faster.
+            return None
+
+    def grow(self, dial: Callable[[], T]) -> None:
+        """A call has found no idle connection. `dial` may run in another thread, for later calls.
+        Only the loop's thread calls this."""
+        now, self.misses = time.monotonic(), self.misses + 1
+        if self.misses >= MISSES and len(self.all) < SOCKETS_MAX and now >= self.open_at:
+            self.misses, self.open_at = 0, now + RETRY
+            with contextlib.suppress(RuntimeError):  # no thread can be started
                 _thread.start_new_thread(self._open, (dial,))
-        return None
 
-    def _open(self, dial: Callable[[], socket.socket]) -> None:
+    def _open(self, dial: Callable[[], T]) -> None:
         with contextlib.suppress(OSError):
-            sock = dial()
-            with self.lock:
-                self.all.add(sock)
-                self.open_at = 0
-            self.give(sock)
+            connection = dial()
+            self.all.add(connection)
+            self.open_at = 0
+            self.give(connection)
 
-    def give(self, sock: socket.socket) -> None:
-        self.idle.append((self.heard, sock))
+    def give(self, connection: T) -> None:
+        self.idle.append(connection)
         if self.is_closed:
             self.close()
 
-    def drop(self, sock: socket.socket) -> None:
-        with self.lock:
-            self.all.discard(sock)
-            sock.close()
+    def drop(self, connection: T) -> None:
+        self.all.discard(connection)
+        connection.close()
 
     def expire(self) -> None:
         with contextlib.suppress(IndexError):
-            while self.idle[0][0] < time.monotonic() - IDLE_MAX:
-                self.drop(self.idle.pop(0)[1])
+            while self.idle[0].heard < time.monotonic() - IDLE_MAX:
+                self.drop(self.idle.pop(0))
 
-    def close(self, interrupts: bool = False) -> None:
-        """A connection that is in use is closed when its read has ended."""
+    def close(self) -> None:
+        """A connection that is in use is closed when its request has ended."""
         self.is_closed = True
-        with self.lock, contextlib.suppress(IndexError):
-            for sock in self.all if interrupts else ():
-                with contextlib.suppress(OSError):
-                    socket.socket.shutdown(sock, socket.SHUT_RDWR)  # SSLSocket's is not thread-safe
+        with contextlib.suppress(IndexError):
             while True:
-                self.drop(self.idle.pop()[1])
+                self.drop(self.idle.pop())

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Blocking calls, which an event loop in another thread executes.
+"""The event loop of a blocking client, which runs in another thread.
 
 gevent replaces threads with greenlets, but the loop needs a real thread: otherwise asyncio and
 Django would regard the whole application as asynchronous code."""
@@ -9,10 +9,12 @@ import asyncio
 import contextlib
 import importlib
 import os
+import select
 import socket
 import sys
 import threading
 import weakref
+from collections import deque
 from collections.abc import Callable, Coroutine
 from typing import Any, TypeVar
 
@@ -54,6 +56,35 @@ def _signal() -> tuple[Callable[..., bool], Callable[..., object]]:
     return lock.acquire, lambda _: lock.release()
 
 
+class Inbox(deque[Callable[[], object]]):
+    """Work for a loop. `call_soon_threadsafe` would discard an OSError that a signal handler raises
+    while it wakes the loop. A callback stays here until it has run."""
+
+    def __init__(self, loop: asyncio.AbstractEventLoop) -> None:
+        self.loop, self.pipe = loop, os.pipe() if os.name == "posix" else ()
+        for end in self.pipe:  # Another thread may post until it drops its last reference.
+            weakref.finalize(self, os.close, end).atexit = False
+        if self.pipe:
+            loop.add_reader(self.pipe[0], self._run)
+
+    def post(self, callback: Callable[[], object]) -> None:
+        self.append(callback)
+        if self.pipe:
+            os.write(self.pipe[1], b"x")
+        else:
+            with contextlib.suppress(RuntimeError):  # the loop has ended
+                self.loop.call_soon_threadsafe(self._run)
+
+    def _run(self) -> None:
+        if self.pipe:
+            os.read(self.pipe[0], 4096)
+        while self:
+            try:
+                self[0]()
+            finally:
+                self.popleft()
+
+
 class Thread:
     """A loop in a thread of its own, from the first call until the client or the program ends. A
     forked process has none of its parent's threads, and starts its own."""
@@ -62,43 +93,56 @@ class Thread:
         self._close = close
         self._locks: dict[int, Any] = {}  # by process, because a fork can copy a held lock
         self._process = 0
-        self._loop: asyncio.AbstractEventLoop
+        self._inbox: Inbox | None = None
         self._end: Callable[[], object] = int
         self._is_closed = False
 
+    def post(self, callback: Callable[[], object]) -> None:
+        if (inbox := self._inbox) is not None and self._process == os.getpid():
+            inbox.post(callback)
+
+    def wait_for(self, start: Callable[[Callable[[Any], object]], object]) -> None:
+        """Runs `start` in the loop, and returns once its argument is called or the loop ends."""
+        if self._process != os.getpid() and not self._is_closed:
+            self._begin()
+        if (inbox := self._inbox) is not None and not self._is_closed:
+            wait, wake = _signal()
+            inbox.post(lambda: start(wake))
+            while not wait(timeout=1) and not inbox.loop.is_closed():
+                pass
+
     def wait(self, call: Coroutine[Any, Any, T]) -> T:
-        def start() -> None:
-            tasks.append(self._loop.create_task(call))
+        def start(wake: Callable[[Any], object]) -> None:
+            tasks.append(asyncio.create_task(call))
             tasks[0].add_done_callback(wake)
 
-        if self._is_closed:
-            call.close()
-            raise Error("CLOSED", "the client was closed")
-        if self._process != os.getpid():
-            self._begin()
         tasks: list[asyncio.Task[T]] = []
-        wait, wake = _signal()
-        self._loop.call_soon_threadsafe(start)
         try:
-            while not wait(timeout=1) and not self._loop.is_closed():
-                pass
+            self.wait_for(start)
         except BaseException:  # such as KeyboardInterrupt or gevent.Timeout
-            with contextlib.suppress(RuntimeError):  # the loop has ended
-                self._loop.call_soon_threadsafe(lambda: tasks[0].cancel())
+            self.post(lambda: tasks[0].cancel() if tasks else call.close())
+            if self._inbox is None:
+                call.close()
             raise
+        if not tasks:
+            call.close()
         if not tasks or not tasks[0].done() or tasks[0].cancelled():
             raise Error("CLOSED", "the client was closed", unknown=bool(tasks))
         return tasks.pop().result()  # An exception must not refer to itself through this frame.
 
-    def loop_for_shortcut(self) -> asyncio.AbstractEventLoop | None:
-        """This process's loop, unless gevent or eventlet has replaced threads or sockets."""
-        is_native = socket.socket.__module__ == "socket" and not _gevent()
-        is_running = self._process == os.getpid() and not self._is_closed
-        return self._loop if is_native and is_running else None
+    def loop_if_idle(self) -> asyncio.AbstractEventLoop | None:
+        """This process's loop, if it has seen all earlier calls and the caller may block in `poll`,
+        which it may not under gevent or eventlet."""
+        inbox = self._inbox
+        if inbox is None or inbox or self._process != os.getpid() or self._is_closed:
+            return None
+        is_native = socket.socket.__module__ == "socket" and hasattr(select, "poll")
+        return inbox.loop if is_native and not _gevent() else None
 
     def close(self) -> None:
         self._is_closed = True
         self._end()
+        self._inbox = None
 
     def _begin(self) -> None:
         with self._locks.setdefault(os.getpid(), unpatched("_thread", "allocate_lock")()):
@@ -112,7 +156,7 @@ class Thread:
                                  daemon=True).start()
             if isinstance(started := reports.get(), Exception):
                 raise Error("CONNECT", f"cannot start the event loop: {started}") from started
-            self._loop, self._process = started[0], os.getpid()
+            self._inbox, self._process = started[0], os.getpid()
             end = weakref.finalize(self, _end, self._process, reports, *started)
             end.atexit = False  # at exit, other threads may still be calling
             self._end = end
@@ -122,7 +166,8 @@ def _serve(reports: Any, close: Close) -> None:
     """Puts its start or its failure into the queue `reports`, and later its end."""
     async def main() -> None:
         stop = asyncio.Event()
-        reports.put((asyncio.get_running_loop(), stop, unpatched("_thread", "get_ident")()))
+        inbox = Inbox(asyncio.get_running_loop())
+        reports.put((inbox, stop, unpatched("_thread", "get_ident")()))
         await stop.wait()
         await close()
         calls = asyncio.all_tasks() - {asyncio.current_task()}
@@ -138,9 +183,8 @@ def _serve(reports: Any, close: Close) -> None:
         reports.put(failure)
 
 
-def _end(process: int, reports: Any, loop: asyncio.AbstractEventLoop, stop: asyncio.Event,
-         thread: int) -> None:
+def _end(process: int, reports: Any, inbox: Inbox, stop: asyncio.Event, thread: int) -> None:
     if process == os.getpid():
-        loop.call_soon_threadsafe(stop.set)
+        inbox.post(stop.set)
         with contextlib.suppress(unpatched("queue", "Empty")):
             reports.get(block=thread != unpatched("_thread", "get_ident")(), timeout=2)

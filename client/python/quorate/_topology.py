@@ -2,12 +2,15 @@
 """The answer to a `topology` request. node/data/topology.h describes its binary fields."""
 from __future__ import annotations
 
+import functools
 import io
 import struct
 from typing import Any
 
-from quorate._hash import key_hash
+from quorate._hash import hasher
 from quorate._link import Member
+
+KEYS_MAX, BUCKETS_MAX = 2048, 16  # whose owners are remembered
 
 
 class Reader(io.BytesIO):
@@ -40,6 +43,19 @@ def current_owners(changes: bytes) -> bytes:
     return reader.read(2 * places)
 
 
+class Owners(dict[bytes, tuple[str, ...]]):
+    """The ids of the owners of each key in one bucket, in preference order."""
+
+    def __init__(self, shards: list[tuple[str, ...]], seed: int, bucket: bytes) -> None:
+        self.shards, self.hash = shards, hasher(seed, bucket)
+
+    def __missing__(self, key: bytes) -> tuple[str, ...]:
+        if len(self) >= KEYS_MAX:
+            self.clear()
+        self[key] = owners = self.shards[self.hash(key) % len(self.shards)]
+        return owners
+
+
 class Topology:
     """Immutable, so the clusters of several event loops can share it."""
 
@@ -47,11 +63,11 @@ class Topology:
         ids: list[str] = reply["ids"]
         self.epoch: int = reply["epoch"]
         self.cluster = int(reply["cluster"], 16)
-        self._seed = int(reply["seed"], 16)
+        seed = int(reply["seed"], 16)
         changes = reply.get("changes") or b"\0"
         table = current_owners(changes) if changes[0] in (2, 3) else reply["owners"]
-        self._owners = [tuple(map(ids.__getitem__, row))
-                        for row in struct.iter_unpack(f"<{reply['replicas']}H", table)]
+        shards = [tuple(map(ids.__getitem__, row))
+                  for row in struct.iter_unpack(f"<{reply['replicas']}H", table)]
         views = [view for view in reply["members"] if view["owner"]]
         self.members = [Member(view["client_address"], view["id"], reply["cluster"])
                         for view in views]
@@ -59,10 +75,11 @@ class Topology:
         reader = Reader(reply.get("regions") or bytes(1 + len(ids)))
         self.replicas_by_region = {reader.text(): reader.byte() for _ in range(reader.byte())}
         self.region_of = {member: reader.text() for member in ids}
+        self.owners_in = functools.lru_cache(BUCKETS_MAX)(functools.partial(Owners, shards, seed))
 
     def shard(self, bucket: bytes, key: bytes) -> int:
-        return key_hash(self._seed, bucket, key) % len(self._owners)
+        owners = self.owners_in(bucket)
+        return owners.hash(key) % len(owners.shards)
 
     def owners(self, bucket: bytes, key: bytes) -> tuple[str, ...]:
-        """The ids of the key's owners, in preference order."""
-        return self._owners[self.shard(bucket, key)]
+        return self.owners_in(bucket)[key]

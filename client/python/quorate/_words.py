@@ -12,6 +12,7 @@ from decimal import Decimal
 from typing import Any, NamedTuple, Union
 
 from quorate._errors import Error
+from quorate._msgpack import Found, expanded
 
 Bytes = Union[str, bytes, bytearray, memoryview]
 Level = Union[int, str]  # how many replicas: a number, or one of LEVELS
@@ -194,19 +195,32 @@ class Entry:
     Such a read raises UNAVAILABLE if it finds nothing, unless pr=0, and always with pr=1.
     """
 
-    __slots__ = ("versions", "context", "replies", "r", "unanimous", "fallback_only", "explain",
-                 "fallbacks", "_merge")
+    __slots__ = ("context", "replies", "r", "unanimous", "fallback_only", "explain", "fallbacks",
+                 "_merge", "_found", "_versions")
+    context: bytes | None
+    explain: dict[str, Any] | None
+    _found: Found | None  # stands for `_versions` until a program asks for those
 
-    def __init__(self, reply: dict[str, Any], merge: Merge | None) -> None:
-        self.versions: list[dict[str, Any]] = reply["values"]
-        self.context: bytes | None = reply["context"]
-        self.replies: int = reply["replies"]
-        self.fallbacks: int = reply.get("fallbacks", 0)
-        self.r: int = reply["r"]
-        self.unanimous: bool = reply["unanimous"]
-        self.fallback_only: bool = reply.get("fallback_only", False)
-        self.explain: dict[str, Any] | None = reply.get("explain")
+    def __init__(self, reply: dict[str, Any] | Found, merge: Merge | None) -> None:
         self._merge = merge
+        if isinstance(reply, tuple):
+            _, _, self.context, (self.replies, self.r, self.unanimous) = self._found = reply
+            self.fallbacks, self.fallback_only, self.explain = 0, False, None
+            return
+        self.versions, self.context = reply["values"], reply["context"]
+        self.replies, self.r, self.unanimous = reply["replies"], reply["r"], reply["unanimous"]
+        self.fallbacks = reply.get("fallbacks", 0)
+        self.fallback_only, self.explain = reply.get("fallback_only", False), reply.get("explain")
+
+    @property
+    def versions(self) -> list[dict[str, Any]]:
+        if found := self._found:
+            self.versions = expanded(found)["values"]
+        return self._versions
+
+    @versions.setter
+    def versions(self, versions: list[dict[str, Any]]) -> None:
+        self._versions, self._found = versions, None
 
     def __repr__(self) -> str:
         values = self.values
@@ -222,7 +236,7 @@ class Entry:
     @property
     def found(self) -> bool:
         """Whether the key has at least one value."""
-        return bool(self.versions)
+        return found[0] is not None if (found := self._found) else bool(self._versions)
 
     @property
     def values(self) -> list[bytes]:
@@ -233,6 +247,8 @@ class Entry:
     def value(self) -> bytes | None:
         """The value, or None if the key has none. Siblings with equal bytes count as one value.
         Different siblings are passed to `merge`; without `merge` this raises CONFLICT."""
+        if found := self._found:
+            return found[0]
         if len(self.versions) == 1:
             value: bytes = self.versions[0]["value"]
             return value

@@ -5,15 +5,15 @@ import sys
 import threading
 
 import quorate
-from quorate._cluster import Ask, Cluster
+from quorate._blocking import Driver
 
-run = Cluster._run
+perform = Driver.perform
 routes: list[str] = []
 
 
-async def run_and_record(cluster: Cluster, ask: Ask, timeout: float) -> object:
-    result = await run(cluster, ask, timeout)
-    if result.get("explain"):
+async def perform_and_record(driver: Driver, ask) -> object:
+    result = await perform(driver, ask)
+    if isinstance(result, dict) and result.get("explain"):
         routes.append(f"{ask.link.node.address}={result['explain']['coordinator']}")
     return result
 
@@ -57,13 +57,14 @@ class Agent:
         keys = [os.urandom(size) for size in [*range(1, 300), *range(1010, 1030), 2040]]
         for key, entry in zip(keys, bucket.get_many(keys, explain=True)):
             topology = bucket._calls._clusters.newest.directory.topology
-            assert topology.shard(*bucket._calls._params(key)) == entry.explain["shard"], key
+            shard = topology.shard(name.encode(), bucket._calls._record(key))
+            assert shard == entry.explain["shard"], key
 
     def watch(self, name: str) -> None:
         next(self.client.bucket(name).watch())
 
 
-Cluster._run = run_and_record
+Driver.perform = perform_and_record
 agent = Agent(sys.argv[1].split(","))
 for command, *arguments in map(str.split, sys.stdin):
     try:

@@ -10,7 +10,7 @@ cd "$(dirname "$0")/../../.." || exit 1
 need python3
 ln -s "$PWD" "${TMPDIR:?}/quorate"
 PYTHONPATH=client/python python3 -B tests/system/client/client_python_trouble.py || exit 1
-PYTHONPATH=client/python python3 -B tests/system/client/client_python_shortcuts.py || exit 1
+PYTHONPATH=client/python python3 -B tests/system/client/client_python_paths.py || exit 1
 need node
 out=$(NODE_PATH=$TMPDIR node tests/system/client/client_node_trouble.js 2>&1) ||
     fail "Node.js: $(grep -A 20 '^not ok' <<<"$out")"

@@ -86,7 +86,7 @@ class Case:
         entry = bucket.get(bytes_of(step["key"]), **options)
         if "values" in step:
             self.compare(entry, step["values"])
-            general = bucket._calls.get(bytes_of(step["key"]), **options)  # never takes a shortcut
+            general = bucket._calls.get(bytes_of(step["key"]), **options)  # as for asyncio
             self.compare(bucket._wait(general), step["values"])
         if "expires" in step:
             assert (entry.versions[0]["expires_ms"] is not None) == step["expires"], entry.versions
@@ -97,7 +97,7 @@ class Case:
         assert entry.found == bool(values)
 
     def do_getMany(self, bucket: quorate.Client, step: Step, options: Any) -> None:
-        for path in {}, {"explain": True}:  # the shortcut, and the general path
+        for path in {}, {"explain": True}:  # Their replies have different decoders.
             entries = bucket.get_many(map(bytes_of, step["keys"]), **options | path)
             for entry, values in zip(entries, step["each"], strict=True):
                 self.compare(entry, values)
@@ -250,7 +250,7 @@ def main() -> None:
     cases = json.loads((Path(__file__).parents[3] / "client/cases.json").read_text())["cases"]
     if os.environ.get("PLAIN"):  # A busy machine can exceed the fixed timeout of a login.
         cases = [case for case in cases if case["name"] != "logins"]
-    failed, quorate._pool.MISSES = 0, 1  # `get` soon takes its shortcut
+    failed, quorate._pool.MISSES = 0, 1  # calls soon use extra connections
     with quorate.Client(os.environ["QUORATE_ENDPOINTS"], timeout=20) as client:
         for case in cases:
             runner = Case(client, case["name"])

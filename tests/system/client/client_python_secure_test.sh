@@ -25,19 +25,20 @@ def admin(*words, password=""):
                    text=True, check=True)
 
 def extra_connection():
-    """Returns the one that has just served a read."""
+    """Returns the one that has just served a read and a write."""
     for _ in range(3000):
         before = time.monotonic()
         assert db.get("k").text == "v"
         link = db._calls._clusters.newest.directory.nodes[0].link
-        if link and link.pool.idle and link.pool.heard > before and reads_on(link.pool):
-            return link.pool.idle[-1][1]
+        if link and link.pool.idle and link.pool.idle[-1].heard > before and writes_on(link.pool):
+            return link.pool.idle[-1].sock
         time.sleep(0.01)
-    raise AssertionError("no read took the shortcut")
+    raise AssertionError("no call used an extra connection")
 
-def reads_on(pool):
-    before = pool.heard
-    return db.get("k").text == "v" and pool.heard > before
+def writes_on(pool):
+    before = time.monotonic()
+    db.put("k", "v", blind="overwrite")
+    return any(extra.heard > before for extra in pool.idle)
 
 admin("user", "add", "app", password="only-for-this-test\n")
 admin("user", "grant", "app", "read,write", "--all")

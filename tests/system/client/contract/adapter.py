@@ -119,26 +119,25 @@ async def outcome_of(work):
 
 
 def keep_reading(adapter, client):
-    """A blocking client uses its shortcut only while it is busy, so this reads other keys."""
+    """A blocking client has extra connections only while it is busy, so this reads other keys."""
     for number in itertools.takewhile(lambda _: adapter.client is client, itertools.count()):
         with contextlib.suppress(quorate.Error):
             client.bucket("background").get(str(number % 64))
         time.sleep(0.02)
 
 
-def trace_shortcut():
-    """Adds a letter to the file `shortcuts` for each plain read of a case: y if it was sent on an
-    extra connection, or else n."""
-    def get(*args):
-        reply = True  # An error also comes from such a read.
-        try:
-            return (reply := original(*args))
-        finally:
-            if threading.current_thread() is threading.main_thread():
-                trace.write(b"y" if reply else b"n")
+def trace_attempts():
+    """Adds a letter to the file `attempts` for each request of a case that borrows an extra
+    connection: y if it succeeded in the calling thread, and n if the loop took it over."""
+    def attempt(*args):
+        has_succeeded = original(*args)
+        if threading.current_thread() is threading.main_thread():
+            trace.write(b"y" if has_succeeded else b"n")
+        return has_succeeded
 
-    trace = open(os.path.join(os.environ["TMPDIR"], "shortcuts"), "ab", buffering=0)
-    original, quorate._direct.get, quorate._pool.MISSES = quorate._direct.get, get, 1
+    trace = open(os.path.join(os.environ["TMPDIR"], "attempts"), "ab", buffering=0)
+    extra = quorate._blocking.Extra
+    original, extra.attempt = extra.attempt, attempt
 
 
 class Adapter:
@@ -177,6 +176,8 @@ class Adapter:
             print(await outcome_of(self.obey(*line.split())), flush=True)
 
 
-if hasattr(quorate, "_direct") and not IS_ASYNC:  # since 1.0
-    trace_shortcut()
+if hasattr(quorate, "_pool"):  # since 1.0
+    quorate._pool.MISSES = 1
+if hasattr(quorate, "_blocking") and not IS_ASYNC:  # since 2.0
+    trace_attempts()
 asyncio.run(Adapter().serve())

@@ -97,7 +97,7 @@ class Table:
     async def new_key(self, call, placed):
         bucket = self.admin.bucket(self.bucket_of(call))
         key = next(key for key in map("k{:07}".format, self.numbers)
-                   if not placed or placed(self.owners(*bucket._params(key))))
+                   if not placed or placed(self.owners(bucket._bucket, bucket._record(key))))
         if call.before:
             await eventually(calls.store, bucket, call.kind, key)
         return key

@@ -1,11 +1,13 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""The Python client's shortcuts for plain reads, on fake nodes. The first one leads every key."""
+"""The Python client's batches and extra connections, on fake nodes. The first leads every key."""
 import asyncio
 import contextlib
+import gc
+import itertools
 import os
 import signal
-import socket
+import select
 import sys
 import threading
 import time
@@ -16,9 +18,10 @@ from unittest.mock import patch
 
 import quorate
 from client_python_trouble import DONE, FOUND, Fake, answer, hang_up, refuse, say_nothing
-from quorate import _cluster, _link, _pool
+from quorate import _blocking, _cluster, _link, _pool
 from quorate._directory import Directory
-from quorate._msgpack import Short, pack, pack_request, unpack, unpack_reply
+from quorate._msgpack import Short, expanded, pack, unpack, unpack_reply
+from quorate._request import Form
 
 READS = {"get": lambda db, key: db.get(key), "get_many": lambda db, key: db.get_many([key])[0]}
 
@@ -31,8 +34,8 @@ def until(condition):
     raise AssertionError("the condition never held")
 
 
-class Shortcuts(unittest.TestCase):
-    def start(self, count=2, patience=20, **options):
+class Paths(unittest.TestCase):
+    def start(self, count=2, patience=20, silence=600, **options):
         """`self.handlers` treats the key "k" at the first node. A long patience prevents hedges."""
         def handle(fake, guest, number, method):
             if method == "topology":
@@ -49,7 +52,8 @@ class Shortcuts(unittest.TestCase):
             answer(guest, number, None, FOUND if method == "get" else DONE)
 
         for module, name, value in ((_cluster, "PATIENCE", patience), (_link, "PING_INTERVAL", 600),
-                                    (_link, "SILENCE", 600)):
+                                    (_link, "SILENCE", silence), (_cluster, "SILENCE", silence),
+                                    (_blocking, "SILENCE", silence)):
             self.enterContext(patch.object(module, name, value))
         self.handlers = {}
         self.seen = seen = []  # node, method, and whether on an extra connection
@@ -77,16 +81,149 @@ class Shortcuts(unittest.TestCase):
                 yield lambda: read(self.db, "k")
                 self.doCleanups()
 
-    def test_healthy_read_makes_no_task(self):
-        for read in self.each_read():
-            with patch.object(_cluster.Cluster, "_run", side_effect=AssertionError):
-                self.assertEqual(read().value, b"1")
-            self.assertEqual(self.seen, [(0, "get", self.is_extra)])
-
-    def test_other_calls_keep_the_general_path(self):
+    def test_healthy_call_stays_in_its_thread(self):
         self.start()
-        self.db.get("k", latest=True), self.db.get("k", explain=True), self.db.put("k", "1")
+        with patch.object(_blocking.Driver, "_start", side_effect=AssertionError):
+            self.db.get("k"), self.db.get("k", latest=True), self.db.put("k", "1")
+            self.db.update("k", lambda old: old, ttl=1), self.db.delete("k")
+        self.assertEqual([is_extra for _, _, is_extra in self.seen], [True] * 6)
+
+    def test_healthy_request_of_the_loop_makes_no_task(self):
+        self.start()
+        with patch.object(_cluster.Cluster, "_continue", side_effect=AssertionError):
+            self.db.get_many(["k"]), self.db.put_many({"k": "1"}), self.db.put("k", bytes(100000))
         self.assertEqual([is_extra for _, _, is_extra in self.seen], [False] * 3)
+
+    def test_write_is_repeated_only_if_it_had_no_effect(self):
+        for failure, code in ((hang_up, "CLOSED"), (refuse("OVERLOADED", acks=1), "OVERLOADED"),
+                              (say_nothing, "TIMEOUT"), (refuse("DAMAGED"), None),
+                              (lambda _, guest, *__: guest.sendall(b"\xc1"), "PROTOCOL")):
+            self.start()
+            self.handlers["put"] = failure
+            try:
+                outcome = self.db.put("k", "1", timeout=0.5) and None
+            except quorate.Error as error:
+                outcome = error.unknown and error.code
+            self.assertEqual(outcome, code)
+            self.assertEqual(self.seen, [(0, "put", True)] + [(1, "put", False)] * (not code))
+            self.assertFalse(self.cluster().claims)
+
+    def test_write_avoids_a_connection_that_the_node_has_closed(self):
+        self.start()
+        hang_up(None, self.fakes[0].guests[1], 0, "")
+        select.select([self.link().pool.idle[0].sock], [], [], 20)
+        self.db.put("k", "1")
+        self.assertEqual(self.seen, [(0, "put", False)])
+
+    def test_refusal_keeps_the_extra_connection(self):
+        self.start()
+        self.handlers["put"], extra = refuse("SIBLINGS"), self.link().pool.idle[0]
+        self.assertRaises(quorate.Error, self.db.put, "k", "1")
+        until(lambda: self.link().pool.idle == [extra])
+
+    def test_node_that_owes_a_write_loses_its_preference(self):
+        self.start(silence=0.1)
+        self.handlers["put"] = say_nothing
+        with ThreadPoolExecutor() as threads:
+            waiting = threads.submit(self.db.put, "k", "1")
+            until(lambda: self.link().is_silent(time.monotonic()))
+            self.db.put("k", "2")
+            self.db.close()
+        self.assertEqual([node for node, _, _ in self.seen], [0, 1])
+        self.assertEqual((waiting.exception().code, waiting.exception().unknown), ("CLOSED", True))
+
+    def test_write_of_another_thread_is_not_overtaken(self):
+        self.start()
+        values, held = [], []
+
+        def hold_first(fake, guest, number, _method):
+            values.append(fake.params[2])
+            held.append((guest, number)) if not held else answer(guest, number, None, DONE)
+
+        self.handlers["put"] = hold_first
+        with ThreadPoolExecutor() as threads:
+            calls = [threads.submit(self.db.put, "k", "1")]
+            until(lambda: held)
+            calls.append(threads.submit(self.db.put_many, [("k", "2"), ("k", "3")]))
+            until(lambda: self.cluster().parked or len(values) > 1)
+            with self.assertRaises(quorate.RequestTimeoutError) as caught:
+                self.db.put("k", "never", timeout=0.2)
+            self.assertEqual((caught.exception.unknown, values), (False, [b"1"]))
+            answer(*held[0], None, DONE)
+            [call.result() for call in calls]
+        self.assertEqual(values, [b"1", b"2", b"3"])
+
+    def at_each_step(self, call, action):
+        """Repeats `call`, and runs `action` at its next point at which a signal handler can run."""
+        def profile(frame, event, _argument):
+            is_finalizer = "weakref" in frame.f_code.co_filename  # Python ignores its exceptions.
+            if event in ("call", "c_return") and not is_finalizer and next(steps) == step:
+                sys.setprofile(None)
+                reached.append(step)
+                action()
+
+        self.enterContext(patch.object(_pool, "MISSES", 1))
+        gc.disable()
+        self.addCleanup(gc.enable)
+        self.enterContext(warnings.catch_warnings(action="ignore"))
+        for step in itertools.count():
+            until(lambda: self.db.get("other") and not self.cluster().writes and (
+                self.link().pool.idle and not self.cluster().extras))
+            steps, reached, failure = itertools.count(), [], None
+            try:
+                sys.setprofile(profile)
+                call()
+            except BaseException as caught:
+                failure = caught.with_traceback(None)
+            finally:
+                sys.setprofile(None)
+            if not reached:
+                return self.assertGreater(step, 20)
+            yield failure
+
+    def store_slowly(self, silence):
+        """The node takes a while for the value 1, and meanwhile serves other connections."""
+        def store(fake, guest, number, _method):
+            if (value := fake.params[2]) == b"1":
+                time.sleep(0.02)
+            stored.append(value)
+            answer(guest, number, None, DONE)
+
+        self.start(1, silence=silence)
+        stored, self.handlers["put"] = [], store
+        return stored
+
+    def test_write_that_is_interrupted_anywhere_is_not_overtaken_or_repeated(self):
+        def interrupt():
+            raise next(kinds)("from the handler")
+
+        stored = self.store_slowly(600)
+        kinds = itertools.cycle([KeyboardInterrupt, TimeoutError, ValueError])
+        for failure in self.at_each_step(lambda: self.db.put("k", "1", timeout=0.2), interrupt):
+            self.assertEqual(str(failure), "from the handler")
+            self.db.put("k", "2")
+            time.sleep(0.03)
+            self.assertIn(stored, ([b"2"], [b"1", b"2"]))
+            self.assertEqual(self.db.get("k").value, b"1")
+            stored.clear()
+
+    def test_signal_handler_can_call_the_client_anywhere(self):
+        stored = self.store_slowly(0.02)
+        for failure in self.at_each_step(lambda: self.db.put("k", "1"),
+                                         lambda: self.db.put("k", "2")):
+            self.assertIsNone(failure)
+            self.assertEqual(sorted(stored), [b"1", b"2"])
+            stored.clear()
+
+    def test_exception_of_a_signal_handler_survives_the_waking_of_the_loop(self):
+        def interrupt():
+            raise TimeoutError("from the handler")
+
+        self.start()
+        with patch.object(_blocking, "SEND_MAX", 0):
+            for call in lambda: self.db.get("k"), lambda: self.db.get_many(["k"]):
+                failures = [str(one) for one in self.at_each_step(call, interrupt)]
+                self.assertEqual(set(failures), {"from the handler"})
 
     def test_failed_node_counts_as_tried(self):
         for failure in hang_up, refuse("DAMAGED"), lambda _, guest, *__: guest.sendall(b"\xc1"):
@@ -107,7 +244,7 @@ class Shortcuts(unittest.TestCase):
             self.assertEqual(read().value, b"1")
             self.assertEqual(self.seen, [(0, "get", self.is_extra), (1, "get", False)])
             self.assertTrue(link.is_left)
-            until(lambda: not link.pool.all and not self.cluster().shortcuts)
+            until(lambda: not link.pool.all and not self.cluster().active)
 
     def test_only_node_has_the_whole_timeout_once(self):
         self.start(1, patience=0.05)
@@ -172,7 +309,7 @@ class Shortcuts(unittest.TestCase):
             raise kind("from the handler")
 
         def send_signal(*_):
-            until(lambda: sys._current_frames()[main].f_code.co_name == "receive")
+            until(lambda: sys._current_frames()[main].f_code.co_name == "exchange")
             signal.pthread_kill(main, signal.SIGUSR1)
 
         self.addCleanup(signal.signal, signal.SIGUSR1, signal.signal(signal.SIGUSR1, interrupt))
@@ -188,27 +325,6 @@ class Shortcuts(unittest.TestCase):
         with patch("quorate._msgpack.HEAD", lambda *args: interrupt() if (
                 threading.get_ident() == main) else None):
             self.assertRaisesRegex(kind, "from the handler", self.db.get, "k")
-
-    def test_exception_of_a_signal_handler_survives_the_start_of_a_connection(self):
-        def interrupt(_frame, event, function):
-            if event == "c_return" and function.__name__.startswith("start_"):
-                until(lambda: pool.all)
-                raise TimeoutError("from the handler")
-
-        pool = _pool.Pool()
-        pool.misses, pool.lock = _pool.MISSES, contextlib.nullcontext()
-        self.addCleanup(pool.close)
-        self.addCleanup(sys.setprofile, None)
-        sys.setprofile(interrupt)
-        self.assertRaisesRegex(TimeoutError, "from the handler", pool.take, socket.socket)
-
-    def test_connection_that_an_interrupted_call_has_lost_is_replaced(self):
-        self.start()
-        for _ in range(_pool.SOCKETS_MAX + 1):
-            until(lambda: self.db.get("other") and self.link().pool.idle)
-            with patch("quorate._direct.get_request", side_effect=KeyboardInterrupt):
-                with warnings.catch_warnings(action="ignore", category=ResourceWarning):
-                    self.assertRaises(KeyboardInterrupt, self.db.get, "other")
 
     def test_read_waits_while_a_call_looks_for_owners(self):
         for read in self.each_read():
@@ -231,10 +347,10 @@ class Shortcuts(unittest.TestCase):
         self.assertRaises(TimeoutError, self.db._wait,
                           asyncio.wait_for(self.db._calls.get_many(["k"] * 300), 0.1))
         self.assertEqual(len(self.db.get_many(["a"] * 512)), 512)
-        self.assertEqual(self.cluster().shortcuts, 0)
+        self.assertEqual(self.cluster().active, {})
 
     def test_close_ends_a_waiting_read(self):
-        for read in self.each_read():
+        for read in self.each_read(silence=1):
             self.handlers["get"], pool = say_nothing, self.link().pool
             with ThreadPoolExecutor() as threads:
                 waiting = threads.submit(read)
@@ -268,7 +384,7 @@ class Shortcuts(unittest.TestCase):
             self.start(login=("u", "p"))
             fake, pool = self.fakes[0], self.link().pool
             fake.greet = lambda guest, number: answer(guest, number, *greeting)
-            pool.drop(pool.idle.pop()[1])
+            pool.drop(pool.idle.pop())
             before = len(fake.guests), fake.asked.count("login")
             until(lambda: self.db.get("k") and len(fake.guests) > before[0])
             for _ in range(100):
@@ -284,9 +400,9 @@ class Shortcuts(unittest.TestCase):
             os._exit(0)
         os.waitpid(child, 0)
         self.assertEqual(len(self.seen), 1)
-        self.assertEqual(self.link().pool.idle[0][0], heard := self.link().pool.heard)
+        heard = self.link().pool.idle[0].heard
         self.db.get("k")
-        self.assertGreater(self.link().pool.heard, heard)
+        self.assertGreater(self.link().pool.idle[0].heard, heard)
         self.assertGreater(sum(len(fake.guests) for fake in self.fakes), 3)
 
 
@@ -302,18 +418,20 @@ class Codec(unittest.TestCase):
             got = (b"\x86\xa5found\xc3\xa6values\x91\x85\xa5value" + binary(size) + dot
                    + b"\xa5stamp\xb00123456789abcdef\xa8stamp_ms" + stamp + b"\xaaexpires_ms"
                    + expiry + context + b"\xa7replies\3\xa1r\2\xa9unanimous\xc2")
-            for result in got, b"\x84" + dot + context + b"\xa4acks\3\xa1w\2":
+            missing = b"\x86\xa5found\xc2\xa6values\x90" + context + got[-23:]
+            for result in got, missing, b"\x84" + dot + context + b"\xa4acks\3\xa1w\2":
                 data = b"x\x94\x01" + number + b"\xc0" + result
-                wanted = unpack(data, 1)
+                (_, *wanted), size = unpack(data, 1)
                 with patch("quorate._msgpack.unpack", side_effect=AssertionError):
-                    self.assertEqual(unpack_reply(data + b"\x94", 1), wanted)
+                    reply = unpack_reply(data + b"\x94", 1)
+                self.assertEqual([*map(expanded, reply)], [*wanted, size])
                 for end in range(1, len(data)):
                     self.assertRaises((IndexError, Short), unpack_reply, data[:end], 1)
 
     def test_options_have_the_order_of_the_fast_decoder(self):
         options = {"ttl_ms": 1, "if": "present", "blind": "siblings", "context": b"c", "w": 2}
-        request = bytes(pack_request("put", [b"b", b"k", b"v", options], 2, "next"))
-        self.assertEqual(list(unpack(request, 4)[0][3].items()),
+        tail = Form("put", b"b", options, 2).tail(2, "next")
+        self.assertEqual(list(unpack(tail, 0)[0].items()),
                          [*reversed(options.items()), ("timeout_ms", 2000), ("owners", "next")])
 
     def test_endpoint_without_a_port_is_the_members_node(self):
