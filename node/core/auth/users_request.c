@@ -444,10 +444,11 @@ static void spread_round(struct node *node, struct spread *spread, bool needs_ma
     users_send(node, op_asking(&spread->op));
 }
 
-static int change(struct node *node, const struct access_entry *entry, const char **out_text)
+static int change(struct node *node, const struct access_entry *entry, unsigned rights,
+                  const char **out_text)
 {
     struct access after = {0};
-    int err = access_change(&node->auth->access, entry, &after);
+    int err = access_change(&node->auth->access, entry, rights, &after);
 
     *out_text = err ? "the size limit for users and permissions is reached" : NULL;
     if (!err && after.is_on && !access_has_admin(&after)) {
@@ -476,7 +477,7 @@ static void change_start(struct node *node, struct spread *spread, const struct 
         err = wish_refusal(node, request, person, &text);
     if (!err) {
         entry = entry_of(node, request, person);
-        err = change(node, &entry, &text);
+        err = change(node, &entry, request->access.rights, &text);
     }
     if (err) {
         reply_error(node, &spread->op.origin, METHOD_ACCESS, err, text);

@@ -338,23 +338,22 @@ int access_with(const struct access *access, const struct access_entry *entry, s
     return access_merge(access, &one, out);
 }
 
-int access_change(const struct access *access, const struct access_entry *entry, struct access *out)
+int access_change(const struct access *access, const struct access_entry *entry, unsigned named,
+                  struct access *out)
 {
-    const struct access_entry *old = access_find(access, entry);
     const struct access_entry *person = access_person(access, entry->user);
-    unsigned changed = entry->kind == ACCESS_GRANT ? entry->rights ^ (old ? old->rights : 0) : 0;
     struct access_entry entries[4] = {*entry};
     struct access news = {.entries = entries, .count = 1};
     struct marker markers[3];
 
-    for (unsigned right = 1; right <= changed; right *= 2) {
+    for (unsigned right = 1; entry->kind == ACCESS_GRANT && right <= ACCESS_ADMIN; right *= 2) {
         struct marker *marker = &markers[news.count - 1];
         bool is_revoked = !(entry->rights & right);
         uint64_t stamp;
 
         marker_init(marker, entry, right);
         stamp = marker_stamp(access, person, marker);
-        if (!(changed & right) || stamp % 2 == is_revoked)
+        if (!(named & right) || (!is_revoked && stamp % 2 == 0))
             continue;
         stamp = stamp > entry->stamp ? stamp : entry->stamp;
         marker->entry.stamp = stamp + (stamp % 2 != is_revoked);

@@ -77,9 +77,9 @@ int access_merge(const struct access *a, const struct access *b, struct access *
 // With one entry more, or a newer one.
 int access_with(const struct access *access, const struct access_entry *entry, struct access *out);
 
-// Like access_with, for an admin's change. A permission that it removes from a grant stays revoked
-// until a change that knows of the revocation grants it again.
-int access_change(const struct access *access, const struct access_entry *entry,
+// Like access_with, for a change that grants or revokes the `named` permissions. Those that `entry`
+// lacks stay revoked until a change that knows of the revocation grants them again.
+int access_change(const struct access *access, const struct access_entry *entry, unsigned named,
                   struct access *out);
 
 // NULL: there is no such user (any more).

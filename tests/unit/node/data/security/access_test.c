@@ -341,12 +341,13 @@ static void nonsense_is_refused(void **state)
     access_done(&access);
 }
 
-static struct access changed(const struct access *access, uint64_t stamp, unsigned rights)
+static struct access changed(const struct access *access, uint64_t stamp, unsigned rights,
+                             unsigned named)
 {
     struct access_entry entry = grant("ada", stamp, rights, "b", "p");
     struct access after = {0};
 
-    assert_int_equal(access_change(access, &entry, &after), 0);
+    assert_int_equal(access_change(access, &entry, named, &after), 0);
     return after;
 }
 
@@ -368,8 +369,8 @@ static void a_concurrent_change_undoes_no_revocation(void **state)
         add(&base, person("ada", 1));
         add(&base, grant("ada", 2, before, "b", "p"));
         add(&base, grant("ada", 2, ACCESS_ALL, "b", "q"));
-        a = changed(&base, 10 + i % 2, earlier);
-        b = changed(&base, 20 + i / 2 % 2, later);
+        a = changed(&base, 10 + i % 2, earlier, earlier ^ before);
+        b = changed(&base, 20 + i / 2 % 2, later, later ^ before);
         assert_int_equal(rights_in(&a), earlier);
         assert_int_equal(access_merge(&a, &b, &ab), 0);
         assert_int_equal(access_merge(&b, &a, &ba), 0);
@@ -377,7 +378,7 @@ static void a_concurrent_change_undoes_no_revocation(void **state)
         assert_int_equal(rights_in(&ab), later & ~(before & ~earlier));
         assert_true(may(&ab, "ada", ACCESS_ADMIN, "b", "q"));
 
-        again = changed(&ab, 22, ACCESS_ALL);
+        again = changed(&ab, 22, ACCESS_ALL, ACCESS_ALL);
         assert_int_equal(access_merge(&again, &a, &stale), 0);
         assert_int_equal(rights_in(&stale), ACCESS_ALL);
         add(&a, person("ada", 30));
@@ -396,6 +397,23 @@ static void a_concurrent_change_undoes_no_revocation(void **state)
     }
 }
 
+static void a_revocation_covers_a_grant_that_it_has_not_seen(void **state)
+{
+    struct access base = {0}, cut_off, majority, merged = {0};
+
+    (void)state;
+    add(&base, person("ada", 1));
+    add(&base, grant("ada", 2, ACCESS_READ, "b", "p"));
+    cut_off = changed(&base, 10, 0, ACCESS_READ | ACCESS_WRITE);
+    majority = changed(&base, 20, ACCESS_ALL, ACCESS_WRITE | ACCESS_ADMIN);
+    assert_int_equal(access_merge(&cut_off, &majority, &merged), 0);
+    assert_int_equal(rights_in(&merged), ACCESS_ADMIN);
+    access_done(&base);
+    access_done(&cut_off);
+    access_done(&majority);
+    access_done(&merged);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -409,6 +427,7 @@ int main(void)
         cmocka_unit_test(a_removed_key_never_comes_back),
         cmocka_unit_test(the_order_of_merging_does_not_matter),
         cmocka_unit_test(nonsense_is_refused),
+        cmocka_unit_test(a_revocation_covers_a_grant_that_it_has_not_seen),
         cmocka_unit_test(a_concurrent_change_undoes_no_revocation),
     };
 
