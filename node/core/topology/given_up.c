@@ -14,7 +14,7 @@ void given_up_load(struct node *node)
     (void)store_meta_get(node->store, given_up_meta, &node->cluster->given_up);
 }
 
-int given_up_record(struct node *node, bool folds)
+int given_up_record(struct node *node)
 {
     struct buffer *ids = &node->cluster->given_up;
     size_t earlier = ids->size;
@@ -25,8 +25,7 @@ int given_up_record(struct node *node, bool folds)
         if (node->topology->members[i].role == ROLE_DEAD)
             buffer_add_u64(ids, member_at(node, i));
     }
-    if (folds)
-        buffer_add_u64(ids, 0);
+    buffer_add_u64(ids, 0);
     node->cluster->given_up_era = 0;
     if ((err = store_meta_put(node->store, given_up_meta, buffer_slice(ids), &position)))
         ids->size = earlier;
@@ -71,18 +70,14 @@ static bool era_add(struct node *node, struct buffer *steps)
 void given_up_steps_add(struct node *node, struct buffer *steps)
 {
     struct buffer *ids = &node->cluster->given_up;
-    bool is_listed = false, folds = false;
+    bool is_listed = false;
     uint64_t position;
 
     if (!ids->size || node->topology->handover_count)
         return;
-    for (struct reader reader = reader_of(buffer_slice(ids)); reader_left(&reader);) {
-        uint64_t id = reader_u64(&reader);
-
-        folds |= !id;
-        is_listed |= drop_add(node, id, steps);
-    }
-    if (!is_listed && !(folds && era_add(node, steps)) &&
+    for (struct reader reader = reader_of(buffer_slice(ids)); reader_left(&reader);)
+        is_listed |= drop_add(node, reader_u64(&reader), steps);
+    if (!is_listed && !era_add(node, steps) &&
         !store_meta_put(node->store, given_up_meta, (struct slice){0}, &position))
         ids->size = 0;
 }
