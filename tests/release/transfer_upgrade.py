@@ -121,7 +121,17 @@ def upgrade(event, is_finalized, cluster):
     drill.finish(may_fail=True)
 
 
+def loss_needs_upgraded_members(cluster):
+    drill = TransferDrill(cluster)
+    cluster.programs = OLD_BIN
+    form_secure(drill, 3, True)
+    cluster.programs = BIN
+    refusal = cluster.run("cluster accept-loss --confirm 0123456789abcdef", 7)
+    assert "runs a release before 2.0" in refusal.stdout, refusal.stdout
+
+
 run_cases({
+    "a loss is not accepted beside 1.2": loss_needs_upgraded_members,
     "1.1.1 stalled a pending replica": partial(heals, "7def3bfb/stall_lock"),
     "1.2.0 was killed during a move": partial(heals, "989d423a/transfer"),
     "a secure upgrade during a move": partial(upgrade, "move", True),
