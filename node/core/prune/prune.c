@@ -53,5 +53,6 @@ bool prune_turn(struct node *node, struct own_copy *own)
         lives_end(node, own);
     if (may_adopt && repair_allows(node))
         adopt_some(node, own);
-    return false;
+    // A member that shares no shard with this node reports its restart only if it is asked.
+    return own->ahead_us && own->has_orphans;
 }

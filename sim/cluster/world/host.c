@@ -262,6 +262,13 @@ bool host_is_fenced(const struct sim *sim, uint32_t node, uint64_t *out_keys)
     return sim->hosts[node].is_fenced && sim->hosts[node].state == HOST_DOWN;
 }
 
+bool host_is_written_off(const struct sim *sim, uint32_t node)
+{
+    const struct host *host = &sim->hosts[node];
+
+    return host->disk_is_replaced && !host->turn.node->settings.readmits;
+}
+
 void sim_keep_fences(struct sim *sim, bool keeps)
 {
     sim->settings.keeps_fences = keeps;

@@ -35,6 +35,9 @@ const char *host_why(const struct sim *sim, uint32_t node);
 // Whether the process has exited because its disk was written off, and with how many keys.
 bool host_is_fenced(const struct sim *sim, uint32_t node, uint64_t *out_keys);
 
+// Whether the node runs on a disk that another one has replaced, and was not readmitted.
+bool host_is_written_off(const struct sim *sim, uint32_t node);
+
 // The next start has the option --readmit.
 void host_readmit(struct sim *sim, uint32_t node);
 

@@ -62,7 +62,7 @@
     X(DIGEST_ALARM, "digest-alarm", DESIGN,                                                        \
       "replicas with equal clocks differ after a data file has hidden records of the shard")       \
     X(DIGEST_LOST_WRITE, "digest-lost-write", DESIGN,                                              \
-      "equal clocks hide a difference after a transfer lost its source, or writes were at risk")   \
+      "equal clocks hide a difference after a transfer lost its source")                           \
     X(SLOW_COMMIT, "slow-commit", LEVEL,                                                           \
       "a commit at `all` or `each` reports a true timeout after half of its time")                 \
     X(QUEUE_FULL, "queue-full", DESIGN,                                                            \
