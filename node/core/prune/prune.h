@@ -5,7 +5,7 @@
 
 #include "node/core/shard/repair_state.h"
 
-// Returns true if it waits for reports: that no member holds hinted writes, or that an actor has ended.
+// Returns true if it waits for reports: that no member holds hints, or that an actor has ended.
 bool prune_turn(struct node *node, struct own_copy *own);
 
 #endif
