@@ -46,7 +46,7 @@ MAKEFLAGS += -j$(JOBS)
 endif
 MAKEFLAGS += --no-print-directory --no-builtin-rules
 
-# Link-time optimization saves the node a tenth of its own CPU time, but the link takes a minute.
+# Link-time optimization saves the node and libquorate.so a tenth of their CPU time, but takes a minute.
 export LTO ?= $(if $(filter install deb release-files release-check bench% profile,$(MAKECMDGOALS)),yes)
 
 # Warnings are errors only in the developers' checks and in CI.
@@ -339,10 +339,10 @@ FLAGS    := -std=c17 -ffp-contract=off -D_GNU_SOURCE -DQUORATE_VERSION='"$(VERSI
             $(FLAGS_$(CFG)) $(TUNING) $(SANITIZE_$(CFG)) -pthread $(CPPFLAGS) $(CFLAGS)
 LINK     := $(COMPILER) $(SANITIZE_$(CFG)) -pthread $(LDFLAGS_$(CFG)) $(CFLAGS) $(LDFLAGS)
 
-# LTO=yes applies to the node only. Its objects suit both kinds of link, so that `sudo make install`
+# LTO=yes applies to the node and libquorate.so. Their objects suit both kinds of link, so that `sudo make install`
 # after `make` compiles nothing. It needs gcc.
 ifneq ($(and $(GCC),$(filter release plant compare,$(CFG))),)
-link = $(LINK) $(if $(and $(LTO),$(filter %/quorate-node,$1)),-O2 -flto=auto,-fno-lto)
+link = $(LINK) $(if $(and $(LTO),$(filter %/quorate-node %/libquorate.so,$1)),-O2 -flto=auto,-fno-lto)
 $(foreach f,tests sim client/cli client/bench client/shell client/demo,$(B)/obj/$f/%.o): private FLAGS += -fno-lto
 else
 link = $(LINK)
@@ -424,7 +424,7 @@ $(B)/sources: FORCE
 	$(call stamp,$(ALL_SOURCES) $(COUNTED) $(LINK) $(LIBS))
 $(B)/lto: FORCE
 	$(call stamp,$(LTO))
-$(B)/bin/quorate-node: $(B)/lto
+$(B)/bin/quorate-node $(B)/lib/libquorate.so: $(B)/lto
 
 # From version 1.1.7, cmocka's string assertions no longer cast the bytes of a buffer to char.
 $(B)/obj/tests/%.o: private FLAGS += -Wno-pointer-sign
