@@ -90,8 +90,17 @@ static struct site *choose_fast(struct quorate_client *client, struct site *cons
     return site;
 }
 
-// An owner that was just chosen is not weighed again while its link gathers requests, unless it has
-// shown a fault since, or another owner of this key is nearer.
+// If a node stalls, the retry budget should cover its reads, as long as an even spread allows that.
+static bool is_crowded(const struct quorate_client *client, const struct site *site)
+{
+    enum { CROWD = RETRY_BUDGET_MAX / 1000 };
+
+    return site->questions >= CROWD &&
+           client->in_flight <= (size_t)CROWD * client->topology->member_count;
+}
+
+// An owner that was just chosen is not weighed again while its link gathers requests, unless it is
+// crowded or has shown a fault since, or another owner of this key is nearer.
 static struct site *choose_again(const struct quorate_client *client, const struct wish *wish,
                                  const uint16_t *owners)
 {
@@ -101,7 +110,8 @@ static struct site *choose_again(const struct quorate_client *client, const stru
         struct site *site = client->view_sites[owners[rank]];
 
         if (site && client->now_us < site->fit_until_us && !site->failures && !site->suspect &&
-            !site->avoid && site_gathering_link(site) && !region_excludes(client, wish, site))
+            !site->avoid && !is_crowded(client, site) && site_gathering_link(site) &&
+            !region_excludes(client, wish, site))
             found = site;
     }
     for (uint32_t rank = 0; found && rank < client->topology->replicas; rank++) {
@@ -132,6 +142,7 @@ static struct site *choose_owner(struct quorate_client *client, const struct wis
         choice = choice_of(client, site, wish);
         choice.alive = view->state == MEMBER_ALIVE;
         choice.linked = view->linked;
+        choice.crowded = is_crowded(client, site);
         choice.foreign = client->zone[0] && strcmp(view->member.zone, client->zone) != 0;
         // An owner that is reported as down may only be on the other side of a partition.
         if (site->unconfirmed && !choice.failed)

@@ -15,7 +15,8 @@ static uint64_t choice_cost(const struct choice *choice)
     cost = cost << 1 | !choice->owner;
     cost = cost << 1 | !choice->linked;
     cost = cost << 1 | choice->slow;
-    return cost << 1 | choice->foreign;
+    cost = cost << 1 | choice->foreign;
+    return cost << 1 | choice->crowded;
 }
 
 uint32_t route_choose(const struct choice *choices, uint32_t count, struct rng *rng)

@@ -171,7 +171,7 @@ static void requests_that_start_together_share_a_write(void **state)
     asker_open_three(&asker);
     links_settle(&asker);
     first = put_now(&asker, "k", 1);
-    for (int i = 0; i < TIMES; i++)
+    for (int i = 0; i < TIMES / 4; i++)
         assert_ptr_equal(put_now(&asker, "k", 1), first);
     asker.client->now_us += SITE_GROUP_US; // as if the socket took nothing
     assert_ptr_not_equal(put_now(&asker, "k", 1), first);
@@ -184,9 +184,10 @@ static void requests_that_start_together_share_a_write(void **state)
     assert_ptr_not_equal(put_now(&asker, "k", 1), first);
     links_settle(&asker);
     first = put_now(&asker, "k", 1);
-    for (int i = 0; i < 20 * TIMES; i++)
-        shared += put_now(&asker, "k", 1) == first;
-    assert_in_range(shared, TIMES, 19 * TIMES);
+    for (int i = 1; i < 90;
+         i++) // no more than the retry budget could hedge, while an owner is free
+        shared += put_now(&asker, "k", 1)->site == first->site;
+    assert_in_range(shared, 45, RETRY_BUDGET_MAX / 1000 - 1);
     links_settle(&asker);
     assert_int_equal(asker.failed, 0);
     asker_close(&asker);
