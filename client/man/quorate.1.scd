@@ -400,7 +400,7 @@ If you set *QUORATE_ENDPOINTS* for one command only, set it for the pasted one t
 *cluster accept-loss* [*--confirm*=ID]
 	Lists the lost shards, of which no member has had a complete replica for ten seconds. It also names the buckets whose
 	properties may be lost and the members whose old disks it would write off, prints an ID, and changes nothing. *--confirm* makes those shards work again with the writes that running
-	nodes still have. It then waits until no replica moves and the nodes have removed the removed members a second time. They also start a clock compaction if an owner was replaced.
+	nodes still have. It then waits until no replica moves and the nodes have removed the removed members a second time. They also start a clock compaction.
 	Finally it prints the command that restores the shards. It fails with 3
 	after a minute without progress, and can be repeated. An ID is refused with 7 once a member has restarted or was removed.
 
