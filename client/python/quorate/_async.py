@@ -9,7 +9,7 @@ import os
 import re
 import ssl
 from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Coroutine, Iterable
-from typing import Any, TypeVar
+from typing import Any
 
 from quorate._cluster import Cluster, Clusters, Settings
 from quorate._errors import Error
@@ -17,7 +17,7 @@ from quorate._keys import look_up
 from quorate._link import Way
 from quorate._lock import AsyncLease
 from quorate._msgpack import Found, expanded
-from quorate._request import Ask, Form, form_of
+from quorate._request import MANY, Ask, Batch, Form, Job, form_of
 from quorate._types import (check, is_typed, parts_of, range_options, record_of, shown,
                             shown_reply, text_value)
 from quorate._update import Update
@@ -27,9 +27,6 @@ from quorate._words import (Bytes, Change, Deletes, Duration, Entry, Expired, Fo
                             json_change, json_dump, json_load, list_of, options_of, puts_of,
                             seconds)
 
-T = TypeVar("T")
-
-MANY = 128  # requests at once for one call
 PAGE_MAX = 1024  # records
 PASSES_MAX = 3  # over the records of a key
 READ, WRITE = ("r", "pr", "strict"), ("w", "pw", "strict")
@@ -43,46 +40,6 @@ async def all_of(calls: list[Coroutine[Any, Any, None]]) -> None:
     errors = [end for end in await asyncio.gather(*calls, return_exceptions=True) if end]
     if errors:
         raise max(errors, key=lambda error: isinstance(error, Error) and error.unknown)
-
-
-async def perform_many(cluster: Cluster, items: list[Any], ask_of: Callable[[Any], Ask],
-                       convert: Callable[[Ask], T], caught: tuple[type[Error], ...] = ()) -> Any:
-    """Drives a request for each item, up to MANY at once. If `ask_of` raises an error that is
-    `caught`, that becomes the item's result. Any other exception ends the call."""
-    changed, at, awaited = asyncio.Event(), 0, 0
-
-    def notify(ask: Ask) -> None:
-        nonlocal awaited
-        awaited -= 1
-        if not awaited or ask.failure:
-            changed.set()
-
-    results: list[Any] = [None] * len(items)
-    pending: list[Ask] = []
-    try:
-        while at < len(items) or pending:
-            asks, stop = [], min(at + MANY - len(pending), len(items))
-            for index in range(at, stop):
-                try:
-                    ask = ask_of(items[index])
-                    ask.notify, ask.index = notify, index
-                    asks.append(ask)
-                except caught as error:
-                    results[index] = error
-            if asks:
-                cluster.submit(asks)
-            at, pending = stop, pending + asks
-            if awaited := len(pending) if at == len(items) else min(len(pending), 1):
-                changed.clear()
-                await changed.wait()
-            for ask in pending:
-                if ask.is_done:
-                    results[ask.index] = convert(ask)
-            pending = [ask for ask in pending if not ask.is_done]
-        return results
-    finally:
-        for ask in pending:
-            cluster.cancel(ask)
 
 
 def written_of(results: list[Written | Error]) -> list[Written]:
@@ -125,7 +82,8 @@ class AsyncClient:
             raise Error("INVALID", "region must be a string, and requires discovery")
         self._clusters = Clusters(Settings(addresses_of(endpoints), seconds("timeout", timeout, 60),
                                            Way(tls, login, secrets), discover, region))
-        self._perform: Callable[[Ask], Awaitable[Any]] = self._clusters.perform
+        self._timeout = self._clusters.newest.timeout
+        self._perform: Callable[[Job], Awaitable[Any]] = self._clusters.perform
         self._levels = options_of(r=r, w=w, pr=pr, pw=pw, strict=strict)
         self._bucket = b"default"
         self._types_bucket = b"$redis.0"  # for counters, sets and hashes
@@ -182,7 +140,8 @@ class AsyncClient:
         if self._levels:
             options = {name: level for name, level in self._levels.items()
                        if name in LEVELS_OF[method]} | options
-        return form_of(method, bucket, options, self._clusters.newest.seconds(timeout))
+        return form_of(method, bucket, options,
+                       self._timeout if timeout is None else seconds("timeout", timeout, 60))
 
     def _ask(self, method: str, key: Bytes, options: dict[str, Any], timeout: Duration | None,
              value: bytes | None = None) -> Ask:
@@ -228,21 +187,20 @@ class AsyncClient:
             value = self._stored(item[1]) if method == "put" else None
             return Ask(form, self._record(item[0]), value)
 
-        def convert(ask: Ask) -> Written | Error:
-            if isinstance(ask.failure, Error):
-                return self._explained(ask.failure, method)
-            return Written.of(ask.outcome())
-
         plain = functools.cache(lambda: form_for(None))
         if self._clusters.is_closed:
             return written_of([Error("CLOSED", "the client was closed") for _ in items])
-        return written_of(await perform_many(self._cluster, items, ask_of, convert, (Error,)))
+        return written_of([
+            self._explained(one, method) if isinstance(one, Error) else Written.of(one)
+            for one in await self._perform(Batch(items, ask_of, (Error,)))])
 
     async def get(self, key: Bytes, *, r: Level | None = None, pr: Level | None = None,
                   strict: bool | None = None, latest: bool | None = None,
                   explain: bool | None = None, timeout: Duration | None = None) -> Entry:
-        options = options_of(r=r, pr=pr, strict=strict, explain=explain, latest=latest)
-        return self._found(await self._perform(self._ask("get", key, options, timeout)), pr)
+        options = {} if r is pr is strict is explain is latest is None else options_of(
+            r=r, pr=pr, strict=strict, explain=explain, latest=latest)
+        ask = Ask(self._form("get", self._bucket, options, timeout), self._record(key))
+        return self._found(await self._perform(ask), pr)
 
     async def get_many(self, keys: Iterable[Bytes], *, r: Level | None = None,
                        pr: Level | None = None, strict: bool | None = None,
@@ -251,15 +209,10 @@ class AsyncClient:
         if not (names := list_of("keys", keys)):
             return []
         form = self._form("get", self._bucket, options, timeout)
-
-        def convert(ask: Ask) -> Entry:
-            if ask.failure or self._is_typed or type(ask.result) is dict:
-                return self._found(ask.outcome(), pr)
-            return Entry(ask.result, self._merge)
-
-        entries: list[Entry] = await perform_many(
-            self._cluster, names, lambda key: Ask(form, self._record(key)), convert)
-        return entries
+        replies = await self._perform(Batch(names, lambda key: Ask(form, self._record(key))))
+        merge, is_plain = self._merge, not self._is_typed
+        return [Entry(reply, merge) if is_plain and type(reply) is not dict
+                else self._found(reply, pr) for reply in replies]
 
     async def put(self, key: Bytes, value: Bytes, *, w: Level | None = None,
                   pw: Level | None = None, ttl: Duration | None = None,

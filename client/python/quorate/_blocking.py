@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Drives a request for a blocking call.
+"""Drives the requests of a blocking call.
 
 Two hand-overs between threads would cost more than the rest of the call, so the caller's thread
 borrows an extra connection and makes the attempt itself. If the reply is late or unusual, the loop
@@ -21,7 +21,7 @@ from quorate._cluster import Cluster, Clusters
 from quorate._errors import Error
 from quorate._link import CONNECT, LOGIN, MALFORMED, PING, READ_MAX, REQUEST, SILENCE, Link
 from quorate._msgpack import Short, unpack_reply
-from quorate._request import Ask, is_usual
+from quorate._request import Ask, Job, is_usual
 from quorate._thread import Thread
 
 ID = 1  # An extra connection has one request at a time, so all have the same number.
@@ -58,11 +58,11 @@ class Extra(Link):
         """Returns whether the request has succeeded."""
         cluster, is_read = self.cluster, ask.form.is_read
         ask.link, ask.sent_at, ask.seeks = self, now, True
-        cluster.admit((ask,), now)
         # A write must not meet a connection that the node has closed, or another write of its key.
         if not is_read and (self.poller.poll(0)
                             or cluster.claims.setdefault(ask.key, ask) is not ask):
             return False
+        cluster.admit((ask,), now)
         ask.id, ask.owners, self.heard = ID, cluster.owners_rule(ask, self), now
         ask.look_at = cluster.look_at(ask, now)
         frame = b"".join(ask.form.frames((ask,), now))
@@ -189,54 +189,56 @@ class Driver:
     def __init__(self, thread: Thread, clusters: Clusters) -> None:
         self.thread, self.clusters = thread, clusters
 
-    async def perform(self, ask: Ask) -> Any:
+    async def perform(self, job: Job) -> Any:
         """Blocks, and so never suspends the coroutine that awaits it."""
-        link, extra, now = None, None, time.monotonic()
-        loop = self.thread.loop_if_idle()
-        cluster = self.clusters.by_loop.get(loop) if loop else None
-        if cluster and len(ask.value or b"") + len(ask.form.options) <= SEND_MAX:
-            link = cluster.link_for_caller(ask, now)
+        link = extra = None
         try:
-            if link and (extra := link.pool.take()) and extra.attempt(ask, now):
-                used, extra = extra, None
-                link.pool.give(used)
-                return ask.result
-            self.thread.wait_for(functools.partial(self._start, ask, link, extra))
+            if isinstance(job, Ask) and (loop := self.thread.loop_if_idle()) and (
+                    len(job.value or b"") + len(job.form.options) <= SEND_MAX):
+                now, cluster = time.monotonic(), self.clusters.by_loop.get(loop)
+                link = cluster.link_for_caller(job, now) if cluster else None
+                if link and (extra := link.pool.take()) and extra.attempt(job, now):
+                    used, extra = extra, None
+                    link.pool.give(used)
+                    return job.result
+            self.thread.wait_for(functools.partial(self._start, job, link, extra))
         except BaseException:  # such as KeyboardInterrupt or gevent.Timeout
-            self.thread.post(functools.partial(self._cancel, ask, extra))
+            self.thread.post(functools.partial(self._cancel, job, extra))
             raise
-        if ask.is_done:
-            return ask.outcome()
+        if job.is_done:
+            return job.outcome()
         if extra:
             extra.main.pool.drop(extra)
-        raise Error("CLOSED", "the client was closed", bool(ask.number) and not ask.form.is_read)
+        is_read = isinstance(job, Ask) and job.form.is_read
+        raise Error("CLOSED", "the client was closed", hasattr(job, "cluster") and not is_read)
 
     # In the loop's thread.
 
-    def _start(self, ask: Ask, link: Link | None, extra: Extra | None,
-               wake: Callable[[Ask], object]) -> None:
-        ask.notify = wake
+    def _start(self, job: Job, link: Link | None, extra: Extra | None,
+               wake: Callable[[Any], object]) -> None:
+        job.notify = wake
         if extra and extra.request:
-            return extra.take_over(ask)
+            return extra.take_over(extra.request)
         if extra:
             extra.release(is_sound=not extra.poller.poll(0))
-        if self.clusters.is_closed:
-            ask.is_done, ask.failure = True, Error("CLOSED", "the client was closed")
-            wake(ask)
+        try:
+            job.cluster = self.clusters.current()
+        except Error as error:
+            job.is_done, job.failure = True, error
+            wake(job)
             return
-        ask.cluster = cluster = self.clusters.current()
-        if link and not extra:
-            link.pool.grow(functools.partial(dial, cluster, link))
-        cluster.submit([ask])
+        if link and not extra and hasattr(select, "poll"):  # eventlet removes it
+            link.pool.grow(functools.partial(dial, job.cluster, link))
+        job.start(True)
 
-    def _cancel(self, ask: Ask, extra: Extra | None) -> None:
+    def _cancel(self, job: Job, extra: Extra | None) -> None:
         """An unanswered write keeps its connection, so that later calls can wait for its reply."""
-        if not hasattr(ask, "notify"):
-            if not extra:
+        if not hasattr(job, "notify"):
+            if not extra or not isinstance(job, Ask):
                 return
             if not extra.request or extra.received:  # Part of the reply may be lost.
-                extra.cluster.unclaim(ask)
+                extra.cluster.unclaim(job)
                 return extra.abort()
-            self._start(ask, None, extra, id)
-        if not ask.is_done:
-            ask.cluster.cancel(ask)
+            self._start(job, None, extra, id)
+        if not job.is_done:
+            job.cancel()

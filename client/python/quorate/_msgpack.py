@@ -18,15 +18,17 @@ WIDE: dict[int, tuple[type, int]] = {
     0xDC: (list, 2), 0xDD: (list, 4), 0xDE: (dict, 2), 0xDF: (dict, 4)}
 
 # The usual replies have fixed layouts (node/wire/quick_get.c and quick_put.c). A byte string
-# interrupts them, so the last group of a pattern before one is its size.
-SIZE = rb"[\xc4\xc5]((?<=\xc4).|(?<=\xc5)..)"
-DOT = rb"\xa3dot(?:\xda..|[\xa0-\xbf])([0-9a-f]+:[0-9]+)"
-NUMBER = rb"\x94\x01[\xcc-\xce]?((?<=\x01)[\0-\x7f]|(?<=\xcd)..|(?<=\xce)....|(?<=\xcc).)\xc0"
-HEAD = re.compile(NUMBER + rb"(?:\x86\xa5found\xc3\xa6values\x91\x85\xa5value|\x84" + DOT
-                  + rb"\xa7context)" + SIZE, re.S).match
-MISSING = re.compile(NUMBER + rb"\x86\xa5found\xc2\xa6values\x90\xa7context" + SIZE, re.S).match
-VERSION = re.compile(DOT + rb"\xa5stamp\xb0([0-9a-f]{16})\xa8stamp_ms\xcf(.{8})"
-                     rb"\xaaexpires_ms(?:\xc0|\xcf(.{8}))\xa7context" + SIZE, re.S).match
+# interrupts them, so a pattern ends with the low byte of its size. A group has any high byte.
+NUMBER = rb"\x94\x01[\xcc-\xce]?((?<=\xcd)..|(?<=\xce)....|(?<=\x01)[\0-\x7f]|(?<=\xcc).)\xc0"
+CONTEXT = rb"\xa7context\xc4."
+HEAD = re.compile(NUMBER + rb"\x86\xa5found\xc3\xa6values\x91\x85\xa5value(?:\xc4|\xc5(.)).",
+                  re.S).match
+VERSION = re.compile(rb"\xa3dot(?:[\xa0-\xbf]|\xda..)[0-9a-f:]+\xa5stamp\xb0[0-9a-f]{16}\xa8"
+                     rb"stamp_ms\xcf.{8}\xaaexpires_ms(?:\xc0|\xcf.{8})" + CONTEXT, re.S).match
+MISSING = re.compile(NUMBER + rb"\x86\xa5found\xc2\xa6values\x90" + CONTEXT, re.S).match
+PUT = re.compile(NUMBER + rb"\x84\xa3dot(?:[\xa0-\xbf]|\xda..)([0-9a-f:]+)" + CONTEXT, re.S).match
+FIELDS = re.compile(rb"\xa3dot(?:\xda..|.)(.+?)\xa5stamp\xb0(.{16})\xa8stamp_ms\xcf(.{8})"
+                    rb"\xaaexpires_ms(?:\xc0|\xcf(.{8}))", re.S).match  # of what VERSION matches
 GET_TAILS = {b"\xa7replies%c\xa1r%c\xa9unanimous%c" % (replies, r, 0xC2 + same): (replies, r, same)
              for replies in range(8) for r in range(8) for same in (False, True)}
 PUT_TAIL = re.compile(rb"\xa4acks([\0-\x7f])\xa1w([\0-\x7f])").match
@@ -137,22 +139,22 @@ def unpack_reply(data: bytes, at: int) -> tuple[Any, str | None, Any, int]:
     """The number, error and result of a reply, and where it ends. It is much faster than `unpack`
     for a whole reply to a put, or to a get of at most one value, whose result is then `Found`."""
     if head := HEAD(data, at):
-        number, dot, size = head.groups()
-        start = head.end()
-        end = start + big(size)
-        if not dot and (version := VERSION(data, end)):
+        (number, high), start = head.groups(), head.end()
+        end = start + data[start - 1] + (high[0] << 8 if high else 0)
+        if version := VERSION(data, end):
             context = version.end()
-            tail_at = context + big(version[5])
-            if last := GET_TAILS.get(data[tail_at:tail_at + 23]):
-                found = data[start:end], data[end:context], data[context:tail_at], last
-                return big(number), None, found, tail_at + 23
-        if dot and (tail := PUT_TAIL(data, end)):
-            return big(number), None, {"dot": dot.decode(), "context": data[start:end],
-                                       "acks": tail[1][0], "w": tail[2][0]}, tail.end()
-    elif head := MISSING(data, at):
-        end = head.end() + big(head[2])
-        if last := GET_TAILS.get(data[end:end + 23]):
-            return big(head[1]), None, (None, b"", data[head.end():end], last), end + 23
+            rest = context + data[context - 1]
+            if last := GET_TAILS.get(data[rest:rest + 23]):
+                found = data[start:end], data[end:context], data[context:rest], last
+                return big(number), None, found, rest + 23
+    elif head := PUT(data, at) or MISSING(data, at):
+        context = head.end()
+        rest = context + data[context - 1]
+        if head.lastindex == 2 and (tail := PUT_TAIL(data, rest)):
+            return big(head[1]), None, {"dot": head[2].decode(), "context": data[context:rest],
+                                        "acks": tail[1][0], "w": tail[2][0]}, tail.end()
+        if head.lastindex == 1 and (last := GET_TAILS.get(data[rest:rest + 23])):
+            return big(head[1]), None, (None, b"", data[context:rest], last), rest + 23
     (_, number, error, result), end = unpack(data, at)
     return number, error and str(error), result, end
 
@@ -163,8 +165,8 @@ def expanded(result: Any) -> Any:
         return result
     value, rest, context, (replies, r, unanimous) = result
     values = []
-    if version := VERSION(rest):
-        dot, stamp, stamp_ms, expires_ms, _ = version.groups()
+    if version := FIELDS(rest):
+        dot, stamp, stamp_ms, expires_ms = version.groups()
         values.append({"value": value, "dot": dot.decode(), "stamp": stamp.decode(),
                        "stamp_ms": big(stamp_ms), "expires_ms": expires_ms and big(expires_ms)})
     return {"found": bool(values), "values": values, "context": context, "replies": replies, "r": r,

@@ -9,6 +9,7 @@ import contextlib
 from collections.abc import Awaitable
 
 from quorate._link import Link, Node
+from quorate._request import Ask
 
 Key = tuple[bytes, bytes]
 
@@ -19,6 +20,7 @@ class Line:
     def __init__(self) -> None:
         self.numbers: list[int] = []  # oldest first
         self.node: Node | None = None  # that a check or survey has chosen for them all
+        self.checks: set[Ask] = set()  # those that await a report from a node
         self.moved = asyncio.Event()
         self.anchors: dict[int, Link] = {}  # sent writes: until they end, use no other node
         self.hurried = -1  # the calls up to this number must be sent without delay

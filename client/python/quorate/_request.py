@@ -1,14 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The state of a request, and its encoding. Nothing here does I/O or reads a clock."""
+"""The state of requests, and their encoding. Nothing here does I/O or reads a clock."""
 from __future__ import annotations
 
 import functools
+import itertools
 import struct
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any
 
 from quorate._link import REQUEST, Link, Node, Outcome
-from quorate._msgpack import pack
+from quorate._msgpack import expanded, pack
 
 if TYPE_CHECKING:
     import asyncio
@@ -21,6 +22,7 @@ WRITES = {"put", "delete", "expire", "add", "bucket_set"}
 FIRST_OPTIONS = ("w", "context", "blind", "if", "ttl_ms")  # as node/wire/quick_put.c reads them
 REUSED_OPTIONS = {"r", "w", "pr", "pw", "strict", "latest", "blind", "if", "ttl_ms"}
 SURVEYS_MAX = 3
+MANY = 128  # requests at once for one call
 SHORT, LONG = struct.Struct(">BH").pack, struct.Struct(">BI").pack
 
 
@@ -83,9 +85,8 @@ class Form:
     def _tail_of(self, ask: Ask, now: float) -> bytes:
         if now != ask.started_at:
             return self.tail(ask.deadline - now, ask.owners)
-        if ask.owners not in self.tails:
-            self.tails[ask.owners] = self.tail(self.timeout, ask.owners)
-        return self.tails[ask.owners]
+        return self.tails.get(ask.owners) or self.tails.setdefault(
+            ask.owners, self.tail(self.timeout, ask.owners))
 
 
 @functools.lru_cache(256)
@@ -99,27 +100,50 @@ def form_of(method: str, bucket: bytes, options: dict[str, Any], timeout: float)
     return Form(method, bucket, options, timeout)
 
 
-class Ask:
+class Job:
+    """What a driver starts and waits for."""
+
+    __slots__ = ("cluster", "notify", "is_done", "result", "failure")
+    cluster: Cluster
+    notify: Callable[[Any], object]  # is called once with the job, unless that is cancelled
+    is_done: bool
+    result: Any
+    failure: BaseException | None
+
+    def start(self, at_once: bool) -> None:
+        raise NotImplementedError
+
+    def cancel(self) -> None:
+        raise NotImplementedError
+
+    def outcome(self) -> Any:
+        failure, self.failure = self.failure, None
+        try:
+            if failure:
+                raise failure
+            return self.result
+        finally:
+            del failure  # An exception must not refer to itself through this frame.
+
+
+class Ask(Job):
     """One request, through all of its attempts. `Cluster` moves it from state to state."""
 
-    __slots__ = ("form", "key", "value", "cluster", "notify", "index", "queued_at", "started_at",
-                 "number", "only", "member", "source", "tried", "searched", "previous", "hedges",
-                 "has_surveyed", "surveys_left", "task", "is_done", "result", "failure", "link",
-                 "id", "sent_at", "look_at", "position", "owners", "seeks", "has_overtaken",
-                 "until", "future")
-    cluster: Cluster
-    notify: Callable[[Ask], object]  # is called once, unless the request is cancelled
-    index: int  # in its batch
+    __slots__ = ("form", "key", "value", "queued_at", "started_at", "number", "only", "member",
+                 "source", "tried", "searched", "previous", "hedges", "has_surveyed",
+                 "surveys_left", "task", "link", "id", "sent_at", "look_at", "position", "owners",
+                 "seeks", "has_overtaken", "until", "future")
     started_at: float  # when it left the queue
     # The present attempt.
     link: Link
     sent_at: float
     look_at: float  # when it counts as late
-    position: int  # later attempts have higher positions; 0 in a survey or a search
+    position: int  # later attempts have higher positions
     seeks: bool  # it may still move to a node that reaches more owners
 
     def __init__(self, form: Form, key: bytes = b"", value: bytes | None = None) -> None:
-        self.form, self.key, self.value = form, key, value
+        self.form = form
+        self.key, self.value = key, value
         self.queued_at = 0.0  # if it found the queue full
         self.number = 0  # later requests have higher numbers
         self.only: Node | None = None
@@ -131,9 +155,7 @@ class Ask:
         self.previous: tuple[Node, str | None] | None = None  # the last attempt, and its error
         self.hedges, self.has_surveyed, self.surveys_left = 0, False, SURVEYS_MAX
         self.task: asyncio.Task[None] | None = None  # while it waits for anything but a reply
-        self.is_done = False
-        self.result: Any = None
-        self.failure: BaseException | None = None  # the last one
+        self.is_done, self.result, self.failure = False, None, None  # of the last attempt
         # The present attempt.
         self.id = -1  # on its link
         # The protocol's option. Once it is sent, "first" and "next" mean that the node may yet
@@ -158,6 +180,12 @@ class Ask:
     def is_relayed(self) -> bool:
         return self.member not in ("", self.link.node_id)
 
+    def start(self, at_once: bool) -> None:
+        self.cluster.submit([self])
+
+    def cancel(self) -> None:
+        self.cluster.cancel(self)
+
     # What a link calls.
 
     def done(self) -> bool:
@@ -167,17 +195,71 @@ class Ask:
         self.cluster.look(self, now)
 
     def answer(self, error: str | None, result: Any, sent: bool | None) -> None:
-        self.cluster.answer(self, error, result, sent)
+        """The present attempt has ended."""
+        cluster = self.cluster
+        if sent is None and self.link.heard != cluster.answered_at:  # once for all that arrive
+            cluster.note_reply(self, self.link.heard)
+        if self.future or type(result) is not tuple and not (
+                self.form.is_keyed and is_usual(error, result)):
+            cluster.examine(self, error, expanded(result), sent)
+        else:
+            self.result = result
+            cluster.end(self, None)
 
-    def outcome(self) -> Any:
-        """The result of a request that has ended. Raises its failure."""
-        failure, self.failure = self.failure, None  # An exception must not refer to itself.
-        try:
-            if failure:
-                raise failure
-            return self.result
-        finally:
-            del failure
+
+class Batch(Job):
+    """A request for each item, up to MANY at once. An error of a class that is `caught` becomes the
+    item's result. Any other exception ends the batch."""
+
+    def __init__(self, items: list[Any], ask_of: Callable[[Any], Ask],
+                 caught: tuple[type[Exception], ...] = ()) -> None:
+        self.rest, self.ask_of, self.caught = enumerate(items), ask_of, caught
+        self.result, self.failure = [None] * len(items), None
+        self.pending: dict[Ask, int] = {}  # with their positions
+        self.is_due = self.is_done = self.has_sent_all = False
+
+    def start(self, at_once: bool = False) -> None:
+        """Also runs again after each turn of the loop in which requests have ended."""
+        asks, pending, ask_of, take, self.is_due = [], self.pending, self.ask_of, self._take, False
+        limit = MANY + len(self.result) * self.cluster.is_closed  # Then all fail at once.
+        while len(pending) < limit and not (self.failure or self.has_sent_all or self.is_done):
+            index = len(self.result) - 1
+            for index, item in itertools.islice(self.rest, limit - len(pending)):
+                try:
+                    ask = ask_of(item)
+                    ask.notify, pending[ask] = take, index
+                    asks.append(ask)
+                except Exception as failure:
+                    self._fail(index, failure)
+            self.has_sent_all = index == len(self.result) - 1
+        if asks:
+            self.cluster.submit(asks, at_once and not self.failure)
+        if (self.failure or not pending and not self.is_due) and not self.is_done:
+            self.cancel()
+            self.notify(self)
+
+    def _fail(self, index: int, failure: BaseException) -> None:
+        self.result[index] = failure
+        if not self.failure and not isinstance(failure, self.caught):
+            self.failure = failure
+
+    def _take(self, ask: Ask) -> None:
+        if ask.failure:
+            self._fail(self.pending.pop(ask), ask.failure)
+        else:
+            self.result[self.pending.pop(ask)] = ask.result
+        if self.failure or not self.has_sent_all:
+            if not self.is_due:
+                self.is_due = True
+                self.cluster.loop.call_soon(self.start)
+        elif not self.pending:
+            self.is_done = True
+            self.notify(self)
+
+    def cancel(self) -> None:
+        self.is_done = True
+        while self.pending:
+            self.cluster.cancel(self.pending.popitem()[0])
 
 
 def is_usual(error: str | None, reply: Any) -> bool:

@@ -9,7 +9,6 @@ import asyncio
 import contextlib
 import importlib
 import os
-import select
 import socket
 import sys
 import threading
@@ -136,7 +135,7 @@ class Thread:
         inbox = self._inbox
         if inbox is None or inbox or self._process != os.getpid() or self._is_closed:
             return None
-        is_native = socket.socket.__module__ == "socket" and hasattr(select, "poll")
+        is_native = inbox.pipe and socket.socket.__module__ == "socket"
         return inbox.loop if is_native and not _gevent() else None
 
     def close(self) -> None:

@@ -59,7 +59,8 @@ def list_of(what: str, items: Iterable[Any]) -> list[Any]:
 
 def puts_of(items: Puts) -> list[Any]:
     puts = list_of("items", items.items() if isinstance(items, Mapping) else items)
-    if not all(isinstance(put, (tuple, list)) and len(put) in (2, 3) for put in puts):
+    if not isinstance(items, dict) and not all(
+            isinstance(put, (tuple, list)) and len(put) in (2, 3) for put in puts):
         raise Error("INVALID", "each item must be (key, value) or (key, value, context)")
     return puts
 

@@ -206,6 +206,7 @@ class Paths(unittest.TestCase):
             self.assertIn(stored, ([b"2"], [b"1", b"2"]))
             self.assertEqual(self.db.get("k").value, b"1")
             stored.clear()
+        until(lambda: not self.cluster().in_flight and not self.cluster().claims)
 
     def test_signal_handler_can_call_the_client_anywhere(self):
         stored = self.store_slowly(0.02)
@@ -244,7 +245,7 @@ class Paths(unittest.TestCase):
             self.assertEqual(read().value, b"1")
             self.assertEqual(self.seen, [(0, "get", self.is_extra), (1, "get", False)])
             self.assertTrue(link.is_left)
-            until(lambda: not link.pool.all and not self.cluster().active)
+            until(lambda: not link.pool.all and not self.cluster().in_flight)
 
     def test_only_node_has_the_whole_timeout_once(self):
         self.start(1, patience=0.05)
@@ -347,7 +348,7 @@ class Paths(unittest.TestCase):
         self.assertRaises(TimeoutError, self.db._wait,
                           asyncio.wait_for(self.db._calls.get_many(["k"] * 300), 0.1))
         self.assertEqual(len(self.db.get_many(["a"] * 512)), 512)
-        self.assertEqual(self.cluster().active, {})
+        self.assertEqual(self.cluster().in_flight, 0)
 
     def test_close_ends_a_waiting_read(self):
         for read in self.each_read(silence=1):
@@ -414,7 +415,7 @@ class Codec(unittest.TestCase):
 
         dot, stamp = b"\xa3dot\xb200000000000000ab:7", b"\xcf" + bytes(range(3, 11))
         for number, size, expiry in (b"\n", 0, b"\xc0"), (b"\xcd\n\1", 300, stamp):
-            context = b"\xa7context" + binary(size + 10)
+            context = b"\xa7context" + binary(size % 200 + 10)
             got = (b"\x86\xa5found\xc3\xa6values\x91\x85\xa5value" + binary(size) + dot
                    + b"\xa5stamp\xb00123456789abcdef\xa8stamp_ms" + stamp + b"\xaaexpires_ms"
                    + expiry + context + b"\xa7replies\3\xa1r\2\xa9unanimous\xc2")
