@@ -8,7 +8,6 @@ call the client again, so the caller holds no lock and leaves all repairs to the
 from __future__ import annotations
 
 import functools
-import io
 import select
 import socket
 import ssl
@@ -24,8 +23,10 @@ from quorate._msgpack import Short, unpack_reply
 from quorate._request import Ask, Job, is_usual
 from quorate._thread import Thread
 
+TLS_RECORD = 16 << 10  # `poll` would not report the rest of one that is partly read
 ID = 1  # An extra connection has one request at a time, so all have the same number.
 SEND_MAX = 12 << 10  # of a value and options, which an idle connection accepts without waiting
+BUFFER_MAX = 4 << 20  # A buffer is reused, because new pages cost more than reading into them.
 NOT_YET = BlockingIOError, ssl.SSLWantReadError, ssl.SSLWantWriteError
 
 
@@ -45,7 +46,8 @@ class Extra(Link):
         sock.setblocking(False)
         self.poller = select.poll()
         self.poller.register(sock, select.POLLIN)
-        self.received: io.BytesIO | None = None  # by the caller, once a reply has begun
+        self.buffer = memoryview(bytearray(READ_MAX))
+        self.received: int | None = None  # bytes in `buffer`, once a reply has begun
         self.why = ""  # the connection has failed
         self.request: Ask | None = None  # from just before it is sent
 
@@ -86,13 +88,20 @@ class Extra(Link):
                 self.held.append(ID)
                 raise BrokenPipeError("it accepts no data")
             while now < until and self.poller.poll((until - now) * 1000):
-                received = self.received = self.received or io.BytesIO()
+                size = self.received = self.received or 0
+                if max(wanted, size + TLS_RECORD) > len(self.buffer):
+                    if max(wanted, size) > BUFFER_MAX:
+                        break
+                    room = max(wanted - size, size) + READ_MAX
+                    self.buffer = memoryview(bytearray(self.buffer[:size]) + bytes(room))
                 try:
-                    if not received.write(self.sock.recv(READ_MAX)):
+                    if not (count := self.sock.recv_into(self.buffer[size:])):
                         raise ConnectionResetError("closed by the node")
-                    self.heard = now = time.monotonic()
-                    if received.tell() >= wanted:
-                        return unpack_reply(received.getvalue(), 0)[1:3]
+                    self.received, self.heard = size + count, (now := time.monotonic())
+                    if self.received >= wanted:
+                        data: Any = self.buffer[:self.received]  # A view suits only long replies.
+                        return unpack_reply(data if len(data) > 2 * READ_MAX else bytes(data),
+                                            0)[1:3]
                 except (Short, IndexError, *NOT_YET) as short:
                     if is_foreign(short):
                         raise
@@ -119,7 +128,7 @@ class Extra(Link):
         if self.why or self.cluster.is_closed:
             self.end("CLOSED", self.why or "the client was closed")
         elif received:
-            self.data_received(received.getvalue())
+            self.data_received(self.buffer[:received])
 
     def _read(self) -> None:
         try:
@@ -236,7 +245,7 @@ class Driver:
         if not hasattr(job, "notify"):
             if not extra or not isinstance(job, Ask):
                 return
-            if not extra.request or extra.received:  # Part of the reply may be lost.
+            if not extra.request or extra.received is not None:  # Some of the reply may be lost.
                 extra.cluster.unclaim(job)
                 return extra.abort()
             self._start(job, None, extra, id)

@@ -115,7 +115,7 @@ def unpack_bytes(data: bytes, at: int, size: int, what: type) -> tuple[Any, int]
     end = at + size
     if end > len(data):
         raise Short(end)
-    return data[at:end] if what is bytes else str(data[at:end], "utf-8"), end
+    return bytes(data[at:end]) if what is bytes else str(data[at:end], "utf-8"), end
 
 
 def unpack_many(data: bytes, at: int, count: int, what: type) -> tuple[Any, int]:
@@ -128,7 +128,7 @@ def unpack_many(data: bytes, at: int, count: int, what: type) -> tuple[Any, int]
     named = {}
     for _ in range(count):
         if 0xA0 <= data[at] < 0xC0 and (end := at + data[at] - 0x9F) < len(data):
-            name, at = data[at + 1:end].decode(), end
+            name, at = str(data[at + 1:end], "utf-8"), end
         else:
             name, at = unpack(data, at)
         named[name], at = unpack(data, at)

@@ -281,6 +281,17 @@ class Paths(unittest.TestCase):
             self.assertEqual(read().value, bytes(100000))
             self.assertEqual(self.seen, [(0, "get", self.is_extra)])
 
+    def test_large_values_outlive_the_buffer_of_their_connection(self):
+        self.start()
+        values = [os.urandom(size) for size in (60000, 70000, 1 << 20, 300000, 5 << 20, 10)]
+        rest = iter(values)
+        self.handlers["get"] = lambda _, guest, number, __: answer(
+            guest, number, None, FOUND | {"values": [{"value": next(rest)}]})
+        entries = [self.db.get("k") for _ in values]
+        self.assertTrue(all(type(entry.value) is bytes and entry.value == value
+                            for entry, value in zip(entries, values)))
+        self.assertEqual(self.seen[:5], [(0, "get", True)] * 5)
+
     def test_read_follows_an_unanswered_write(self):
         self.start()
         self.handlers["put"] = say_nothing
