@@ -10,7 +10,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-// A large buffer's page faults cost more than its write, so the nodes share a further allowance.
 enum { BUFFER_KEEP = 1 << 20, BUFFER_KEEP_SHARED = 12 << 20, NEXT_ADDRESS_MS = 250 };
 
 struct racer {
@@ -91,9 +90,16 @@ static struct dial *event_begin(struct stream *stream)
     return dial;
 }
 
+// The page faults of a large output buffer cost more than its write, so the nodes share a further
+// allowance. A large input buffer is freed, because reads into one that was kept measured slower.
 static size_t take(struct stream *stream, struct slice bytes)
 {
-    return link_received(event_begin(stream)->link, bytes);
+    struct link *link = event_begin(stream)->link;
+
+    stream->keep = BUFFER_KEEP;
+    if (stream->input.capacity <= BUFFER_KEEP)
+        stream->keep += BUFFER_KEEP_SHARED / link->client->site_count;
+    return link_received(link, bytes);
 }
 
 static void connected(struct stream *stream)
@@ -140,7 +146,7 @@ static void race_next(struct alarm *alarm)
         alarm_set(dial->turn, alarm, turn_now_ms() + NEXT_ADDRESS_MS);
     racer = memory_new(sizeof *racer);
     racer->dial = dial;
-    racer->stream.keep = BUFFER_KEEP + BUFFER_KEEP_SHARED / dial->link->client->site_count;
+    racer->stream.keep = BUFFER_KEEP;
     LIST_INSERT_HEAD(&dial->racers, racer, entry);
     stream_init(&racer->stream, &dial->turn->hub, &calls);
     if (dial->turn->hub.tls)
