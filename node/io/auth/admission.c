@@ -36,6 +36,10 @@ const char *admission_of_node(const struct admission *admission, const struct st
     warn_of_no_usage(stream);
     if (!admission_wants_proof(admission, stream))
         return NULL;
+    if ((!admission->keys.count || !hello->challenge.size) && tls_has_certificate(stream->tls) &&
+        !tls_states_usage(stream->tls))
+        return "the peer has no node certificate: its certificate has no extended key usage "
+               "(tls-require-eku)";
     if (!admission->keys.count)
         return "the peer has no node certificate: create one with quorate cert node";
     if (!hello->challenge.size)

@@ -63,7 +63,8 @@ static void judge(struct tls_context *context, const char *path, const struct pl
                   path, (int)why.size, (const char *)why.data);
     if (context->faults & TLS_FAULT_USAGE)
         log_warning("TLS: %s has no extended key usage, so nodes cannot tell it from a client "
-                    "certificate; reissue it with serverAuth and clientAuth",
+                    "certificate; set tls-require-eku = no on all nodes while you reissue their "
+                    "certificates with serverAuth and clientAuth",
                     path);
     if (lacks_any_host(context, places, host)) {
         context->faults |= TLS_FAULT_HOST;

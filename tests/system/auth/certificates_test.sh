@@ -181,9 +181,9 @@ logged unstated 'unstated.pem has no extended key usage, and tls-require-eku is 
 issue strict ca "$node"
 start strict
 start unstated --join "$(port strict gossip)" --join "$(port n1 gossip)"
-logged unstated 'warning TLS: unstated.pem has no extended key usage'
+logged unstated 'warning TLS: unstated.pem has no extended key usage, .* tls-require-eku = no'
 logged n1 'unstated at .* is accepted as a node'
-logged unstated 'link to strict .* is refused: the peer has no node certificate'
+logged unstated 'link to strict .* is refused: .* its certificate has no extended key usage'
 logged strict 'link to unstated .* is refused: its certificate has no extended key usage'
 reloads=$(grep -c 'reloaded the certificates' n1.log)
 kill -HUP "${pids[n1]}"
