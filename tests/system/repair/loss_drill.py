@@ -80,7 +80,8 @@ class Drill:
         reply = self.call(lambda client: client._cluster.request("topology", [{}]))
         node = {view["id"]: re.match(r"n\d+", view["name"])[0] for view in reply["members"]}
         self.topology = Topology(reply)
-        self.rows = [frozenset(map(node.get, row)) for row in self.topology._owners]
+        shards = self.topology.owners_in(b"").shards
+        self.rows = [frozenset(map(node.get, row)) for row in shards]
 
     def owners(self, key, bucket="default"):
         return self.rows[self.topology.shard(bucket.encode(), key.encode())]
