@@ -9,6 +9,7 @@ from contextlib import suppress
 
 import quorate
 from loss_drill import Drill
+from quorate._request import Ask, Form
 from quorate._types import record_of
 from real_cluster import until
 from transfer_writers import FAILED, OLD, Redis, Writer, batches
@@ -107,10 +108,17 @@ class TransferDrill(Drill):
     # ---- the receiver
 
     def ask(self, name, method, *parameters):
+        def request(client):
+            form = Form(method, b"", parameters[-1], 30)
+            if method == "replicas":  # The library sends no request that begins with a number.
+                form.head = form.head[:-1] + bytes([0x92, parameters[0]])
+            ask = Ask(form)
+            ask.only = client._cluster.directory.node(self.cluster.address(name))
+            return client._cluster.perform(ask)
+
         def attempt():
             with suppress(quorate.NetworkError):  # a fragmented clock can block a node for seconds
-                return self.call(lambda client: client._cluster.request(
-                    method, list(parameters), address=self.cluster.address(name)))
+                return self.call(request)
         return until(f"an answer from {name}", attempt)
 
     def status(self, name):
