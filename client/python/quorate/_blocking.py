@@ -82,9 +82,11 @@ class Extra(Link):
     def exchange(self, frame: bytes, until: float, ask: Ask | None) -> tuple[Any, Any] | None:
         """Returns the error and the result, if a whole reply arrives in time."""
         wanted, now = 1, self.heard
+        # `request` must imply a send, but a signal handler can raise early in `SSLSocket.send`.
+        send = tls.write if (tls := getattr(self.sock, "_sslobj", None)) else self.sock.send
         try:
             self.request = ask
-            if self.sock.send(frame) < len(frame):
+            if send(frame) < len(frame):
                 self.held.append(ID)
                 raise BrokenPipeError("it accepts no data")
             while now < until and self.poller.poll((until - now) * 1000):

@@ -18,7 +18,7 @@ node_start 1 "$QUORATE_BIN/quorate-node" --secrets "$TMPDIR/secrets/n1" --bootst
 export QUORATE_ENDPOINTS=127.0.0.1:${node_clients[1]} QUORATE_SECRETS=$TMPDIR/secrets/admin
 soon 0 cluster status
 PYTHONPATH=client/python python3 -B - <<'END' || fail 'the Python client'
-import os, subprocess, time, quorate
+import os, subprocess, sys, time, quorate
 
 def admin(*words, password=""):
     subprocess.run([os.environ["QUORATE_BIN"] + "/quorate", *words, "--timeout=20s"], input=password,
@@ -40,6 +40,23 @@ def writes_on(pool):
     db.put("k", "v", blind="overwrite")
     return any(extra.heard > before for extra in pool.idle)
 
+def interrupt(step):
+    """Raises where a signal handler could, at a step of the exchange on an extra connection."""
+    def profile(frame, event, _argument):
+        if event in ("call", "c_return") and (steps or frame.f_code.co_name == "exchange"):
+            steps.append(event)
+            if len(steps) > step:
+                raise KeyboardInterrupt
+
+    steps = []
+    extra_connection()
+    try:
+        sys.setprofile(profile)
+        db.put(f"step{step}", "first")
+    except KeyboardInterrupt:
+        pass
+    sys.setprofile(None)
+
 admin("user", "add", "app", password="only-for-this-test\n")
 admin("user", "grant", "app", "read,write", "--all")
 db = quorate.Client(secrets=os.environ["TMPDIR"] + "/secrets/n1", login=("app", "only-for-this-test"),
@@ -47,6 +64,10 @@ db = quorate.Client(secrets=os.environ["TMPDIR"] + "/secrets/n1", login=("app", 
 db.put("k", "v")
 first = extra_connection()
 assert first.version().startswith("TLS")
+for step in range(10):  # The next write must not wait for a request that was never sent.
+    interrupt(step)
+    db.put(f"step{step}", "second", blind="overwrite", timeout=10)
+first = extra_connection()
 admin("user", "password", "app", password="only-for-this-test\n")
 assert extra_connection() is not first
 admin("user", "password", "app", password="another-long-password\n")
