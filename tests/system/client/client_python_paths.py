@@ -21,7 +21,7 @@ from client_python_trouble import DONE, FOUND, Fake, answer, hang_up, refuse, sa
 from quorate import _blocking, _cluster, _link, _pool
 from quorate._directory import Directory
 from quorate._msgpack import Short, expanded, pack, unpack, unpack_reply
-from quorate._request import Form
+from quorate._request import MANY, Form
 
 READS = {"get": lambda db, key: db.get(key), "get_many": lambda db, key: db.get_many([key])[0]}
 
@@ -370,6 +370,16 @@ class Paths(unittest.TestCase):
                 self.db.close()
                 self.assertEqual(waiting.exception(15).code, "CLOSED")
             until(lambda: not pool.all)
+
+    def test_close_leaves_a_long_batch_its_results(self):
+        self.start()
+        self.handlers["put"] = say_nothing
+        with ThreadPoolExecutor() as pool:
+            batch = pool.submit(self.db.put_many, [("k", "1")] * 30000)
+            until(lambda: len(self.seen) == MANY)
+            self.db.close()
+            self.assertEqual([one.unknown for one in batch.exception().results],
+                             [True] * MANY + [False] * (30000 - MANY))
 
     def test_batch_opens_nothing_after_close(self):
         async def calls(db):
