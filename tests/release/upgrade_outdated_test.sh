@@ -20,7 +20,11 @@ nodes_found 4
 soon 0 put before value --w all --blind overwrite
 SOON_HAS='needs release 1.2' soon 7 cluster finalize
 
-# The Debian package runs this check before it stops the node.
+# The Debian package runs this check before it stops the node, which saves its peers once a second.
+for ((i = 0; i < 600; i++)); do
+    grep -q "^member" "$TMPDIR/n1/ring" && break
+    sleep 0.1
+done
 out=$("$new" --name n1 --data "$TMPDIR/n1" --listen "$n1" \
     --gossip "127.0.0.1:${node_gossips[1]}" --check 2>&1) && fail 'the check passes'
 has 'needs peers with 1.2 or later'
