@@ -362,11 +362,10 @@ static uint32_t hosts_count(const struct sim *sim, uint64_t nodes)
     return count;
 }
 
-// A fallback node that coordinates a write may have no other node to send it to.
-static uint64_t sole_fallback(const struct sim *sim, const struct reply *reply)
+// A coordinator may have no other node to send a write to.
+static uint64_t sole_holder(const struct sim *sim, const struct reply *reply)
 {
-    for (uint32_t node = 0; reply->kv.acks == 1 && reply->fallbacks && node < sim_nodes(sim);
-         node++) {
+    for (uint32_t node = 0; reply->kv.acks == 1 && node < sim_nodes(sim); node++) {
         const struct store *store = host_store(sim, node);
 
         if (store && era_actor_is_of(reply->kv.dot.actor, store_life(store)))
@@ -387,7 +386,7 @@ uint64_t acks_reply(const struct acks *acks, const struct sim *sim, struct early
     if (told->reply->err)
         return UINT64_MAX;
     if (!write || dot_compare(write->dot, dot) != 0)
-        return sole_fallback(sim, told->reply);
+        return sole_holder(sim, told->reply);
     level = level_now(acks, sim, write->coordinator, told->level);
     holders = write->holders->acked | write->holders->senders;
     for (uint32_t node = 0; node < sim_nodes(sim); node++) {
