@@ -390,6 +390,7 @@ static void see_key(struct running *run, uint32_t from, uint32_t to, const struc
     if (named)
         check(key_make(run->moves.newest->seed, run->moves.newest->shards, message->replica.bucket,
                        message->replica.key, &key) == 0);
+    run->loss.retractions += message->kind == MESSAGE_RETRACT && to == run->loss.returned;
     acks_message(&run->acks, &sight, named ? &key : NULL, &run->verdict);
     if (named && message->kind == MESSAGE_READ && to < sim_nodes(run->sim))
         see_context(run, to, &key);
