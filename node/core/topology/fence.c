@@ -27,12 +27,23 @@ static bool was_in_use(const struct node *node)
     return is_used;
 }
 
+// Gossip admits a replacement beside a running node only after that one has been dead for 30 s. A
+// disk that this process has created more recently can therefore hear only of its predecessor.
+static bool is_too_young(const struct node *node)
+{
+    enum { RECLAIM_US = 30000000 };
+
+    return store_id(node->store) == store_life(node->store) && disk_is_new(node) &&
+           node->now_us < node->started_us + RECLAIM_US;
+}
+
 // A restored image gets a new ID, but all images of one store share its lineage (past.c).
 static bool is_replaced(const struct node *node, uint64_t named)
 {
     return named != node->topology->members[node->self].disk &&
            named != node->cluster->first_disk &&
-           (named ^ store_id(node->store)) & DISK_LINEAGE_BITS && was_in_use(node);
+           (named ^ store_id(node->store)) & DISK_LINEAGE_BITS && was_in_use(node) &&
+           !is_too_young(node);
 }
 
 // On a full disk the marker is missing, and the next contact with a member stops the node again.
