@@ -23,6 +23,8 @@ class BusyKey:
         self.key, self.node = Key("busy", "busy", "default"), self.rng.choice([*cluster.regions])
         self.acknowledged, self.unknown = Counter(), Counter()  # by second
         self.end = float("inf")
+        # On busy disks, an increment of this key can wait for about ten syncs without any fault.
+        self.timeout = max(TIMEOUT, 0.015 * cluster.shape["sync_ms"])
 
     async def think(self):
         await asyncio.sleep(self.rng.uniform(0, 2 * THINK))
@@ -32,7 +34,7 @@ class BusyKey:
         reply = b""
         requests.write(b"*2\r\n$4\r\nINCR\r\n$4\r\nbusy\r\n")
         with contextlib.suppress(OSError):  # which includes TimeoutError
-            async with asyncio.timeout(TIMEOUT):
+            async with asyncio.timeout(self.timeout):
                 reply = await replies.readline()
         if not reply.startswith((b"-CLUSTERDOWN", b"-TRYAGAIN")):
             counts = self.acknowledged if reply.startswith(b":") else self.unknown
@@ -57,6 +59,6 @@ class BusyKey:
         await clients
         self.key.calls = [
             Call("increments", result=[str(self.acknowledged[at]), str(self.unknown[at])],
-                 start=at, end=at + 1, client="sockets", node=self.node, timeout=TIMEOUT)
+                 start=at, end=at + 1, client="sockets", node=self.node, timeout=self.timeout)
             for at in range(int(self.cluster.now()) + 1)]
         history.keys.append(self.key)

@@ -2,6 +2,7 @@
 """Real nodes, the network between them, and a proxy that can lose a reply."""
 import asyncio
 import contextlib
+import functools
 import os
 import re
 import signal
@@ -51,6 +52,12 @@ async def make_bridge():
               "address add 10.77.0.100/24 dev b0\nlink set b0 up\n")
 
 
+@functools.cache
+def knows_insecure(program):
+    """The campaign also runs the previous release, which rejects that setting."""
+    return b"--insecure" in subprocess.check_output([program, "--settings"])
+
+
 class Node:
     program = BIN / "quorate-node"
 
@@ -85,7 +92,7 @@ class Node:
         await self.ip("neighbour flush dev e0 nud permanent")
 
     async def start(self):
-        is_open = self.program == Node.program and not any(
+        is_open = knows_insecure(self.program) and not any(
             str(setting).startswith("--secrets") for setting in self.settings)
         with open(WORK / f"{self.name}.log", "a") as log:
             self.process = await spawn(
