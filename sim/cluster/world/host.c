@@ -7,6 +7,7 @@
 #include "base/err.h"
 #include "node/core/memory_audit.h"
 #include "node/core/runtime/machine.h"
+#include "node/core/runtime/owners.h"
 #include "node/core/time/api.h"
 #include "node/dynamo/dynamo.h"
 #include "node/resp/script/api.h"
@@ -242,7 +243,10 @@ static void fence_exit(void *data, uint64_t life)
     if (host->life != life || host->state == HOST_DOWN)
         return;
     is_removed = host->turn.node->fence == FENCE_REMOVED;
-    check(is_removed || host->disk_is_replaced);
+    if (!is_removed && !host->disk_is_replaced) {
+        check(disk_is_new(host->turn.node));
+        sim->counts.new_disks_fenced += 1;
+    }
     store_totals(host->turn.store, &totals);
     host->fenced_keys = totals.keys;
     probe_hit(sim, PROBE_FENCED);

@@ -221,6 +221,7 @@ struct sim_counts {
     uint64_t digest_alarms;    // replicas that knew the same held something else; must stay 0
     uint64_t alarmed_shards;   // of those alarms: a bit for each shard number modulo 64
     uint64_t lacking_alarms;   // trees that had lost records before there were sums
+    uint64_t new_disks_fenced; // by a late topology that names a predecessor
     uint64_t lost_alarms;      // about shards without a complete replica
     uint64_t alarms;
     uint64_t requests;

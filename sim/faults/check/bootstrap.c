@@ -240,6 +240,9 @@ static void use_cluster(struct founding *run)
     expect_founders(run, second_secret);
     revocations_run(
         &(struct revocations){run->sim, &run->rng, &run->verdict, run->count, admin, &run->err});
+    if (sim_counts(run->sim)->new_disks_fenced &&
+        !verdict_exempts(&run->verdict, EXEMPT_NEW_DISK_FENCED))
+        verdict_add(&run->verdict, VERDICT_STATE, "a disk that was not replaced is written off");
 }
 
 // ---- the run ------------------------------------------------------------------------------------

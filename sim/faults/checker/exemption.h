@@ -72,7 +72,9 @@
     X(REDIS_DELETE_IN_DOUBT, "redis-delete-in-doubt", LEVEL,                                       \
       "a strict delete is refused while one owner is down and another needs a shard transfer")     \
     X(ABANDONED_UNSAVED, "abandoned-unsaved", DESIGN,                                              \
-      "an abandoned put stays after a crash, because a slow or full disk had not stored its fate")
+      "an abandoned put stays after a crash, because a slow or full disk had not stored its fate") \
+    X(NEW_DISK_FENCED, "new-disk-fenced", BUG,                                                     \
+      "a disk that no topology has named is written off after one has named its predecessor")
 
 enum exemption {
 #define X(name, ...) EXEMPT_##name,
