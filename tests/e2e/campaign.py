@@ -149,7 +149,8 @@ def main():
         print("namespaces with tunnel devices cannot be created here")
         return 77
     trees = {"new": options.tree} | ({"old": options.beside} if options.beside else {})
-    tallies = {side: compare.Tally() for side in trees}
+    beside_sloppy_redis = min(map(release_of, trees.values())) < (2, 0)
+    tallies = {side: compare.Tally(beside_sloppy_redis) for side in trees}
     for side, tree in trees.items():
         build_adapters(tree, options.out / side)
     porcupine = build_porcupine(options.out)

@@ -16,17 +16,30 @@ def groups(history, key, call):
                              [ANY, key.level], [ANY, history.situation(call)])
 
 
+def may_lack_owners(history, finding):
+    """Whether it is a Redis error in faults that can leave too few owners for the key's level."""
+    call = finding.calls[0]
+    faults = history.during(call)
+    down = {node for fault in faults if fault.kind != "move" for node in fault.nodes}
+    return (finding.rule.startswith(("refused", "unknown:")) and "CLUSTERDOWN" in call.error
+            and (any(fault.kind == "partition" for fault in faults)
+                 or len(down) > (finding.key.level != "all")))
+
+
 class Tally:
     """Counts keys, because the failures of one key are not independent."""
 
-    def __init__(self):
+    def __init__(self, beside_sloppy_redis=False):
         self.used, self.found = Counter(), defaultdict(dict)
+        self.beside_sloppy_redis = beside_sloppy_redis
 
     def add(self, history, findings):
         for key in history.keys:
             self.used.update({group for call in key.calls if call.command != "final"
                               for group in groups(history, key, call)})
         for one in findings:
+            if self.beside_sloppy_redis and may_lack_owners(history, one):
+                continue
             for group in groups(history, one.key, one.calls[0]):
                 self.found[one.rule, group][history.seed, one.key.name] = history, one
 

@@ -138,3 +138,11 @@ for new, old, count in [(tally(reordered), tally(ordered), 1),
                         (tally("pairs a refused"), tally(ordered), 1),
                         (tally("pairs a refused"), tally("pairs a ok, final . ok --"), 0)]:
     assert len(list(compare.regressions(new, old))) == count
+
+for level, kind, nodes, is_exempt in [("default", "partition", [1], True),
+                                      ("default", "kill", [1, 2], True),
+                                      ("default", "kill", [2], False),
+                                      ("all", "kill", [2], True), ("all", "move", [2], False)]:
+    refused = history_of(f"register {level} plain", "write a refused", [Fault(kind, nodes, 0, 9)])
+    refused.keys[0].calls[0].error = "CLUSTERDOWN"
+    assert compare.may_lack_owners(refused, checkers.check(refused, None)[-1]) == is_exempt
