@@ -7,7 +7,7 @@
 // the user is absent, or has a password from a side that has added the name again.
 //
 // Further rounds revoke and grant the two permissions of one grant. In the end, the user has
-// a permission that nobody revoked, and lacks a revoked one unless its side has granted it again.
+// a permission that no node revoked, and lacks a revoked one unless its side has granted it again.
 #include "sim/faults/check/revocations.h"
 
 #include "base/err.h"
