@@ -11,7 +11,6 @@
 #include "node/core/runtime/owners.h"
 #include "node/core/runtime/peers.h"
 #include "node/core/shard/copies.h"
-#include "node/core/shard/era.h"
 #include "node/core/shard/first.h"
 #include "node/core/shard/repair_state.h"
 #include "node/data/counter.h"
@@ -116,14 +115,13 @@ static bool stays_open(struct node *node, uint32_t shard)
     return stays;
 }
 
-// The first owner may never have heard of it, so the others give it the time between two looks.
-// One of an earlier era holds up a fold, and does not wait for that.
+// The leader may never have heard of the write, so the other owners decide it after two looks. They
+// must not do so sooner, because their term ends the locks of the leader's Redis blocks.
 static bool is_ours_to_decide(struct node *node, uint32_t shard)
 {
     if (!node_serves(node, shard) || self_steps_aside(node, shard))
         return false;
-    return stays_open(node, shard) || leader_is_self(node, shard) ||
-           (era_is_closing(node) && era_has_open_write(node, shard));
+    return stays_open(node, shard) || leader_is_self(node, shard);
 }
 
 void leftover_upkeep(struct node *node)

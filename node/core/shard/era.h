@@ -37,9 +37,6 @@ uint64_t era_word_since_us(const struct node *node); // when this node began to 
 // Whether the words of all members, in their order, say that owners have the same.
 bool era_words_agree(const struct node *node, const struct era_word *words);
 
-// Whether some write that the owners of the shard have accepted is of an earlier era.
-bool era_has_open_write(struct node *node, uint32_t shard);
-
 // Whether a leader's write is of an era that is folded: all owners have it, or none ever will.
 bool era_has_folded(struct node *node, struct slice write);
 
