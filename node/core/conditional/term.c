@@ -115,8 +115,8 @@ struct message term_message(struct node *node, struct leading *leading,
 
     check(leading->settled <= leading->number);
     check_slow(proposals_are_valid(node, opens));
-    // An owner that has missed the beginning of the term can join it with all open writes. Otherwise
-    // it would keep those of an earlier term, and depose this leader to decide them (leftover.c).
+    // An owner that has missed the term's beginning can join it with all open writes. Otherwise it
+    // would keep those of an earlier term, and depose this leader to decide them (leftover.c).
     lead.whole |=
         leading->phase == TERM_LEADS && opens->count == leading->number - leading->settled;
     node->scratch.size = 0;
