@@ -84,7 +84,9 @@ void moved_ask(struct node *node, struct batch *batch)
         node_send(node, successor, &message);
         op_look_at(node, &batch->poll.op, node->now_us + SUCCESSOR_US);
     } else {
-        round_ask(node, &batch->poll, &message, 1); // two owners would compete for the lead
+        // Any owner begins a term to answer, which ends the locks that the new leader has imported.
+        round_ask_one(node, &batch->poll, &message,
+                      leader_among(node, batch->poll.key.shard, RANKS_ALL));
     }
 }
 

@@ -77,10 +77,10 @@ uint32_t round_due(const struct node *node, const struct poll *poll)
     return due;
 }
 
-void round_ask(struct node *node, struct poll *poll, const struct message *message, uint32_t count)
+static void ranks_ask(struct node *node, struct poll *poll, const struct message *message,
+                      uint32_t due, uint32_t count)
 {
     struct message asks = *message;
-    uint32_t due = round_due(node, poll);
 
     asks.op = op_asking(&poll->op);
     if (message_has(&asks, BODY_REPLICA))
@@ -105,6 +105,22 @@ void round_ask(struct node *node, struct poll *poll, const struct message *messa
     }
     if (!poll->op.look.item.place)
         op_look_at(node, &poll->op, node->now_us + silent_us(node));
+}
+
+void round_ask(struct node *node, struct poll *poll, const struct message *message, uint32_t count)
+{
+    ranks_ask(node, poll, message, round_due(node, poll), count);
+}
+
+void round_ask_one(struct node *node, struct poll *poll, const struct message *message,
+                   uint64_t first)
+{
+    uint32_t due = round_due(node, poll);
+    int rank = poll_rank(poll, first);
+
+    if (rank >= 0 && due >> rank & 1 && !poll->answers[rank].asked_us)
+        due = 1u << rank;
+    ranks_ask(node, poll, message, due, 1);
 }
 
 uint64_t round_silence_us(const struct node *node, const struct poll *poll)

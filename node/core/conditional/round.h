@@ -15,6 +15,10 @@ void round_begin(struct node *node, struct poll *poll);
 // `op` and `generation` of the round. The next look is set.
 void round_ask(struct node *node, struct poll *poll, const struct message *message, uint32_t count);
 
+// Asks one owner in the same way, and begins with `first` if that is possible.
+void round_ask_one(struct node *node, struct poll *poll, const struct message *message,
+                   uint64_t first);
+
 // The ranks that round_ask would ask now.
 uint32_t round_due(const struct node *node, const struct poll *poll);
 
