@@ -5,13 +5,15 @@
 
 #include <inttypes.h>
 
-// NULL: the node is down, or has other shards so far.
+// Returns NULL if the node is down, has other shards so far, or is about to exit as written off.
 static const struct clock *clock_of(const struct sim *sim, uint32_t node,
                                     const struct topology *record, uint32_t shard)
 {
     const struct store *store = host_store(sim, node);
 
-    return store && store_shards(store) == record->shards ? store_clock(store, shard) : NULL;
+    if (!store || host_is_written_off(sim, node) || store_shards(store) != record->shards)
+        return NULL;
+    return store_clock(store, shard);
 }
 
 static void owner_judge(const struct sim *sim, const struct topology *record, uint32_t shard,
