@@ -377,8 +377,12 @@ def removal_during_acceptance(cluster):
     load(cluster, "key", 40000)
     cluster.limit_repair("64K")
     drill.lose([lost])
-    moves = f"move 0 {lost} {heir};move 1 {source} {receiver}"
-    cluster.plan(f"commit --inline 'remove {lost} --dead;{moves}'")
+    steps = f"remove {lost} --dead;move 1 {source} {receiver}"
+    plan = cluster.run(f"cluster plan commit --inline '{steps};move 0 {lost} {heir}' --timeout 30s",
+                       code=None)
+    if plan.returncode:  # The removal alone has chosen this heir.
+        assert f"{heir} already has a replica" in plan.stdout, plan.stdout
+        cluster.plan(f"commit --inline '{steps}'")
     confirmation = cluster.spawn(printed(drill.list_loss(), "to give up")[0] + PATIENT)
     assert any("waiting to write off" in line for line in confirmation.stdout)
     drill.lose([bystander])
