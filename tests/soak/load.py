@@ -26,7 +26,7 @@ import threading
 import time
 from collections import Counter, defaultdict
 from collections.abc import Iterable
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import closing, suppress
 from pathlib import Path
 from typing import Any
@@ -468,7 +468,11 @@ class DynamoTransaction(Total):
 
 def for_each(function, workloads):
     with ThreadPoolExecutor(len(workloads)) as pool:
-        list(pool.map(function, workloads))
+        futures = [pool.submit(function, workload) for workload in workloads]
+        while wait(futures, 0.2).not_done:
+            pass  # Only this thread runs signal handlers, and a signal may not wake it.
+    for future in futures:
+        future.result()
 
 
 def ports():

@@ -9,6 +9,7 @@ import signal
 import socket
 import sys
 import threading
+import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 
@@ -75,6 +76,9 @@ Client().dynamo("CreateTable", TableName="orders", BillingMode="PAY_PER_REQUEST"
                 AttributeDefinitions=[{"AttributeName": "id", "AttributeType": "S"}])
 print("started", flush=True)
 with ThreadPoolExecutor(len(WORKLOADS)) as pool:
-    counts = list(pool.map(repeat, WORKLOADS))
+    results = pool.map(repeat, WORKLOADS)
+    while not stop.is_set():  # Only this thread runs signal handlers, and a signal may not wake it.
+        time.sleep(0.2)
+    counts = list(results)
 print(f"note: {len(failures)} of {sum(counts)} requests failed", *failures[:20], sep="\n")
 sys.exit(bool(failures) or min(counts) == 0)
