@@ -69,6 +69,13 @@ def lose_source(drill, step):
         drill.remove_source()
 
 
+def give_up_source(drill):
+    """The cluster is degraded until a second removal gives up the source's unique writes."""
+    drill.cluster.await_status("only a removed member can have")
+    drill.remove_source()
+    drill.cluster.await_health()
+
+
 def survivor_is_copied(step, cluster):
     """The new owner copies a replica whose own transfer was interrupted."""
     drill = CatchUpDrill(cluster, 3, 2, 16)
@@ -76,15 +83,17 @@ def survivor_is_copied(step, cluster):
     until("the end of all transfers", lambda: 2 * 16 == sum(
         status["shards_born"] - status["shards_filling"]
         for status in map(drill.status, cluster.nodes)))
+    if step == "remove":
+        give_up_source(drill)
     cluster.await_health()
     cluster.run("verify --wait 2m --timeout 30s")
     drill.check_kinds()
     drill.check_copied()
 
 
-# ---- the workarounds in docs/reference/known-bugs.md
+# ---- the source of a move is removed
 
-def endless_move(cluster, missed, copied):
+def interrupted_move(cluster, missed, copied):
     drill = CatchUpDrill(cluster, 4, 1, 8)
     drill.write_kinds()
     drill.back_up()
@@ -95,30 +104,20 @@ def endless_move(cluster, missed, copied):
     return drill
 
 
-def redirect(drill):
-    """Gives the move another target."""
-    cluster = drill.cluster
-    assert f"shard {drill.shard}: " in cluster.run("verify", code=3).stdout
-    target = min(set(cluster.nodes) - {drill.receiver})
-    cluster.plan(f"commit --inline 'move {drill.shard} {drill.source} {target}'")
-
-
 def source_returns(cluster):
-    drill = endless_move(cluster, 60000, 20000)
+    drill = interrupted_move(cluster, 60000, 20000)
     cluster.start(drill.source)
     cluster.await_health()
+    cluster.run("verify --wait 2m --timeout 30s")
     assert len(drill.copied_in(drill.dump("all"))) == len(drill.missed)
     drill.check_kinds()
     drill.check_service()
 
 
-def redirected_move(cluster):
+def source_is_lost(cluster):
     """Half of the missed keys leave the most gaps. Above 4,096, reads return unusable contexts."""
-    drill = endless_move(cluster, 10000, 5000)
-    accepted = drill.follow(drill.list_loss(), "to give up")  # the source's other shards
-    redirect(drill)
-    cluster.await_health()
-    drill.finish(accepted)
+    drill = interrupted_move(cluster, 10000, 5000)
+    drill.finish(drill.follow(drill.list_loss(), "to give up"))  # the source's other shards
     drill.check_kinds()
     drill.check_copied()
 
@@ -136,17 +135,15 @@ def upgrade_after_abandonment(cluster, name, is_finished=False):
 
 def abandoned(cluster):
     drill = upgrade_after_abandonment(cluster, "abandoned", is_finished=True)
-    cluster.await_health()
+    give_up_source(drill)
     drill.check_copied()
 
 
 def abandoning_at_one(cluster):
-    """The transfer with the empty clock stays open, so the move needs the workaround."""
+    """The transfer with the empty clock stays open, because the source may return."""
     drill = upgrade_after_abandonment(cluster, "abandoning_1")
     drill.await_idle_move()
-    cluster.await_status("1 replica is moving")
-    redirect(drill)
-    cluster.await_health()
+    give_up_source(drill)
     drill.check_copied()
 
 
@@ -167,7 +164,7 @@ run_cases({
     "the survivor stays intact": survivor_stays_intact,
     "a replacement copies the survivor": partial(survivor_is_copied, "replace"),
     "a pending replica copies the survivor": partial(survivor_is_copied, "remove"),
-    "a move is redirected": redirected_move,
+    "the source of a move is lost": source_is_lost,
     "the source of a move returns": source_returns,
     "1.1.0 abandoned a transfer": abandoned,
     "1.1.0 was abandoning a transfer at N=1": abandoning_at_one,

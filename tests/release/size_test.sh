@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# Large interrupted transfers, the workarounds for their known bugs, the data that release 1.1.0 left
-# after them, and a context that is reused thousands of times. The cases are in size.py.
+# Large interrupted transfers, the data that release 1.1.0 left after them, and a context that is
+# reused thousands of times. The cases are in size.py.
 # CASES=PATTERN selects cases by name, and CASE_JOBS (5) of them run at a time.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
