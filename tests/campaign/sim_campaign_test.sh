@@ -25,7 +25,13 @@ if grep -Ew '0 (strict reads|requests linearized|replicas moved|clock compaction
     exit 1
 fi
 [ -z "${FEWER_SEEDS:-}" ] || exit 0
-if grep -Ew '^never happened|0 (doublings|declared dead|seeds lost a shard)' campaign.txt; then
+# The default seeds never bootstrap, and rarely remove all owners of a shard.
+other() { "$sim" check --seeds 40 --no-progress "${@:2}" >"$1" || { head -n 60 "$1" && exit 1; }; }
+other bootstrap.txt --set bootstrap=3
+other loss.txt --faults none --set mix=0,seconds=1,fighters=0,lost-shards=2,nodes=5,replicas=2
+missed() { sed -n 's/^never happened: //p' "$1" | sed 's/; /\n/g'; }
+if missed campaign.txt | grep -Fxf <(missed bootstrap.txt) | grep -Fxf <(missed loss.txt) ||
+    grep -Ew '0 (doublings|declared dead|seeds lost a shard)' campaign.txt; then
     echo 'mend the knobs (sim/faults/check/knobs.c) so that it happens, or delete the probe'
     exit 1
 fi
