@@ -31,7 +31,7 @@ grep -q 'cluster of\|link to' first.txt || fail 'the trace tells nothing'
 grep -q '^repeat it: quorate-sim check --replay 1 --set ' bad.txt || fail 'no command repeats it'
 
 # Under faults, some Redis keys have no sequential order. Only the exemption makes these runs clean.
-redis() { "$sim" check --seeds 33..44 --set mix=0,redis=4,seconds=3,nodes=3 --faults halves,loss --no-shrink "$@"; }
+redis() { "$sim" check --seeds 44..55 --set mix=0,redis=4,seconds=3,nodes=3 --faults halves,loss --no-shrink "$@"; }
 redis --min-sensitivity 1 >exempt.txt 2>floor.txt
 [ $? = 8 ] || fail 'a checker without planted errors reaches the floor'
 grep -q 'dynamodb checker noticed 0 of 0' floor.txt || fail "$(cat floor.txt)"
