@@ -21,7 +21,9 @@ make --no-print-directory CFG=release $programs/kv/kill_test $programs/repair/da
 
 echo "campaign: QUORATE_SOAK_SEEDS=$seeds SEED=$SEED"
 if [ "$seeds" -gt 0 ]; then
-    "$QUORATE_BIN/quorate-sim" check --seeds "$SEED..$((SEED + seeds - 1))" --failures 16 || failed=1
+    # Shrinking a run that exceeds its time limit would delay the report for hours.
+    "$QUORATE_BIN/quorate-sim" check --seeds "$SEED..$((SEED + seeds - 1))" --failures 16 \
+        --no-shrink || failed=1
 fi
 
 for test in kv/kill repair/damage; do
