@@ -101,7 +101,7 @@ command_run() {
     [[ $command =~ \#\ exit\ code\ ([0-9]+)$ ]] && wanted=${BASH_REMATCH[1]}
     [[ $command =~ --(context|if)\ ([A-Za-z0-9_-]+) ]] && command=${command/"${BASH_REMATCH[2]}"/$token}
     [[ $command =~ --(confirm|shards\ [-,0-9]+\ --at)\ .* ]] &&
-        command=${command/"${BASH_REMATCH[0]}"/$(tr -d '\r' <output | grep -oEe "${BASH_REMATCH[0]%% *} .*")}
+        command=${command/"${BASH_REMATCH[0]}"/$(tr -d '\r' <recovery | grep -oEe "${BASH_REMATCH[0]%% *} .*")}
     if [[ $command == quorate* && $command != *'&' ]]; then
         script --quiet --return --command "$command" /dev/null >output 2>&1
     else
@@ -109,6 +109,7 @@ command_run() {
     fi
     code=$?
     [ "$code" = "$wanted" ] || stop "exit code $code, expected $wanted"
+    [[ $command != *accept-loss* ]] || cp output recovery
     [[ $command != 'quorate get'* ]] || token=$(tr -d '\r' <output | awk '$1 == "token" { print $2 }')
 }
 
