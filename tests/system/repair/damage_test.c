@@ -227,13 +227,14 @@ static bool victim_has_read(void *data)
 static void victim_rebuild(struct trial *trial)
 {
     static const char *const rebuild[] = {"--rebuild", NULL};
+    static const char *const readmit[] = {"--readmit", NULL};
     struct cluster *cluster = trial->cluster;
 
     assert_int_equal(process_exit(&cluster->nodes[VICTIM].process), err_exit(ERR_DAMAGED));
     assert_true(cluster_node_said(cluster, VICTIM, " --rebuild"));
     cluster->nodes[VICTIM].settings = rebuild;
     cluster_node_start(cluster, VICTIM);
-    cluster->nodes[VICTIM].settings = NULL;
+    cluster->nodes[VICTIM].settings = readmit; // later rounds restore the disk that this replaces
     cluster_wait_ready(cluster);
     assert_true(keys_are_right(trial, VICTIM));
     cluster_node_stop(cluster, VICTIM);
